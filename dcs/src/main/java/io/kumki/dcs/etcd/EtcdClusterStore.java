@@ -1,7 +1,9 @@
 package io.kumki.dcs.etcd;
 
 import io.etcd.jetcd.api.RangeRequest;
+import io.etcd.jetcd.api.RangeResponse;
 import io.kumki.dcs.ClusterStore;
+import io.kumki.dcs.GroupStore;
 import io.kumki.dcs.LeaseRenewal;
 import io.kumki.dcs.StoreUnavailableException;
 import io.kumki.dcs.WriteOutcome;
@@ -32,6 +34,7 @@ import java.util.LinkedHashMap;
 import java.util.Map;
 import java.util.Optional;
 import java.util.OptionalLong;
+import java.util.Set;
 import java.util.SortedMap;
 import java.util.function.Function;
 import java.util.function.LongSupplier;
@@ -47,7 +50,7 @@ import org.slf4j.LoggerFactory;
  * it and their results back to the caller's context. The Vert.x stays the caller's: {@link #close}
  * doesn't end it.
  */
-public final class EtcdClusterStore implements ClusterStore {
+public final class EtcdClusterStore implements ClusterStore, GroupStore {
 
     private static final Logger LOG = LoggerFactory.getLogger(EtcdClusterStore.class);
 
@@ -61,6 +64,7 @@ public final class EtcdClusterStore implements ClusterStore {
     private final Leases leases;
     private final Writes writes;
     private final ViewReader reader;
+    private final GroupReader groups;
     private final ClusterWatch watch;
     private final Discovery discovery;
     private long readRevision;
@@ -89,6 +93,7 @@ public final class EtcdClusterStore implements ClusterStore {
         this.leases = new Leases(calls);
         this.writes = new Writes(calls);
         this.reader = new ViewReader(path);
+        this.groups = new GroupReader(path);
         this.watch =
                 new ClusterWatch(
                         vertx, context, calls, endpoints, tokens, path.prefix(), nanoClock);
@@ -190,18 +195,39 @@ public final class EtcdClusterStore implements ClusterStore {
 
     @Override
     public Future<ClusterView> read() {
+        return readBelow(
+                path.prefix(),
+                keys -> {
+                    readRevision = keys.getHeader().getRevision();
+                    return reader.view(keys.getKvsList(), readRevision);
+                });
+    }
+
+    @Override
+    public Future<SortedMap<Integer, ClusterView>> readGroups() {
+        return readGroupsWithout(Set.of());
+    }
+
+    @Override
+    public Future<SortedMap<Integer, ClusterView>> readGroupMembers() {
+        return readGroupsWithout(Set.of("config", "history"));
+    }
+
+    private Future<SortedMap<Integer, ClusterView>> readGroupsWithout(Set<String> skipped) {
+        return readBelow(
+                groups.prefix(),
+                keys -> groups.views(keys.getKvsList(), keys.getHeader().getRevision(), skipped));
+    }
+
+    private <T> Future<T> readBelow(String prefix, Function<RangeResponse, T> parse) {
         RangeRequest request =
                 RangeRequest.newBuilder()
-                        .setKey(EtcdApi.bytes(path.prefix()))
-                        .setRangeEnd(EtcdApi.endOf(path.prefix()))
+                        .setKey(EtcdApi.bytes(prefix))
+                        .setRangeEnd(EtcdApi.endOf(prefix))
                         .build();
         return onContext(() ->
                 calls.call(EtcdApi.RANGE, request, Repeat.FREELY, calls.deadlineNanos())
-                        .map(answer -> {
-                            long revision = answer.message().getHeader().getRevision();
-                            readRevision = revision;
-                            return reader.view(answer.message().getKvsList(), revision);
-                        })
+                        .map(answer -> parse.apply(answer.message()))
                         .recover(EtcdClusterStore::unavailable));
     }
 
