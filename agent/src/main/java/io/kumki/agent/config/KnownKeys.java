@@ -1,5 +1,6 @@
 package io.kumki.agent.config;
 
+import io.kumki.dcs.cluster.DynamicKeys;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.HashMap;
@@ -109,32 +110,13 @@ final class KnownKeys {
         put(map, "citus", "group database");
         put(map, "watchdog", "mode device safety_margin driver");
         put(map, "bootstrap", "dcs method initdb post_bootstrap post_init pg_hba users");
-        put(
-                map,
-                "bootstrap.dcs",
-                "ttl loop_wait retry_timeout maximum_lag_on_failover maximum_lag_on_syncnode"
-                        + " max_timelines_history primary_start_timeout master_start_timeout"
-                        + " primary_stop_timeout master_stop_timeout synchronous_mode"
-                        + " synchronous_mode_strict synchronous_node_count failsafe_mode"
-                        + " check_timeline pause standby_cluster slots permanent_replication_slots"
-                        + " permanent_slots ignore_slots member_slots_ttl postgresql"
-                        + " crash_loop_limit crash_loop_window"
-                        + " primary_race_backoff");
+        put(map, "bootstrap.dcs", DynamicKeys.TOP_LEVEL);
         put(
                 map,
                 "bootstrap.dcs.standby_cluster",
                 "host port primary_slot_name create_replica_methods restore_command"
                         + " archive_cleanup_command recovery_min_apply_delay overwrite_from");
-        String dynamic =
-                "bin_dir bin_name database config_base_name custom_conf parameters pg_hba pg_ident"
-                        + " recovery_conf use_slots use_pg_rewind"
-                        + " remove_data_directory_on_rewind_failure"
-                        + " remove_data_directory_on_diverged_timelines create_replica_methods"
-                        + " create_replica_method basebackup callbacks pre_promote before_stop"
-                        + " pg_ctl_timeout use_unix_socket use_unix_socket_repl krbsrvname rewind"
-                        + " parameters_primary parameters_replica parameters_standby_leader"
-                        + " pg_hba_primary pg_hba_replica pg_hba_standby_leader pg_ident_primary"
-                        + " pg_ident_replica pg_ident_standby_leader";
+        String dynamic = DynamicKeys.POSTGRESQL;
         put(map, "bootstrap.dcs.postgresql", dynamic);
         put(
                 map,

@@ -1,5 +1,6 @@
 package io.kumki.agent.config;
 
+import io.kumki.dcs.cluster.Spelling;
 import io.kumki.dcs.environment.OwnVariables;
 import java.util.ArrayList;
 import java.util.Comparator;
@@ -62,27 +63,9 @@ final class KnownVariables {
         String prefix = set.substring(0, set.indexOf('_') + 1);
         String suffix = set.equals(prefix + rest) ? "" : "_FILE";
         return NAMES.stream()
-                .min(Comparator.comparingInt(name -> changes(name, rest)))
-                .filter(name -> changes(name, rest) <= MOST_CHANGES)
+                .min(Comparator.comparingInt(name -> Spelling.changes(name, rest)))
+                .filter(name -> Spelling.changes(name, rest) <= MOST_CHANGES)
                 .map(name -> "; the nearest is " + prefix + name + suffix)
                 .orElse("");
-    }
-
-    /** Letters to insert, remove or replace (Levenshtein). */
-    static int changes(String one, String other) {
-        int[] row = new int[other.length() + 1];
-        for (int j = 0; j < row.length; j++) {
-            row[j] = j;
-        }
-        for (int i = 1; i <= one.length(); i++) {
-            int diagonal = row[0];
-            row[0] = i;
-            for (int j = 1; j < row.length; j++) {
-                int replaced = diagonal + (one.charAt(i - 1) == other.charAt(j - 1) ? 0 : 1);
-                diagonal = row[j];
-                row[j] = Math.min(replaced, 1 + Math.min(row[j], row[j - 1]));
-            }
-        }
-        return row[other.length()];
     }
 }

@@ -1,5 +1,6 @@
 package io.kumki.agent.config;
 
+import io.kumki.dcs.cluster.Spelling;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
@@ -87,7 +88,7 @@ final class NearestKey {
         if (SAME_THING.stream().anyMatch(set -> set.contains(name) && set.contains(known))) {
             return 1;
         }
-        int changes = KnownVariables.changes(name, known);
+        int changes = Spelling.changes(name, known);
         boolean typingError = changes <= Math.max(1, name.length() / 4) && name.length() > 2;
         return typingError ? changes : FARTHEST + 1;
     }

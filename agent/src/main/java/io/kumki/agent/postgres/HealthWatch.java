@@ -17,6 +17,7 @@ final class HealthWatch {
 
     private final Installation installation;
     private final VolumeWatch volumes;
+    private final ArchiverWatch archiver = new ArchiverWatch();
     private final LongSupplier clock;
     private final InstantSource wall;
     private final AtomicReference<Look> last = new AtomicReference<>(Look.NONE);
@@ -47,12 +48,20 @@ final class HealthWatch {
     }
 
     LocalServer examined(LocalServer server) {
-        return server.withHealth(new Health(volumes.look(), cause(server)));
+        if (server.primary()) {
+            archiver.look(installation.walDirectory(), clock.getAsLong());
+        } else {
+            archiver.reset();
+        }
+        return server.withHealth(
+                new Health(volumes.look().withArchiverStuck(archiver.stuckOn()), cause(server)));
     }
 
     /** The same without anything that could block. */
     LocalServer remembered(LocalServer server) {
-        return server.withHealth(new Health(volumes.last(), last.get().cause()));
+        return server.withHealth(
+                new Health(
+                        volumes.last().withArchiverStuck(archiver.stuckOn()), last.get().cause()));
     }
 
     /** If that failed, why must be looked for at once: what was found is about the end before. */

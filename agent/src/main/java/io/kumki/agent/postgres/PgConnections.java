@@ -2,8 +2,8 @@ package io.kumki.agent.postgres;
 
 import io.kumki.agent.config.PostgresConfig;
 import io.kumki.agent.config.PostgresConfig.Credentials;
-import io.kumki.agent.postgres.socket.LibpqTls;
 import io.kumki.agent.postgres.socket.UnixSocketFactory;
+import io.kumki.dcs.tls.LibpqTls;
 import java.net.URLEncoder;
 import java.nio.charset.StandardCharsets;
 import java.sql.Connection;
@@ -15,7 +15,6 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
-import java.util.Map;
 import java.util.Optional;
 import java.util.Properties;
 import java.util.stream.Collectors;
@@ -35,20 +34,6 @@ public final class PgConnections {
     private static final Duration CONNECT = Duration.ofSeconds(3);
 
     private static final Duration LONGEST = Duration.ofDays(1);
-
-    /** pgjdbc's names for libpq's options; options missing here are unknown to pgjdbc. */
-    private static final Map<String, String> JDBC_NAMES =
-            Map.ofEntries(
-                    Map.entry("sslmode", "sslmode"),
-                    Map.entry("sslcert", "sslcert"),
-                    Map.entry("sslkey", "sslkey"),
-                    Map.entry("sslpassword", "sslpassword"),
-                    Map.entry("sslrootcert", "sslrootcert"),
-                    Map.entry("sslcrl", LibpqTls.CRL),
-                    Map.entry("sslcrldir", LibpqTls.CRL_DIRECTORY),
-                    Map.entry("sslnegotiation", "sslNegotiation"),
-                    Map.entry("gssencmode", "gssEncMode"),
-                    Map.entry("channel_binding", "channelBinding"));
 
     private static final Logger LOG = LoggerFactory.getLogger(PgConnections.class);
 
@@ -148,7 +133,7 @@ public final class PgConnections {
         target.credentials()
                 .options()
                 .forEach((name, value) -> {
-                    String jdbcName = JDBC_NAMES.get(name);
+                    String jdbcName = LibpqTls.JDBC_NAMES.get(name);
                     if (jdbcName != null) {
                         properties.setProperty(jdbcName, value);
                     }

@@ -1,5 +1,6 @@
 package io.kumki.ctl.output;
 
+import io.kumki.dcs.json.JsonText;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -25,7 +26,7 @@ public enum OutputFormat {
         return switch (this) {
             case pretty -> PrettyTable.format(title, table);
             case tsv -> tsv(table);
-            case json -> JsonText.write(objects(table, missing));
+            case json -> JsonText.writeSpaced(objects(table, missing));
             case yaml, yml -> YamlText.block(objects(table, missing));
         };
     }

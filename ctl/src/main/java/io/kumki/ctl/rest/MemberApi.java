@@ -2,9 +2,9 @@ package io.kumki.ctl.rest;
 
 import io.kumki.ctl.config.CtlConfig.RestAccess;
 import io.kumki.ctl.console.AbortedException;
-import io.kumki.ctl.output.JsonText;
 import io.kumki.dcs.cluster.Member;
 import io.kumki.dcs.cluster.UrlPlace;
+import io.kumki.dcs.json.JsonText;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.URI;
@@ -77,7 +77,7 @@ public final class MemberApi {
                                 method,
                                 body == null
                                         ? BodyPublishers.noBody()
-                                        : BodyPublishers.ofString(JsonText.write(body)));
+                                        : BodyPublishers.ofString(JsonText.writeSpaced(body)));
         authorization.ifPresent(value -> request.header("Authorization", value));
         try {
             HttpResponse<String> response =

@@ -2,6 +2,7 @@ package io.kumki.ctl.output;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.kumki.dcs.json.JsonText;
 import java.util.Arrays;
 import java.util.LinkedHashMap;
 import java.util.Map;
@@ -14,7 +15,7 @@ class JsonTextTest {
         Map<String, Object> value = new LinkedHashMap<>();
         value.put("a", Arrays.asList(1, null, true, 1.5));
         value.put("b", "é \"x\"\n\u0001\ud83d\udc18");
-        assertThat(JsonText.write(value))
+        assertThat(JsonText.writeSpaced(value))
                 .isEqualTo(
                         "{\"a\": [1, null, true, 1.5], \"b\": \"\\u00e9 \\\"x\\\"\\n\\u0001"
                                 + "\\ud83d\\udc18\"}");

@@ -9,12 +9,23 @@ import java.util.Optional;
  * @param candidate who should take over; empty: whoever is best
  * @param scheduledAt ISO 8601 with offset, as entered; switchover only
  * @param modRevision the key's revision, 0 if it has none
+ * @param requestedBy for people, such as {@code admin from 10.0.0.7}; Patroni ignores it
  */
 public record FailoverRequest(
         Optional<MemberName> leader,
         Optional<MemberName> candidate,
         Optional<String> scheduledAt,
-        long modRevision) {
+        long modRevision,
+        Optional<String> requestedBy) {
+
+    /** A request of unknown origin. */
+    public FailoverRequest(
+            Optional<MemberName> leader,
+            Optional<MemberName> candidate,
+            Optional<String> scheduledAt,
+            long modRevision) {
+        this(leader, candidate, scheduledAt, modRevision, Optional.empty());
+    }
 
     public static final FailoverRequest NONE =
             new FailoverRequest(Optional.empty(), Optional.empty(), Optional.empty(), 0);

@@ -7,9 +7,20 @@ import java.util.Optional;
  * The room on the volumes that a server writes to.
  *
  * @param data the volume of the data directory; empty if it isn't known
- * @param wal the volume of its log; the same figures if both lie on one
+ * @param wal the volume of its log; the same figures if both are on one
+ * @param archiverStuck the WAL segment that the archiver fails to archive. The WAL volume fills up
+ *     until it succeeds
  */
-public record Volumes(Optional<Volume> data, Optional<Volume> wal) {
+public record Volumes(Optional<Volume> data, Optional<Volume> wal, Optional<String> archiverStuck) {
+
+    /** Of a server whose archiver works or is off. */
+    public Volumes(Optional<Volume> data, Optional<Volume> wal) {
+        this(data, wal, Optional.empty());
+    }
+
+    public Volumes withArchiverStuck(Optional<String> segment) {
+        return new Volumes(data, wal, segment);
+    }
 
     public static final Volumes UNKNOWN = new Volumes(Optional.empty(), Optional.empty());
 
@@ -35,7 +46,7 @@ public record Volumes(Optional<Volume> data, Optional<Volume> wal) {
 
     /** For the member's key: it shall not be written anew for each byte that changes. */
     public Volumes coarse() {
-        return new Volumes(data.map(Volume::coarse), wal.map(Volume::coarse));
+        return new Volumes(data.map(Volume::coarse), wal.map(Volume::coarse), archiverStuck);
     }
 
     public boolean known() {

@@ -3,14 +3,18 @@ package io.kumki.dcs.etcd;
 import io.etcd.jetcd.api.RangeRequest;
 import io.etcd.jetcd.api.RangeResponse;
 import io.kumki.dcs.ClusterStore;
-import io.kumki.dcs.GroupStore;
+import io.kumki.dcs.ClusterStore.ChangeListener;
 import io.kumki.dcs.LeaseRenewal;
+import io.kumki.dcs.OperatorStore;
+import io.kumki.dcs.OperatorStore.Scope;
+import io.kumki.dcs.OperatorStore.StoreHealth;
 import io.kumki.dcs.StoreUnavailableException;
 import io.kumki.dcs.WriteOutcome;
 import io.kumki.dcs.cluster.ClusterSettings.Timing;
 import io.kumki.dcs.cluster.ClusterStatus;
 import io.kumki.dcs.cluster.ClusterView;
 import io.kumki.dcs.cluster.FailoverRequest;
+import io.kumki.dcs.cluster.LeaderChanges;
 import io.kumki.dcs.cluster.Member;
 import io.kumki.dcs.cluster.MemberName;
 import io.kumki.dcs.cluster.SyncState;
@@ -20,6 +24,7 @@ import io.kumki.dcs.json.ConfigJson;
 import io.kumki.dcs.json.FailoverJson;
 import io.kumki.dcs.json.FailsafeJson;
 import io.kumki.dcs.json.HistoryJson;
+import io.kumki.dcs.json.LeaderChangesJson;
 import io.kumki.dcs.json.MemberJson;
 import io.kumki.dcs.json.StatusJson;
 import io.kumki.dcs.json.SyncJson;
@@ -31,6 +36,7 @@ import io.vertx.core.internal.ContextInternal;
 import io.vertx.core.internal.VertxInternal;
 import java.net.URI;
 import java.util.LinkedHashMap;
+import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.OptionalLong;
@@ -50,7 +56,7 @@ import org.slf4j.LoggerFactory;
  * it and their results back to the caller's context. The Vert.x stays the caller's: {@link #close}
  * doesn't end it.
  */
-public final class EtcdClusterStore implements ClusterStore, GroupStore {
+public final class EtcdClusterStore implements OperatorStore {
 
     private static final Logger LOG = LoggerFactory.getLogger(EtcdClusterStore.class);
 
@@ -67,6 +73,7 @@ public final class EtcdClusterStore implements ClusterStore, GroupStore {
     private final GroupReader groups;
     private final ClusterWatch watch;
     private final Discovery discovery;
+    private final Inspection inspection;
     private long readRevision;
     private volatile String endpointInUse;
     private EtcdConfig config;
@@ -90,6 +97,7 @@ public final class EtcdClusterStore implements ClusterStore, GroupStore {
         this.tokens = new Tokens(config.credentials(), context);
         this.calls =
                 new EtcdCalls(vertx, context, endpoints, tokens, nanoClock, this::suspectWatchOn);
+        this.inspection = new Inspection(path, context, calls, endpoints, tokens, nanoClock);
         this.leases = new Leases(calls);
         this.writes = new Writes(calls);
         this.reader = new ViewReader(path);
@@ -341,6 +349,39 @@ public final class EtcdClusterStore implements ClusterStore, GroupStore {
         return perform(
                 Write.putWhileLeader(
                         path, "failsafe", FailsafeJson.write(members), leader.value()));
+    }
+
+    @Override
+    public Future<LeaderChanges> readLeaderChanges() {
+        return readBelow(
+                path.key(LeaderChangeKeys.PREFIX),
+                keys -> LeaderChangeKeys.read(path, keys.getKvsList()));
+    }
+
+    @Override
+    public Future<WriteOutcome> putLeaderChanges(LeaderChanges changes) {
+        return put(
+                LeaderChangeKeys.CHANGES,
+                LeaderChangesJson.write(changes.entries()),
+                OptionalLong.of(changes.modRevision()));
+    }
+
+    @Override
+    public Future<WriteOutcome> putResignation(LeaderChanges.Resignation resignation) {
+        return put(
+                LeaderChangeKeys.RESIGNATION,
+                LeaderChangesJson.write(resignation),
+                OptionalLong.empty());
+    }
+
+    @Override
+    public Future<List<Scope>> readScopes() {
+        return onContext(() -> inspection.scopes().recover(EtcdClusterStore::unavailable));
+    }
+
+    @Override
+    public Future<StoreHealth> checkHealth() {
+        return onContext(() -> inspection.health().recover(EtcdClusterStore::unavailable));
     }
 
     @Override

@@ -19,6 +19,7 @@ public final class FailoverJson {
             request.leader().ifPresent(name -> fields.put("leader", name.value()));
             request.candidate().ifPresent(name -> fields.put("member", name.value()));
             request.scheduledAt().ifPresent(time -> fields.put("scheduled_at", time));
+            request.requestedBy().ifPresent(who -> fields.put("requested_by", who));
         }
         return JsonText.write(fields);
     }
@@ -38,7 +39,8 @@ public final class FailoverJson {
                             fields.memberName("leader"),
                             fields.memberName("member"),
                             fields.text("scheduled_at"),
-                            modRevision);
+                            modRevision,
+                            Optional.ofNullable(object.get("requested_by")).map(Object::toString));
             // a name that can't be read must not turn a request into a wider one
             return request.present() && fields.problems().isEmpty()
                     ? Parsed.fine(request)

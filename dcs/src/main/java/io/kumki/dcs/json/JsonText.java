@@ -6,6 +6,8 @@ import com.fasterxml.jackson.core.JsonParser;
 import com.fasterxml.jackson.core.JsonToken;
 import com.fasterxml.jackson.core.StreamReadFeature;
 import com.fasterxml.jackson.core.json.JsonWriteFeature;
+import com.fasterxml.jackson.core.util.DefaultPrettyPrinter;
+import com.fasterxml.jackson.core.util.Separators;
 import java.io.IOException;
 import java.io.StringWriter;
 import java.io.UncheckedIOException;
@@ -29,6 +31,7 @@ public final class JsonText {
     private static final JsonFactory FACTORY =
             JsonFactory.builder()
                     .enable(JsonWriteFeature.ESCAPE_NON_ASCII)
+                    .disable(JsonWriteFeature.WRITE_HEX_UPPER_CASE)
                     .disable(StreamReadFeature.AUTO_CLOSE_SOURCE)
                     .build();
 
@@ -61,8 +64,32 @@ public final class JsonText {
      * @throws IllegalArgumentException if it holds something JSON has no form for
      */
     public static String write(@Nullable Object tree) {
+        return text(tree, null);
+    }
+
+    /**
+     * Like {@link #write(Object)}, with a blank after each comma and colon, as patronictl prints
+     * it.
+     */
+    public static String writeSpaced(@Nullable Object tree) {
+        Separators separators =
+                Separators.createDefaultInstance()
+                        .withObjectFieldValueSpacing(Separators.Spacing.AFTER)
+                        .withObjectEntrySpacing(Separators.Spacing.AFTER)
+                        .withArrayValueSpacing(Separators.Spacing.AFTER)
+                        .withObjectEmptySeparator("")
+                        .withArrayEmptySeparator("");
+        return text(
+                tree,
+                new DefaultPrettyPrinter(separators)
+                        .withObjectIndenter(DefaultPrettyPrinter.NopIndenter.instance)
+                        .withArrayIndenter(DefaultPrettyPrinter.NopIndenter.instance));
+    }
+
+    private static String text(@Nullable Object tree, @Nullable DefaultPrettyPrinter layout) {
         StringWriter text = new StringWriter();
         try (JsonGenerator generator = FACTORY.createGenerator(text)) {
+            generator.setPrettyPrinter(layout);
             write(generator, tree);
         } catch (IOException e) {
             throw new UncheckedIOException(e); // a StringWriter doesn't fail

@@ -64,6 +64,9 @@ public final class MemberJson {
         if (member.volumes().known()) {
             fields.put("volumes", volumesTree(member.volumes()));
         }
+        member.volumes()
+                .archiverStuck()
+                .ifPresent(segment -> fields.put("archiver_stuck", segment));
         return fields;
     }
 
@@ -106,7 +109,8 @@ public final class MemberJson {
                             leaseId,
                             fields.map("volumes")
                                     .map(map -> volumes(new Fields(map, fields.problems())))
-                                    .orElse(Volumes.UNKNOWN));
+                                    .orElse(Volumes.UNKNOWN)
+                                    .withArchiverStuck(fields.text("archiver_stuck")));
             return new Parsed<>(member, fields.problems());
         } catch (IllegalArgumentException notJson) {
             return Parsed.poor(nameOnly, notJson.getMessage() + ": " + Fields.quoted(text));

@@ -94,7 +94,7 @@ class WireJsonTest {
                         "state":"running","role":"primary","version":"4.1.4",\
                         "proxy_url":"postgres://10.0.0.9:6432/postgres",\
                         "checkpoint_after_promote":false,\
-                        "tags":{"clonefrom":true,"zone":"s\\u00FCd"},\
+                        "tags":{"clonefrom":true,"zone":"s\\u00fcd"},\
                         "pending_restart":true,\
                         "pending_restart_reason":{"max_connections":{"old_value":"100","new_value":"200"}},\
                         "xlog_location":67108864,"timeline":2,\
@@ -323,7 +323,7 @@ class WireJsonTest {
     void a_configuration_keeps_everything_in_it() {
         String text =
                 "{\"ttl\":30,\"big\":12345678901234567890,\"exact\":0.10000000000000000001,\"half\":0.5,"
-                        + "\"own\":{\"z\":null,\"a\":[1,\"\\u00E4\",true,{}]}}";
+                        + "\"own\":{\"z\":null,\"a\":[1,\"\\u00e4\",true,{}]}}";
         Map<String, Object> values = ConfigJson.read(text, 3).value().orElseThrow().values();
         assertThat(ConfigJson.write(values)).isEqualTo(text);
     }

@@ -1,4 +1,4 @@
-/** What lies below a JDBC connection: TLS by libpq's rules, and unix sockets. */
+/** Unix sockets for JDBC connections. */
 @NullMarked
 package io.kumki.agent.postgres.socket;
 

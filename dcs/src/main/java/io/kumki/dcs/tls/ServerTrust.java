@@ -1,4 +1,4 @@
-package io.kumki.agent.postgres.socket;
+package io.kumki.dcs.tls;
 
 import java.io.IOException;
 import java.io.InputStream;

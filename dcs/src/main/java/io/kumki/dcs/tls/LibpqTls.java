@@ -1,6 +1,5 @@
-package io.kumki.agent.postgres.socket;
+package io.kumki.dcs.tls;
 
-import io.kumki.dcs.tls.Pem;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
@@ -10,6 +9,7 @@ import java.security.KeyStore;
 import java.security.SecureRandom;
 import java.security.cert.X509Certificate;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.Properties;
 import javax.net.ssl.KeyManager;
@@ -34,6 +34,20 @@ public final class LibpqTls extends WrappedFactory {
     public static final String CRL = "kumki.sslcrl";
 
     public static final String CRL_DIRECTORY = "kumki.sslcrldir";
+
+    /** pgjdbc's names for libpq's options; options missing here are unknown to pgjdbc. */
+    public static final Map<String, String> JDBC_NAMES =
+            Map.ofEntries(
+                    Map.entry("sslmode", "sslmode"),
+                    Map.entry("sslcert", "sslcert"),
+                    Map.entry("sslkey", "sslkey"),
+                    Map.entry("sslpassword", "sslpassword"),
+                    Map.entry("sslrootcert", "sslrootcert"),
+                    Map.entry("sslcrl", CRL),
+                    Map.entry("sslcrldir", CRL_DIRECTORY),
+                    Map.entry("sslnegotiation", "sslNegotiation"),
+                    Map.entry("gssencmode", "gssEncMode"),
+                    Map.entry("channel_binding", "channelBinding"));
 
     /**
      * Called by pgjdbc for each connection.

@@ -1,0 +1,29 @@
+package io.kumki.dcs;
+
+import io.vertx.core.Future;
+import java.time.Duration;
+import java.util.List;
+import java.util.Optional;
+
+/** Everything that an operator's client needs from etcd. */
+public interface OperatorStore extends ClusterStore, GroupStore, LeaderChangeStore {
+
+    /** A cluster in the namespace, and whether it consists of Citus groups. */
+    record Scope(String name, boolean citus) {}
+
+    /**
+     * The result of checking one etcd server.
+     *
+     * @param latency of a read that a majority confirms; empty if the read failed
+     * @param problems why the read failed, or the server's alarms
+     */
+    record ServerHealth(String endpoint, Optional<Duration> latency, List<String> problems) {}
+
+    /** The number of etcd's voting members, and the state of each known server. */
+    record StoreHealth(int voters, List<ServerHealth> servers) {}
+
+    /** All clusters in the namespace, sorted by name. */
+    Future<List<Scope>> readScopes();
+
+    Future<StoreHealth> checkHealth();
+}

@@ -1,0 +1,63 @@
+package io.kumki.dcs.cluster;
+
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import org.jspecify.annotations.Nullable;
+
+/** The keys of the dynamic configuration that have a meaning for Kumki or Patroni. */
+public final class DynamicKeys {
+
+    /** Separated by blanks. */
+    public static final String TOP_LEVEL =
+            "ttl loop_wait retry_timeout maximum_lag_on_failover maximum_lag_on_syncnode"
+                    + " max_timelines_history primary_start_timeout master_start_timeout"
+                    + " primary_stop_timeout master_stop_timeout synchronous_mode"
+                    + " synchronous_mode_strict synchronous_node_count failsafe_mode"
+                    + " check_timeline pause standby_cluster slots permanent_replication_slots"
+                    + " permanent_slots ignore_slots member_slots_ttl postgresql"
+                    + " crash_loop_limit crash_loop_window"
+                    + " primary_race_backoff";
+
+    /** The keys of the section {@code postgresql}, separated by blanks. */
+    public static final String POSTGRESQL =
+            "bin_dir bin_name database config_base_name custom_conf parameters pg_hba pg_ident"
+                    + " recovery_conf use_slots use_pg_rewind"
+                    + " remove_data_directory_on_rewind_failure"
+                    + " remove_data_directory_on_diverged_timelines create_replica_methods"
+                    + " create_replica_method basebackup callbacks pre_promote before_stop"
+                    + " pg_ctl_timeout use_unix_socket use_unix_socket_repl krbsrvname rewind"
+                    + " parameters_primary parameters_replica parameters_standby_leader"
+                    + " pg_hba_primary pg_hba_replica pg_hba_standby_leader pg_ident_primary"
+                    + " pg_ident_replica pg_ident_standby_leader";
+
+    private DynamicKeys() {}
+
+    /** One sentence for each key that the members ignore. */
+    public static List<String> unknown(Map<String, ? extends @Nullable Object> config) {
+        List<String> findings = new ArrayList<>();
+        config.keySet().forEach(key -> check("", key, TOP_LEVEL).ifPresent(findings::add));
+        if (config.get("postgresql") instanceof Map<?, ?> section) {
+            section.forEach((key, value) -> {
+                // a mapping may define a replica method, whose name is free
+                if (!(value instanceof Map)) {
+                    check("postgresql.", String.valueOf(key), POSTGRESQL).ifPresent(findings::add);
+                }
+            });
+        }
+        return findings;
+    }
+
+    private static Optional<String> check(String prefix, String key, String names) {
+        List<String> known = List.of(names.split(" ", -1));
+        if (known.contains(key)) {
+            return Optional.empty();
+        }
+        String hint =
+                Spelling.meant(key, known)
+                        .map(meant -> ". Did you mean " + prefix + meant + "?")
+                        .orElse("");
+        return Optional.of(prefix + key + " isn't a known setting, so members ignore it" + hint);
+    }
+}

@@ -1,0 +1,66 @@
+package io.kumki.dcs.cluster;
+
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+
+/**
+ * The recorded changes of leader. They are for people: no decision depends on them.
+ *
+ * @param entries oldest first
+ * @param modRevision the revision of the entries' key, 0 if it is absent
+ * @param resignation the last time that a leader gave up the leader key
+ */
+public record LeaderChanges(
+        List<Entry> entries, long modRevision, Optional<Resignation> resignation) {
+
+    public static final LeaderChanges NONE = new LeaderChanges(List.of(), 0, Optional.empty());
+
+    /** Every read of the cluster fetches the key, so it stays small. */
+    private static final int KEPT = 25;
+
+    public LeaderChanges {
+        entries = List.copyOf(entries);
+    }
+
+    /**
+     * One change of leader.
+     *
+     * @param timeline the timeline that the new leader started; 0 if it started none
+     * @param from empty if the former leader isn't known
+     * @param loss what was lost, or that nothing was
+     */
+    public record Entry(
+            Instant time,
+            int timeline,
+            Optional<MemberName> from,
+            MemberName to,
+            String reason,
+            Optional<String> requestedBy,
+            String loss) {
+
+        /** Such as {@code switchover, requested by admin from 10.0.0.7; nothing was lost}. */
+        public String explanation() {
+            return reason
+                    + requestedBy.map(who -> ", requested by " + who).orElse("")
+                    + (loss.isEmpty() ? "" : "; " + loss);
+        }
+    }
+
+    /**
+     * Why a leader gave up the leader key. Its successor can't find that out otherwise.
+     *
+     * @param term the create revision of the leader key
+     * @param lastLsn the end of its WAL, if it stopped cleanly
+     */
+    public record Resignation(MemberName member, long term, String reason, Optional<Lsn> lastLsn) {}
+
+    /** With one more entry, and without those that are too old. */
+    public LeaderChanges with(Entry entry) {
+        List<Entry> all = new ArrayList<>(entries);
+        all.add(entry);
+        return new LeaderChanges(
+                all.subList(Math.max(0, all.size() - KEPT), all.size()), modRevision, resignation);
+    }
+}

@@ -1,0 +1,145 @@
+package io.kumki.dcs.etcd;
+
+import io.etcd.jetcd.api.MaintenanceGrpc;
+import io.etcd.jetcd.api.MemberListRequest;
+import io.etcd.jetcd.api.RangeRequest;
+import io.etcd.jetcd.api.StatusRequest;
+import io.grpc.MethodDescriptor;
+import io.grpc.Status;
+import io.kumki.dcs.OperatorStore.Scope;
+import io.kumki.dcs.OperatorStore.ServerHealth;
+import io.kumki.dcs.OperatorStore.StoreHealth;
+import io.kumki.dcs.etcd.EtcdCalls.Repeat;
+import io.vertx.core.Context;
+import io.vertx.core.Future;
+import io.vertx.core.Promise;
+import java.time.Duration;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Optional;
+import java.util.function.LongSupplier;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Looks at etcd itself: the clusters in it, and the health of its servers. Store's context only.
+ */
+record Inspection(
+        ClusterPath path,
+        Context context,
+        EtcdCalls calls,
+        Endpoints endpoints,
+        Tokens tokens,
+        LongSupplier nanoClock) {
+
+    private static final Logger LOG = LoggerFactory.getLogger(Inspection.class);
+    private static final Duration LIMIT = Duration.ofSeconds(3);
+
+    /** A scope may contain slashes, so it ends where a well-known key begins. */
+    private static final Pattern CLUSTER_KEY =
+            Pattern.compile("(.+?)(/[0-9]+)?/(?:initialize|config|members/[^/]+)");
+
+    Future<List<Scope>> scopes() {
+        String prefix = ("/" + path.namespace() + "/").replaceAll("/{2,}", "/");
+        RangeRequest names =
+                RangeRequest.newBuilder()
+                        .setKey(EtcdApi.bytes(prefix))
+                        .setRangeEnd(EtcdApi.endOf(prefix))
+                        .setKeysOnly(true)
+                        .build();
+        return calls.call(EtcdApi.RANGE, names, Repeat.FREELY, calls.deadlineNanos())
+                .map(answer ->
+                        answer.message().getKvsList().stream()
+                                .map(key ->
+                                        CLUSTER_KEY.matcher(
+                                                key.getKey()
+                                                        .toStringUtf8()
+                                                        .substring(prefix.length())))
+                                .filter(Matcher::matches)
+                                .map(key -> new Scope(key.group(1), key.group(2) != null))
+                                .distinct()
+                                .sorted(Comparator.comparing(Scope::name))
+                                .toList());
+    }
+
+    Future<StoreHealth> health() {
+        return calls.call(
+                        EtcdApi.MEMBERS,
+                        MemberListRequest.getDefaultInstance(),
+                        Repeat.FREELY,
+                        calls.deadlineNanos())
+                .compose(answer -> {
+                    int voters =
+                            (int)
+                                    answer.message().getMembersList().stream()
+                                            .filter(member -> !member.getIsLearner())
+                                            .count();
+                    return Future.all(endpoints.inOrder().stream().map(this::check).toList())
+                            .map(all -> new StoreHealth(voters, all.list()));
+                });
+    }
+
+    /** The first call pays for the connection, so the second one is timed. */
+    private Future<ServerHealth> check(Endpoint endpoint) {
+        RangeRequest read =
+                RangeRequest.newBuilder().setKey(EtcdApi.bytes(path.key("leader"))).build();
+        return alarms(endpoint)
+                .compose(alarms -> {
+                    long startNanos = nanoClock.getAsLong();
+                    return send(endpoint, EtcdApi.RANGE.grpc(), read)
+                            .map(_ ->
+                                    new ServerHealth(
+                                            endpoint.toString(),
+                                            Optional.of(
+                                                    Duration.ofNanos(
+                                                            nanoClock.getAsLong() - startNanos)),
+                                            alarms));
+                })
+                .otherwise(failure ->
+                        new ServerHealth(
+                                endpoint.toString(),
+                                Optional.empty(),
+                                List.of(EtcdCalls.text(failure))));
+    }
+
+    /** Some versions of etcd show the status only to the role root. */
+    private Future<List<String>> alarms(Endpoint endpoint) {
+        return send(endpoint, MaintenanceGrpc.getStatusMethod(), StatusRequest.getDefaultInstance())
+                .map(status -> List.copyOf(status.getErrorsList()))
+                .otherwise(failure -> {
+                    LOG.atDebug()
+                            .addKeyValue("error", EtcdCalls.text(failure))
+                            .log("etcd's status can't be read");
+                    return List.of();
+                });
+    }
+
+    private <Q, A> Future<A> send(Endpoint endpoint, MethodDescriptor<Q, A> method, Q request) {
+        Future<String> token =
+                tokens.needed() ? tokens.token(endpoint, LIMIT) : Future.succeededFuture("");
+        return token.compose(text -> {
+            Promise<A> promise = Promise.promise();
+            OneShot.send(
+                    endpoint.channel(),
+                    method,
+                    request,
+                    Optional.of(text).filter(it -> !it.isEmpty()),
+                    LIMIT,
+                    new OneShot.Outcome<A>() {
+                        @Override
+                        public void answered(A answer) {
+                            context.runOnContext(_ -> promise.complete(answer));
+                        }
+
+                        @Override
+                        public void failed(Status status, boolean sent) {
+                            context.runOnContext(
+                                    _ -> promise.fail(Trouble.of(status, sent).text()));
+                        }
+                    });
+            return promise.future();
+        });
+    }
+}
