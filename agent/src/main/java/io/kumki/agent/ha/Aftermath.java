@@ -2,7 +2,6 @@ package io.kumki.agent.ha;
 
 import io.kumki.agent.ha.Memory.BootstrapStage;
 import io.kumki.agent.ha.Memory.FailedWork;
-import io.kumki.agent.ha.Memory.Rejoin;
 import io.kumki.agent.ha.Memory.StepDown;
 import io.kumki.dcs.cluster.Lsn;
 import java.time.Duration;

@@ -1,7 +1,6 @@
 package io.kumki.agent.ha;
 
 import io.kumki.agent.ha.LocalServer.ControlData;
-import io.kumki.agent.ha.Memory.Rejoin;
 import java.util.Optional;
 
 /** What the last comparison of the own log with the leader's says, and whether it still counts. */

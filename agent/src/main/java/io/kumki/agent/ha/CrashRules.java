@@ -148,6 +148,7 @@ final class CrashRules {
                                         rule,
                                         why + "; no other member is better off: " + others(s),
                                         s.memory())
+                                .needingOperator()
                                 .after(Duration.ofSeconds(1)));
     }
 

@@ -1,5 +1,6 @@
 package io.kumki.agent.ha;
 
+import io.kumki.dcs.cluster.Member;
 import java.time.Duration;
 import java.util.List;
 
@@ -11,11 +12,32 @@ import java.util.List;
  * @param actions to be performed in order, up to the first that fails
  * @param memory what later turns must know
  * @param next when the next turn is due
+ * @param severity how much attention it needs
  */
-public record Decision(String rule, String reason, List<Action> actions, Memory memory, Next next) {
+public record Decision(
+        String rule,
+        String reason,
+        List<Action> actions,
+        Memory memory,
+        Next next,
+        Severity severity) {
 
     public Decision {
         actions = List.copyOf(actions);
+    }
+
+    /** A routine decision. */
+    public Decision(String rule, String reason, List<Action> actions, Memory memory, Next next) {
+        this(rule, reason, actions, memory, next, Severity.ROUTINE);
+    }
+
+    /** How much attention a decision needs. It determines the log level. */
+    public enum Severity {
+        ROUTINE,
+        /** The cluster continues, but an operator should check something. */
+        WARNING,
+        /** The situation doesn't end until an operator acts. */
+        NEEDS_OPERATOR
     }
 
     /** When to turn again; any event may come earlier. */
@@ -34,15 +56,19 @@ public record Decision(String rule, String reason, List<Action> actions, Memory 
     }
 
     public Decision atOnce() {
-        return new Decision(rule, reason, actions, memory, new Next.AtOnce());
+        return new Decision(rule, reason, actions, memory, new Next.AtOnce(), severity);
     }
 
     public Decision after(Duration delay) {
-        return new Decision(rule, reason, actions, memory, new Next.After(delay));
+        return new Decision(rule, reason, actions, memory, new Next.After(delay), severity);
+    }
+
+    Decision needingOperator() {
+        return new Decision(rule, reason, actions, memory, next, Severity.NEEDS_OPERATOR);
     }
 
     /** The member list to be asked before this can be decided; empty for a final decision. */
-    public List<io.kumki.dcs.cluster.Member> questions() {
+    public List<Member> questions() {
         return actions.size() == 1 && actions.getFirst() instanceof Action.AskMembers(var members)
                 ? members
                 : List.of();

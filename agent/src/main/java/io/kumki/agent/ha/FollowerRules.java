@@ -116,7 +116,7 @@ final class FollowerRules {
     private static Optional<Decision> leavesUpstream(Situation s, StandbyTarget target) {
         Optional<Upstream> upstream =
                 target.upstream().filter(from -> Following.cascade(s).equals(Optional.of(from)));
-        Memory.Rejoin rejoin = s.memory().rejoin();
+        Rejoin rejoin = s.memory().rejoin();
         boolean stalled =
                 rejoin.stalledSinceNanos().isPresent()
                         && s.since(rejoin.stalledSinceNanos().getAsLong())

@@ -10,7 +10,7 @@ import java.net.URISyntaxException;
 import java.util.Optional;
 import java.util.Set;
 
-/** Whom a standby follows. */
+/** Which server a standby follows. */
 public final class Following {
 
     private static final int DEFAULT_PORT = 5432;

@@ -69,7 +69,8 @@ final class LongVacancy {
                                 + advice(s, waits.rule()),
                         List.of(),
                         waits.memory(),
-                        waits.next())
+                        waits.next(),
+                        Decision.Severity.NEEDS_OPERATOR)
                 : waits;
     }
 

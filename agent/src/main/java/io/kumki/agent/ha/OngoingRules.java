@@ -34,6 +34,7 @@ final class OngoingRules {
                                                 + " this stops it hard: "
                                                 + LongVacancy.FAILOVER,
                                         s.memory())
+                                .needingOperator()
                                 .after(Duration.ofSeconds(1)))
                 : Optional.empty();
     }

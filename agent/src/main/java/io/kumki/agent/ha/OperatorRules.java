@@ -182,7 +182,7 @@ final class OperatorRules {
         return Decision.of(
                 "reinitialize.clones",
                 "an operator asked for a fresh copy",
-                Lineage.copies(s, s.memory().withRejoin(Memory.Rejoin.FRESH), source),
+                Lineage.copies(s, s.memory().withRejoin(Rejoin.FRESH), source),
                 new Action.Start(
                         new Operation.Clone(
                                 source,

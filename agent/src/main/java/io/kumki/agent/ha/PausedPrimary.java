@@ -24,7 +24,7 @@ final class PausedPrimary {
 
     static Decision decide(Situation s, Answer.Primary primary, List<Member> others) {
         if (SyncTakeover.askedForByHand(s)) {
-            return ElectionRules.take(
+            return Election.take(
                     s,
                     "election.requested",
                     "a " + s.cluster().failover().actionName() + " names this member");
@@ -53,7 +53,7 @@ final class PausedPrimary {
         return newer(s, primary, clusterTimeline)
                 .map(why -> waits(s, "pause.primary-meets-newer", why))
                 .orElseGet(() ->
-                        ElectionRules.take(
+                        Election.take(
                                 s,
                                 "pause.primary-takes-free-key",
                                 "maintenance mode; this server is a primary, and no member that"

@@ -1,7 +1,6 @@
 package io.kumki.agent.ha;
 
 import io.kumki.agent.ha.Memory.LastLocked;
-import io.kumki.agent.ha.Memory.Rejoin;
 import io.kumki.agent.ha.Memory.RequestSeen;
 import io.kumki.agent.ha.Memory.StepDown;
 import io.kumki.agent.ha.Memory.Vacancy;

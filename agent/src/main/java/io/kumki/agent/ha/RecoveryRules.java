@@ -97,7 +97,7 @@ final class RecoveryRules {
                     .atOnce();
         }
         if (control.standbySignal() && !s.yieldIsOver()) {
-            return LeaderRules.givesUpAfterFailure(s);
+            return PromotionRules.givesUpAfterFailure(s);
         }
         if (control.standbySignal()) {
             Optional<Decision> handOver =

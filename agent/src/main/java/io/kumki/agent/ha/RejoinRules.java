@@ -1,7 +1,6 @@
 package io.kumki.agent.ha;
 
 import io.kumki.agent.ha.LocalServer.ControlData;
-import io.kumki.agent.ha.Memory.Rejoin;
 import io.kumki.dcs.cluster.Member;
 import java.time.Duration;
 import java.util.Optional;

@@ -46,22 +46,23 @@ public final class Rules {
 
     private Rules() {}
 
-    /** Whether a rule leaves something undone that only a person can put right. */
-    public static boolean needsPerson(String rule) {
-        return rule.endsWith("-stays-down")
-                || rule.endsWith("needs-person")
-                || rule.equals("election.foreign-timeline");
-    }
-
-    /** Decides one turn. Total: there is always a decision, if only to wait. */
+    /** Decides one turn. There is always a decision, if only to wait. */
     public static Decision decide(Situation raw) {
         Situation s = raw.withMemory(Recollection.refresh(raw));
-        for (Rule rule : ORDER) {
+        return first(ORDER, s)
+                .orElseGet(() ->
+                        Decision.of(
+                                "wait.no-rule-applies", "nothing to do in this state", s.memory()));
+    }
+
+    /** The decision of the first rule that applies. */
+    static Optional<Decision> first(List<Rule> rules, Situation s) {
+        for (Rule rule : rules) {
             Optional<Decision> decision = rule.apply(s);
             if (decision.isPresent()) {
-                return decision.get();
+                return decision;
             }
         }
-        return Decision.of("wait.no-rule-applies", "nothing to do in this state", s.memory());
+        return Optional.empty();
     }
 }

@@ -62,15 +62,17 @@ final class SilentLeaderRules {
     static Decision needsPerson(Situation s, String since) {
         List<Member> asked = Candidates.toAsk(s, Optional.empty());
         return Decision.of(
-                "leader.needs-person",
-                since
-                        + ", and no other member can take over by itself: "
-                        + Candidates.describe(
-                                Candidates.refusalsWithVotes(s, asked, Optional.empty(), true))
-                        + ". If this server only hangs: kumkictl restart. If it is lost: "
-                        + LongVacancy.FAILOVER
-                        + "; or stop this agent, and the others elect a leader if they may",
-                s.memory());
+                        "leader.needs-person",
+                        since
+                                + ", and no other member can take over by itself: "
+                                + Candidates.describe(
+                                        Candidates.refusalsWithVotes(
+                                                s, asked, Optional.empty(), true))
+                                + ". If this server only hangs: kumkictl restart. If it is lost: "
+                                + LongVacancy.FAILOVER
+                                + "; or stop this agent, and the others elect a leader if they may",
+                        s.memory())
+                .needingOperator();
     }
 
     private static Decision keeps(Situation s, String reason) {

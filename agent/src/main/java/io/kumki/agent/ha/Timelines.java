@@ -22,7 +22,7 @@ import java.util.TreeMap;
  */
 public record Timelines(int newest, boolean ownBelonged, long term, boolean told) {
 
-    /** What a person can do where nobody leads. */
+    /** What an operator can do if there is no leader. */
     static final String REMEDY =
             ". Start a member that has the cluster's WAL, preferably the last leader. If none is left, and"
                     + " you want the data of this one: kumkictl failover --candidate";

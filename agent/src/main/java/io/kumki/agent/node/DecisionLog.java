@@ -2,7 +2,6 @@ package io.kumki.agent.node;
 
 import io.kumki.agent.ha.Action;
 import io.kumki.agent.ha.Decision;
-import io.kumki.agent.ha.Rules;
 import io.kumki.dcs.cluster.MemberName;
 import io.kumki.restapi.DecisionEntry;
 import io.kumki.restapi.NodeSnapshot;
@@ -82,7 +81,7 @@ final class DecisionLog {
             if (newestFirst.size() > CAPACITY) {
                 newestFirst.removeLast();
             }
-            LOG.atLevel(Rules.needsPerson(decision.rule()) ? Level.ERROR : Level.INFO)
+            LOG.atLevel(level(decision))
                     .addKeyValue("member", self)
                     .addKeyValue("rule", decision.rule())
                     .addKeyValue("reason", decision.reason())
@@ -94,6 +93,14 @@ final class DecisionLog {
         }
         published = List.copyOf(newestFirst);
         return repeats ? Optional.empty() : Optional.of(newestFirst.getFirst());
+    }
+
+    private static Level level(Decision decision) {
+        return switch (decision.severity()) {
+            case ROUTINE -> Level.INFO;
+            case WARNING -> Level.WARN;
+            case NEEDS_OPERATOR -> Level.ERROR;
+        };
     }
 
     private static DecisionEntry entry(

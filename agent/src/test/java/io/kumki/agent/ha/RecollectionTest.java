@@ -61,8 +61,8 @@ class RecollectionTest {
                 standby()
                         .rejoining(r -> r.withStart(3, OptionalLong.of(NOW + 5)))
                         .verdict(new Divergence.None(""));
-        Memory.Rejoin rejoin = Recollection.refresh(given.get()).rejoin();
-        assertThat(rejoin).isEqualTo(Memory.Rejoin.FRESH.withRetryAt(OptionalLong.of(NOW + 5)));
+        Rejoin rejoin = Recollection.refresh(given.get()).rejoin();
+        assertThat(rejoin).isEqualTo(Rejoin.FRESH.withRetryAt(OptionalLong.of(NOW + 5)));
     }
 
     @Test

@@ -672,7 +672,7 @@ final class Situations {
         return memory(m -> m.withBootstrap(stage));
     }
 
-    Situations rejoining(UnaryOperator<Memory.Rejoin> change) {
+    Situations rejoining(UnaryOperator<Rejoin> change) {
         return memory(m -> m.withRejoin(change.apply(m.rejoin())));
     }
 
@@ -740,7 +740,7 @@ final class Situations {
         return rejoining(r ->
                 r.withVerdict(
                         divergence,
-                        new Memory.Rejoin.VerdictLeader(Optional.of(new MemberName("n1")), 2)));
+                        new Rejoin.VerdictLeader(Optional.of(new MemberName("n1")), 2)));
     }
 
     /** Who led when a leader was last seen; the members were those of now. */

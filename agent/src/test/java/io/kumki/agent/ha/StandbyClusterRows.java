@@ -79,8 +79,7 @@ final class StandbyClusterRows {
     private static Situations compared(Situations given, Divergence verdict) {
         return given.rejoining(r ->
                 r.withVerdict(
-                        verdict,
-                        new Memory.Rejoin.VerdictLeader(Optional.empty(), 0, "remote:5432")));
+                        verdict, new Rejoin.VerdictLeader(Optional.empty(), 0, "remote:5432")));
     }
 
     private static Stream<Arguments> beginning() {

@@ -23,7 +23,7 @@ class TimelinesTest {
 
     /** The leader n1 is on timeline 3 by its member key, while the key history says 2. */
     private static Situations leaderOnNext(String role) {
-        return standby().member("n1", role, Tags.NONE).change("n1", RulesTest::onNext);
+        return standby().member("n1", role, Tags.NONE).change("n1", FollowerRows::onNext);
     }
 
     @Test

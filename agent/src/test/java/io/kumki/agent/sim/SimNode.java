@@ -1,7 +1,6 @@
 package io.kumki.agent.sim;
 
 import io.kumki.agent.ha.Decision;
-import io.kumki.agent.ha.Rules;
 import io.kumki.agent.ha.Situation;
 import io.kumki.agent.node.Guard;
 import io.kumki.agent.node.Guards;
@@ -284,7 +283,7 @@ final class SimNode {
         lastRule = decision.rule();
         if (decision.questions().isEmpty()) {
             asksPerson =
-                    Rules.needsPerson(decision.rule())
+                    decision.severity() == Decision.Severity.NEEDS_OPERATOR
                             ? Optional.of(decision.reason())
                             : Optional.empty();
         }

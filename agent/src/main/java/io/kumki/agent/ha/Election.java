@@ -1,0 +1,110 @@
+package io.kumki.agent.ha;
+
+import io.kumki.dcs.cluster.FailoverRequest;
+import io.kumki.dcs.cluster.Lsn;
+import io.kumki.dcs.cluster.Member;
+import io.kumki.dcs.cluster.MemberName;
+import java.time.Duration;
+import java.util.List;
+import java.util.Optional;
+import java.util.OptionalLong;
+import java.util.SortedMap;
+import java.util.TreeMap;
+
+/** The facts and decisions that all rules of an election share. */
+final class Election {
+
+    /** A member that waits for another checks again after this time. */
+    static final Duration SOON = Duration.ofMillis(250);
+
+    /** How long to defer to a preferred member, which takes the key in one turn if it can. */
+    private static final Duration PATIENCE = Duration.ofSeconds(5);
+
+    private Election() {}
+
+    static Duration vacantFor(Situation s) {
+        return s.since(s.memory().vacancy().orElseThrow().sinceNanos());
+    }
+
+    static boolean withinFirstTtl(Situation s) {
+        return vacantFor(s).compareTo(s.settings().timing().ttl()) < 0;
+    }
+
+    /** The request for a switchover or failover, if one is due. */
+    static Optional<FailoverRequest> dueRequest(Situation s) {
+        return Optional.of(s.cluster().failover())
+                .filter(FailoverRequest::present)
+                .filter(request -> !StoreTrust.isOld(s, request))
+                .filter(request -> !StepDownRules.waitsForItsTime(s, request));
+    }
+
+    /** The leader that a due switchover asked to step down. */
+    static Optional<MemberName> askedToStepDown(Situation s) {
+        return dueRequest(s).flatMap(FailoverRequest::leader);
+    }
+
+    /** The end of the local WAL, as far as it belongs to the cluster's history. */
+    static Lsn position(Situation s) {
+        return Candidates.inLine(s.cluster(), s.settings(), s.timeline(), s.position());
+    }
+
+    /** Leaves the key alone until the next regular turn. */
+    static Optional<Decision> abstains(Situation s, String rule, String reason) {
+        return Optional.of(no(s, rule, reason));
+    }
+
+    /** Leaves the key alone, and checks again soon. */
+    static Optional<Decision> defers(Situation s, String rule, String reason) {
+        return Optional.of(no(s, rule, reason).after(SOON));
+    }
+
+    static boolean isPatient(Situation s) {
+
+        return vacantFor(s).compareTo(PATIENCE) < 0;
+    }
+
+    /**
+     * Whom to ask: all that are known, without those that may not lead; the former leader always.
+     */
+    static List<Member> electorate(Situation s) {
+        return Candidates.everKnown(s, s.settings().failsafeMode()).values().stream()
+                .filter(member -> member.addresses().apiUrl().isPresent())
+                .filter(member ->
+                        !member.tags().nofailover()
+                                || FailsafeRules.names(s, member.name())
+                                || formerLeader(s).filter(member.name()::equals).isPresent())
+                .toList();
+    }
+
+    static Optional<MemberName> formerLeader(Situation s) {
+        return s.memory().lastLocked().map(Memory.LastLocked::leader);
+    }
+
+    static SortedMap<MemberName, PeerAnswer> answers(Situation s) {
+        return s.peers().orElse(new TreeMap<>());
+    }
+
+    static Decision ask(Situation s, String rule, String reason, List<Member> members) {
+        return Decision.of(rule, reason, s.memory(), new Action.AskMembers(members));
+    }
+
+    static Decision take(Situation s, String rule, String reason) {
+        Memory memory =
+                s.memory()
+                        .withElectedOn(OptionalLong.of(s.cluster().sync().modRevision()))
+                        .withPromotions(s.memory().promotions().electedBy(s));
+        return Decision.of(rule, reason, memory, new Action.AcquireLeadership()).atOnce();
+    }
+
+    static Decision no(Situation s, String rule, String reason) {
+        return Decision.of(rule, reason, s.memory());
+    }
+
+    static Decision lacksVotes(Situation s, int missing) {
+        return no(
+                        s,
+                        "election.lacks-votes",
+                        missing + " more synchronous voters must answer that they have no more")
+                .after(SOON);
+    }
+}

@@ -1,0 +1,65 @@
+package io.kumki.agent.ha;
+
+import static io.kumki.agent.ha.Election.answers;
+import static io.kumki.agent.ha.Election.ask;
+import static io.kumki.agent.ha.Election.electorate;
+import static io.kumki.agent.ha.Election.take;
+
+import io.kumki.dcs.cluster.Member;
+import io.kumki.dcs.cluster.MemberName;
+import java.util.List;
+import java.util.Map;
+
+/** The leader key is free, and the local server is a primary: it takes the key or stops. */
+final class PrimaryElection {
+
+    private PrimaryElection() {}
+
+    /** A primary without a key: it led, and the key vanished; or its agent is new. */
+    static Decision decide(Situation s, LocalServer.Answer.Primary primary) {
+        if (s.paused()) {
+            return PausedPrimary.decide(s, primary, electorate(s));
+        }
+        int clusterTimeline = s.cluster().history().clusterTimeline();
+        if (primary.timeline() < clusterTimeline) {
+            return fence(
+                    s,
+                    "election.stale-primary-stops",
+                    "this primary is on timeline "
+                            + primary.timeline()
+                            + ", the cluster on "
+                            + clusterTimeline);
+        }
+        boolean onlyMarked = SetBackMark.is(s.cluster().sync()) && s.leadsByClock();
+        if (!onlyMarked && !SyncTakeover.hasEveryCommit(s)) {
+            return fence(s, "election.primary-not-synchronous", SyncTakeover.whyItMayLack(s));
+        }
+        List<Member> others = electorate(s);
+        if (s.peers().isEmpty() && !others.isEmpty()) {
+            return ask(
+                    s,
+                    "election.primary-asks",
+                    "the leader key is free, and the local server is a primary",
+                    others);
+        }
+        for (Map.Entry<MemberName, PeerAnswer> answer : answers(s).entrySet()) {
+            if (answer.getValue() instanceof PeerAnswer.Reached reached
+                    && (reached.primary()
+                            || reached.timeline() > primary.timeline()
+                                    && reached.foreignTimeline().isEmpty())) {
+                return fence(
+                        s,
+                        "election.primary-meets-newer",
+                        answer.getKey()
+                                + (reached.primary()
+                                        ? " is a primary too"
+                                        : " is on timeline " + reached.timeline()));
+            }
+        }
+        return take(s, "election.primary-takes-key-back", "no member has seen another primary");
+    }
+
+    private static Decision fence(Situation s, String rule, String reason) {
+        return Decision.of(rule, reason, s.memory(), new Action.Fence()).atOnce();
+    }
+}

@@ -1,0 +1,116 @@
+package io.kumki.agent.ha;
+
+import io.kumki.dcs.cluster.FailoverRequest;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import java.util.OptionalLong;
+
+/** This member holds the leader key, and its server is a running standby. */
+final class PromotionRules {
+
+    /** The server is promoted if none of these rules applies. */
+    private static final List<Rules.Rule> ORDER =
+            List.of(
+                    PromotionRules::isPaused,
+                    PromotionRules::yields,
+                    PromotionRules::isUnfit,
+                    PromotionRules::holdsKeyFromBackup,
+                    PromotionRules::isOnForeignTimeline,
+                    PromotionRules::isNotSynchronous,
+                    PromotionRules::notesSyncKey);
+
+    private PromotionRules() {}
+
+    static Decision decide(Situation s) {
+        return Rules.first(ORDER, s).orElseGet(() -> promotes(s));
+    }
+
+    private static Optional<Decision> isPaused(Situation s) {
+        boolean asked = s.cluster().failover().candidate().filter(s.me()::equals).isPresent();
+        return s.paused() && !asked
+                ? givesUp(
+                        s,
+                        "pause.standby-gives-up-lead",
+                        "maintenance mode, and the server isn't a primary any more")
+                : Optional.empty();
+    }
+
+    private static Optional<Decision> yields(Situation s) {
+        return !s.yieldIsOver() ? Optional.of(givesUpAfterFailure(s)) : Optional.empty();
+    }
+
+    /** Also for a server that is stopped: the others needn't wait until it runs again. */
+    static Decision givesUpAfterFailure(Situation s) {
+        List<Action> actions = new ArrayList<>(PromotionTries.putsKeyBack(s).stream().toList());
+        actions.add(new Action.ReleaseLeadership(Optional.empty()));
+        return new Decision(
+                "leader.gives-up-after-failed-promotion",
+                "the promotion failed a moment ago, or this member confirmed another leader in failsafe mode",
+                actions,
+                s.memory(),
+                new Decision.Next.LoopWait());
+    }
+
+    private static Optional<Decision> isUnfit(Situation s) {
+        return s.self()
+                .unfit()
+                .filter(_ -> !s.paused())
+                .flatMap(why -> givesUp(s, "leader.unfit-gives-up-lead", why));
+    }
+
+    private static Optional<Decision> holdsKeyFromBackup(Situation s) {
+        return StoreTrust.leadIsOld(s) && !SyncTakeover.askedForByHand(s)
+                ? givesUp(
+                        s,
+                        "leader.set-back-gives-up-lead",
+                        "etcd was rolled back, and its leader key names this member, which isn't a primary")
+                : Optional.empty();
+    }
+
+    private static Optional<Decision> isOnForeignTimeline(Situation s) {
+        return Timelines.foreign(s)
+                .filter(_ -> !SyncTakeover.askedForByHand(s))
+                .flatMap(why -> givesUp(s, "leader.foreign-timeline-gives-up-lead", why));
+    }
+
+    private static Optional<Decision> isNotSynchronous(Situation s) {
+        return SyncTakeover.barred(s)
+                .flatMap(why -> givesUp(s, "leader.not-synchronous-gives-up-lead", why));
+    }
+
+    private static Optional<Decision> notesSyncKey(Situation s) {
+        return PromotionTries.remembersAnother(s)
+                ? Optional.of(
+                        Decision.of(
+                                        "leader.notes-synchronous-key",
+                                        "the key \"sync\" was written since this member was elected, and is put"
+                                                + " back if its promotion fails",
+                                        s.memory()
+                                                .withPromotions(
+                                                        s.memory().promotions().electedBy(s)))
+                                .atOnce())
+                : Optional.empty();
+    }
+
+    private static Decision promotes(Situation s) {
+        FailoverRequest request = s.cluster().failover();
+        List<Action> actions = new ArrayList<>(SyncTakeover.steps(s));
+        actions.add(new Action.Start(new Operation.Promote()));
+        if (request.present()) {
+            actions.add(new Action.ClearRequest(OptionalLong.of(request.modRevision())));
+        }
+        return new Decision(
+                "leader.promotes",
+                "promoted self to leader by acquiring session lock",
+                actions,
+                s.memory(),
+                new Decision.Next.LoopWait());
+    }
+
+    private static Optional<Decision> givesUp(Situation s, String rule, String reason) {
+        return Optional.of(
+                Decision.of(
+                        rule, reason, s.memory(), new Action.ReleaseLeadership(Optional.empty())));
+    }
+}

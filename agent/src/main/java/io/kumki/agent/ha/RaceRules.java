@@ -1,0 +1,168 @@
+package io.kumki.agent.ha;
+
+import static io.kumki.agent.ha.Election.SOON;
+import static io.kumki.agent.ha.Election.abstains;
+import static io.kumki.agent.ha.Election.answers;
+import static io.kumki.agent.ha.Election.ask;
+import static io.kumki.agent.ha.Election.askedToStepDown;
+import static io.kumki.agent.ha.Election.defers;
+import static io.kumki.agent.ha.Election.electorate;
+import static io.kumki.agent.ha.Election.lacksVotes;
+import static io.kumki.agent.ha.Election.no;
+import static io.kumki.agent.ha.Election.position;
+import static io.kumki.agent.ha.Election.take;
+import static io.kumki.agent.ha.Election.withinFirstTtl;
+
+import io.kumki.dcs.cluster.Member;
+import io.kumki.dcs.cluster.MemberName;
+import java.time.Duration;
+import java.util.List;
+import java.util.Optional;
+
+/** The ordinary race of the standbys for a free leader key. */
+final class RaceRules {
+
+    /** The shortest wait for a primary that still sends WAL: etcd may have lost its lease. */
+    private static final Duration SHORTEST_WAIT_FOR_FLOWING_WAL = Duration.ofSeconds(2);
+
+    /** How long a streaming standby watches its stream before it concludes that no WAL arrives. */
+    private static final Duration LOOK_FOR_FLOWING_WAL = Duration.ofMillis(200);
+
+    /** A standby wins if none of these rules applies. */
+    private static final List<Rules.Rule> ORDER =
+            List.of(
+                    // the local WAL
+                    RaceRules::lacksLastRecord,
+                    RaceRules::lagsTooMuch,
+                    RaceRules::isOnOldTimeline,
+                    // the other members
+                    RaceRules::asksAll,
+                    FailsafeRules::keepsFromLead,
+                    RivalRules::decide,
+                    RaceRules::needsVotes,
+                    // the former leader
+                    RaceRules::waitsForFlowingWal);
+
+    private RaceRules() {}
+
+    static Decision decide(Situation s) {
+        return Rules.first(ORDER, s)
+                .orElseGet(() ->
+                        take(
+                                s,
+                                "election.wins",
+                                "the leader key is free and no reachable member is better; local position "
+                                        + position(s)));
+    }
+
+    private static Optional<Decision> lacksLastRecord(Situation s) {
+        long lag = Candidates.lag(s.cluster(), position(s));
+        return askedToStepDown(s).isPresent() && !s.followsRemote() && lag > 0 && withinFirstTtl(s)
+                ? defers(
+                        s,
+                        "election.lacks-last-record",
+                        "a switchover loses nothing: this member lacks "
+                                + lag
+                                + " bytes, so it waits for a member that has them")
+                : Optional.empty();
+    }
+
+    private static Optional<Decision> lagsTooMuch(Situation s) {
+        long lag = Candidates.lag(s.cluster(), position(s));
+        return Candidates.isTooFarBehind(s, position(s))
+                ? abstains(
+                        s,
+                        "election.lags-too-much",
+                        "this member lags "
+                                + lag
+                                + " bytes, "
+                                + (lag - s.settings().maximumLagOnFailover())
+                                + " more than maximum_lag_on_failover")
+                : Optional.empty();
+    }
+
+    private static Optional<Decision> isOnOldTimeline(Situation s) {
+        int cluster = s.cluster().history().clusterTimeline();
+        return s.settings().checkTimeline() && !s.followsRemote() && s.timeline() < cluster
+                ? abstains(
+                        s,
+                        "election.old-timeline",
+                        "this member is on timeline "
+                                + s.timeline()
+                                + ", the cluster on "
+                                + cluster)
+                : Optional.empty();
+    }
+
+    private static Optional<Decision> asksAll(Situation s) {
+        List<Member> others = electorate(s);
+        return s.peers().isEmpty() && !others.isEmpty()
+                ? Optional.of(ask(s, "election.asks-everybody", "the leader key is free", others))
+                : Optional.empty();
+    }
+
+    private static Optional<Decision> needsVotes(Situation s) {
+        int missing = StoreTrust.commitsInDoubt(s) ? 0 : Candidates.missingVotes(s);
+        return missing > 0 ? Optional.of(lacksVotes(s, missing)) : Optional.empty();
+    }
+
+    private static Optional<Decision> waitsForFlowingWal(Situation s) {
+        boolean mayFlow = !hasSteppedDown(s, askedToStepDown(s)) && !s.followsRemote();
+        return mayFlow
+                        && s.server().answer().orElse(null)
+                                instanceof LocalServer.Answer.Standby standby
+                ? walFlows(s, standby)
+                : Optional.empty();
+    }
+
+    /**
+     * A request alone proves no stepping down: the key may have gone by etcd's doing before its
+     * holder read the request.
+     */
+    private static boolean hasSteppedDown(Situation s, Optional<MemberName> asked) {
+        return switch (asked.map(name -> answers(s).get(name)).orElse(null)) {
+            case PeerAnswer.Reached answer -> !answer.primary();
+            case PeerAnswer.NoPosition answer -> !answer.state().equals("running");
+            case PeerAnswer.Unreachable _ -> false;
+            case null -> false;
+        };
+    }
+
+    /**
+     * A log that grows although nobody leads comes from a primary that lives: etcd may have lost
+     * its lease.
+     */
+    private static Optional<Decision> walFlows(Situation s, LocalServer.Answer.Standby standby) {
+        Memory.Vacancy vacancy = s.memory().vacancy().orElseThrow();
+        boolean streams = standby.receiver().filter(LocalServer.Receiver::streaming).isPresent();
+        if (!streams) {
+            return Optional.empty();
+        }
+        Duration vacant = s.since(vacancy.sinceNanos());
+        Duration quarter = s.settings().timing().ttl().dividedBy(4);
+        Duration bound =
+                quarter.compareTo(SHORTEST_WAIT_FOR_FLOWING_WAL) > 0
+                        ? quarter
+                        : SHORTEST_WAIT_FOR_FLOWING_WAL;
+        boolean grew = standby.position().compareTo(vacancy.receivedAtStart()) > 0;
+        if (grew && vacant.compareTo(bound) < 0) {
+            return Optional.of(
+                    no(
+                                    s,
+                                    "election.wal-still-flows",
+                                    "the leader key is gone but its server still sends WAL; waiting for it up to "
+                                            + bound.toMillis()
+                                            + " ms")
+                            .after(SOON));
+        }
+        if (!grew && vacant.compareTo(LOOK_FOR_FLOWING_WAL) < 0) {
+            return Optional.of(
+                    no(
+                                    s,
+                                    "election.looks-whether-wal-flows",
+                                    "the stream of the lost leader is still open")
+                            .after(LOOK_FOR_FLOWING_WAL));
+        }
+        return Optional.empty();
+    }
+}
