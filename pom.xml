@@ -41,6 +41,9 @@
     <protobuf.version>3.25.9</protobuf.version>
     <guava.version>33.6.0-jre</guava.version>
 
+    <micrometer.version>1.17.2</micrometer.version>
+    <!-- the version that Micrometer's registry depends on -->
+    <prometheus.version>1.7.0</prometheus.version>
     <jackson.version>2.22.4</jackson.version>
     <json-schema-validator.version>2.0.8</json-schema-validator.version>
     <snakeyaml.version>2.7</snakeyaml.version>
@@ -175,6 +178,23 @@
         <scope>import</scope>
       </dependency>
 
+      <dependency>
+        <groupId>io.micrometer</groupId>
+        <artifactId>micrometer-registry-prometheus</artifactId>
+        <version>${micrometer.version}</version>
+        <exclusions>
+          <!-- 2 MB for the protobuf format; /metrics serves the two text formats -->
+          <exclusion>
+            <groupId>io.prometheus</groupId>
+            <artifactId>prometheus-metrics-exposition-formats</artifactId>
+          </exclusion>
+        </exclusions>
+      </dependency>
+      <dependency>
+        <groupId>io.prometheus</groupId>
+        <artifactId>prometheus-metrics-exposition-textformats</artifactId>
+        <version>${prometheus.version}</version>
+      </dependency>
       <dependency>
         <groupId>org.postgresql</groupId>
         <artifactId>postgresql</artifactId>

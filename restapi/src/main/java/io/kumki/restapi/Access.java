@@ -4,6 +4,7 @@ import io.kumki.dcs.cluster.ClusterView;
 import io.vertx.core.Future;
 import io.vertx.core.Vertx;
 import io.vertx.core.http.HttpServerRequest;
+import io.vertx.ext.auth.User;
 import java.net.InetAddress;
 import java.net.URI;
 import java.net.UnknownHostException;
@@ -49,12 +50,12 @@ record Access(RestConfig config, Networks networks) {
         boolean withMembers =
                 members == Members.AS_CONFIGURED && config.allowlist().includeMembers();
         if (config.allowlist().entries().isEmpty() && !withMembers) {
-            return Future.succeededFuture(afterAllowlist(request));
+            return Future.succeededFuture(certificateRefusal(request));
         }
         InetAddress client =
                 InetAddress.ofLiteral(withoutZone(request.remoteAddress().hostAddress()));
         if (networks.contains(client)) {
-            return Future.succeededFuture(afterAllowlist(request));
+            return Future.succeededFuture(certificateRefusal(request));
         }
         if (!withMembers) {
             return Future.succeededFuture(Optional.of(DENIED));
@@ -62,7 +63,9 @@ record Access(RestConfig config, Networks networks) {
         List<String> hosts = view.map(Access::memberHosts).orElse(List.of());
         return vertx.executeBlocking(anyIs(hosts, client))
                 .map(known ->
-                        Boolean.TRUE.equals(known) ? afterAllowlist(request) : Optional.of(DENIED));
+                        Boolean.TRUE.equals(known)
+                                ? certificateRefusal(request)
+                                : Optional.of(DENIED));
     }
 
     private static Callable<Boolean> anyIs(List<String> hosts, InetAddress client) {
@@ -107,7 +110,7 @@ record Access(RestConfig config, Networks networks) {
         return zone < 0 ? address : address.substring(0, zone);
     }
 
-    private Optional<Answer> afterAllowlist(HttpServerRequest request) {
+    private Optional<Answer> certificateRefusal(HttpServerRequest request) {
         boolean wantsCertificate =
                 config.tls()
                         .filter(tls -> tls.verifyClient() != RestConfig.VerifyClient.NONE)
@@ -115,7 +118,22 @@ record Access(RestConfig config, Networks networks) {
         if (wantsCertificate && !showedCertificate(request.sslSession())) {
             return Optional.of(Answer.text(403, "client certificate required"));
         }
-        return config.authentication().flatMap(expected -> passwordRefusal(expected, request));
+        return Optional.empty();
+    }
+
+    /**
+     * Checks name and password. Vert.x Web's {@code BasicAuthHandler} isn't used because its
+     * answers to malformed headers differ from Patroni's, and it always opens the browser's login
+     * dialog.
+     */
+    Future<User> authenticate(HttpServerRequest request) {
+        Optional<RestConfig.Credentials> expected = config.authentication();
+        Optional<Answer> refusal = expected.flatMap(given -> passwordRefusal(given, request));
+        if (refusal.isPresent()) {
+            return Future.failedFuture(new Refusal(refusal.get()));
+        }
+        String name = expected.map(RestConfig.Credentials::username).orElse("anonymous");
+        return Future.succeededFuture(User.fromName(name));
     }
 
     private static boolean showedCertificate(@Nullable SSLSession session) {

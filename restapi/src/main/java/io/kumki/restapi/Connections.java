@@ -35,9 +35,6 @@ final class Connections {
      */
     static final int HANDSHAKES = 100;
 
-    /** Who was heard so shortly ago needs no new entry: pollers come by the thousand. */
-    private static final long NEGLIGIBLE_NANOS = 100_000_000;
-
     private enum Phase {
         SILENT,
         /** A handler works for somebody who may be a stranger. */
@@ -63,6 +60,9 @@ final class Connections {
 
     /** Accepted and not opened yet, the oldest first. */
     private final Set<Channel> handshaking = new LinkedHashSet<>();
+
+    private long pass = 1;
+    private boolean passEnding;
 
     Connections(RestMeter meter) {
         this.meter = meter;
@@ -108,11 +108,10 @@ final class Connections {
     /**
      * A request's head is complete: its body and the look at who sends it have their own time.
      *
-     * @param pass of the event loop
-     * @return false: don't answer
+     * @return false if the connection was closed and the request must not be answered
      */
-    boolean asked(HttpConnection connection, long nowNanos, long pass) {
-        Channel channel = ServerSocketGrip.channel(connection);
+    boolean admit(Channel channel, long nowNanos) {
+        countPass(channel);
         State before = open.remove(channel);
         if (before == null) {
             return false; // cut off, but what it had sent was read before
@@ -127,6 +126,18 @@ final class Connections {
         return true;
     }
 
+    /** Starts a new pass as soon as the event loop has served the other connections. */
+    private void countPass(Channel channel) {
+        if (!passEnding) {
+            passEnding = true;
+            channel.eventLoop()
+                    .execute(() -> {
+                        passEnding = false;
+                        pass++;
+                    });
+        }
+    }
+
     /** A handler works on a request that everybody may send. */
     void reading(Channel channel, long nowNanos) {
         change(channel, Phase.READING, nowNanos);
@@ -137,27 +148,16 @@ final class Connections {
         change(channel, Phase.WORKING, nowNanos);
     }
 
-    /**
-     * An answer was handed over: from here on it's the client's turn.
-     *
-     * @return false if the connection isn't open, or cut off
-     */
-    boolean answered(Channel channel, long nowNanos) {
-        State before = open.get(channel);
-        if (before != null
-                && before.phase() == Phase.SILENT
-                && nowNanos - before.sinceNanos() < NEGLIGIBLE_NANOS) {
-            return true;
-        }
-        return change(channel, Phase.SILENT, nowNanos);
+    /** An answer was sent, so the connection counts as silent again. */
+    void answered(Channel channel, long nowNanos) {
+        change(channel, Phase.SILENT, nowNanos);
     }
 
-    private boolean change(Channel channel, Phase phase, long nowNanos) {
+    private void change(Channel channel, Phase phase, long nowNanos) {
         State before = open.remove(channel);
         if (before != null) {
             open.put(channel, new State(phase, nowNanos, before.pass(), before.inPass()));
         }
-        return before != null;
     }
 
     void closeSilent(long nowNanos) {

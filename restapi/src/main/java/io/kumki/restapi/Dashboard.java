@@ -1,6 +1,9 @@
 package io.kumki.restapi;
 
 import io.vertx.core.buffer.Buffer;
+import io.vertx.core.http.HttpHeaders;
+import io.vertx.core.http.HttpServerRequest;
+import io.vertx.ext.web.Router;
 import java.security.MessageDigest;
 import java.security.NoSuchAlgorithmException;
 import java.util.Arrays;
@@ -9,6 +12,7 @@ import java.util.HexFormat;
 import java.util.LinkedHashMap;
 import java.util.Map;
 import java.util.Set;
+import java.util.function.BiConsumer;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -23,15 +27,15 @@ final class Dashboard {
     /** The path, without which a name of a file below it means nothing. */
     private static final String ROOT = "/ui";
 
-    /** The first segment of the paths that are its. */
-    static final String SEGMENT = "ui";
-
     private static final String POLICY =
             "default-src 'none'; script-src 'self'; style-src 'self'; connect-src 'self';"
                     + " img-src data:; base-uri 'none'; form-action 'none'; frame-ancestors 'none';"
                     + " require-trusted-types-for 'script'; trusted-types 'none'";
 
-    private static final Map<String, File> FILES = files();
+    /** Holds the files, which are read at the first request. */
+    private static final class Loaded {
+        static final Map<String, File> FILES = files();
+    }
 
     private Dashboard() {}
 
@@ -64,23 +68,30 @@ final class Dashboard {
     }
 
     /**
-     * What answers {@code GET} of this path.
-     *
-     * @param path one whose first segment is {@link #SEGMENT}
-     * @param known the header {@code If-None-Match}
+     * Adds the dashboard's routes. {@code StaticHandler} isn't used because it unpacks files to
+     * disk and validates caches by file date, which is the same in every reproducible build.
      */
-    static Answer answer(String path, @Nullable String known) {
+    static void addRoutes(Router router, BiConsumer<HttpServerRequest, Answer> send) {
+        router.get(ROOT + "/*")
+                .useNormalizedPath(false)
+                .handler(context -> send.accept(context.request(), answer(context.request())));
+    }
+
+    private static Answer answer(HttpServerRequest request) {
+        String path = LenientRequest.pathOf(request);
         if (path.equals(ROOT + "/")) {
-            // relative, so that it also holds behind a proxy that puts something before the path
+            // relative, so that it also works behind a proxy that adds a path prefix
             return Answer.text(308, "", Map.of("Location", "../ui"));
         }
-        File file = FILES.get(path);
-        return file == null ? Answer.text(404, "the dashboard is at " + ROOT) : file.answer(known);
+        File file = Loaded.FILES.get(path);
+        return file == null
+                ? Answer.text(404, "the dashboard is at " + ROOT)
+                : file.answer(request.getHeader(HttpHeaders.IF_NONE_MATCH));
     }
 
     /** The paths of its files. */
     static Set<String> paths() {
-        return Collections.unmodifiableSet(FILES.keySet());
+        return Collections.unmodifiableSet(Loaded.FILES.keySet());
     }
 
     private static Map<String, File> files() {

@@ -8,11 +8,10 @@ import io.vertx.core.Vertx;
 import io.vertx.core.buffer.Buffer;
 import java.time.InstantSource;
 import java.util.Collections;
-import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.Map;
-import java.util.Optional;
 import java.util.Set;
+import java.util.function.BiConsumer;
 
 /** The table of endpoints. */
 final class Endpoints {
@@ -20,10 +19,7 @@ final class Endpoints {
     /** By method and first path segment, such as {@code GET config}. */
     private final Map<String, Endpoint> table = new LinkedHashMap<>();
 
-    private final StatusBody body = new StatusBody();
-
-    /** By first path segment, then by method: each probe looks here. */
-    private final Map<String, Map<String, Endpoint>> bySegment = new HashMap<>();
+    private final StatusBody body;
 
     Endpoints(
             Vertx vertx,
@@ -32,6 +28,7 @@ final class Endpoints {
             InstantSource clock,
             RestMeter meter,
             EventStreams streams) {
+        body = new StatusBody(meter);
         ReadHandler read = new ReadHandler(vertx, view, control, meter, body);
         table.put("GET liveness", Endpoint.open(read::liveness));
         table.put("GET readiness", Endpoint.open(read::readiness));
@@ -70,24 +67,18 @@ final class Endpoints {
                 new Endpoint(
                         Protection.FAILSAFE,
                         Body.REQUIRED,
-                        Load.MEMORY, // never refused for load: a leader's life hangs on it
+                        Load.MEMORY, // never refused for load: the leader depends on the answer
                         node::failsafeOff,
                         node::failsafe));
-        table.forEach((route, endpoint) -> {
-            int blank = route.indexOf(' ');
-            bySegment
-                    .computeIfAbsent(route.substring(blank + 1), _ -> new HashMap<>())
-                    .put(route.substring(0, blank), endpoint);
-        });
     }
 
-    /** The description of this API, which tests compare with it. */
+    /** The OpenAPI description. Tests compare it with the routes and answers. */
     private static Answer openApi() {
         return new Answer.Document(
                 200, "application/yaml", Buffer.buffer(Resources.read("openapi.yaml")), Map.of());
     }
 
-    /** What health checks and {@code /patroni} share. */
+    /** The cached document that health checks and {@code /patroni} share. */
     StatusBody body() {
         return body;
     }
@@ -97,8 +88,7 @@ final class Endpoints {
         return Collections.unmodifiableSet(table.keySet());
     }
 
-    Optional<Endpoint> find(String method, String segment) {
-        Map<String, Endpoint> methods = bySegment.get(segment); // no text is made for a look-up
-        return methods == null ? Optional.empty() : Optional.ofNullable(methods.get(method));
+    void forEach(BiConsumer<String, Endpoint> action) {
+        table.forEach(action);
     }
 }

@@ -36,7 +36,7 @@ final class Listener {
     private final Vertx own;
     private final HttpServer server;
     private final ServerSocketGrip socket;
-    private final Dispatcher dispatcher;
+    private final Routes routes;
     private final EventStreams streams;
     private volatile Prepared prepared;
 
@@ -47,13 +47,13 @@ final class Listener {
             Vertx own,
             HttpServer server,
             ServerSocketGrip socket,
-            Dispatcher dispatcher,
+            Routes routes,
             EventStreams streams,
             Prepared prepared) {
         this.own = own;
         this.server = server;
         this.socket = socket;
-        this.dispatcher = dispatcher;
+        this.routes = routes;
         this.streams = streams;
         this.prepared = prepared;
     }
@@ -122,33 +122,18 @@ final class Listener {
         NodeView view = ports.view();
         EventStreams streams = new EventStreams(own, view, ports.clock(), ports.meter());
         HttpServer server = own.createHttpServer(options(prepared).setPort(port));
-        Dispatcher dispatcher =
-                new Dispatcher(
-                        own,
-                        view,
-                        new Endpoints(
-                                own, view, ports.control(), ports.clock(), ports.meter(), streams),
-                        ports.clock(),
-                        connections,
-                        new ReplayWaiters(own, view, ports.meter()),
-                        access(prepared));
-        boolean plain = prepared.tls().isEmpty();
-        server.connectionHandler(connection -> {
-            connections.opened(connection, view.nowNanos());
-            if (plain) {
-                ServerSocketGrip.channel(connection)
-                        .pipeline()
-                        .addFirst(new FastProbes(dispatcher, connections, view, ports.meter()));
-            }
-        });
-        server.requestHandler(dispatcher);
-        server.invalidRequestHandler(dispatcher::invalid);
+        Endpoints endpoints =
+                new Endpoints(own, view, ports.control(), ports.clock(), ports.meter(), streams);
+        Routes routes = new Routes(own, ports, endpoints, connections, access(prepared));
+        server.connectionHandler(connection -> connections.opened(connection, view.nowNanos()));
+        server.requestHandler(routes);
+        server.invalidRequestHandler(routes::invalid);
         return server.listen()
                 .map(listening -> {
                     own.setPeriodic(SWEEP_MILLIS, _ -> connections.closeSilent(view.nowNanos()));
                     measureLag(own, ports);
                     streams.begin();
-                    return new Listener(own, listening, socket, dispatcher, streams, prepared);
+                    return new Listener(own, listening, socket, routes, streams, prepared);
                 });
     }
 
@@ -214,7 +199,7 @@ final class Listener {
     /** The next requests follow another configuration, on the same socket. */
     void adopt(Prepared next) {
         prepared = next;
-        dispatcher.adopt(access(next));
+        routes.adopt(access(next));
     }
 
     /**

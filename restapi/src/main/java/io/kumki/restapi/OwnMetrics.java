@@ -251,7 +251,7 @@ final class OwnMetrics {
                 rest.timesReopened());
         text.counter(
                 "kumki_rest_prepared_answers_total",
-                "Probes that were answered before the HTTP layer, with prepared bytes",
+                "Requests answered with a cached status document",
                 rest.prepared());
     }
 

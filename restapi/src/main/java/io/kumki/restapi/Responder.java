@@ -1,8 +1,5 @@
 package io.kumki.restapi;
 
-import io.netty.buffer.ByteBuf;
-import io.netty.buffer.Unpooled;
-import io.netty.handler.codec.http.HttpResponseStatus;
 import io.vertx.core.Future;
 import io.vertx.core.MultiMap;
 import io.vertx.core.Vertx;
@@ -10,13 +7,11 @@ import io.vertx.core.buffer.Buffer;
 import io.vertx.core.http.HttpHeaders;
 import io.vertx.core.http.HttpServerRequest;
 import io.vertx.core.http.HttpServerResponse;
-import java.nio.charset.StandardCharsets;
 import java.time.InstantSource;
 import java.time.ZoneOffset;
 import java.time.format.DateTimeFormatter;
 import java.util.Locale;
 import java.util.Map;
-import org.jspecify.annotations.Nullable;
 
 /** Turns answers into bytes. Used on one event loop. */
 final class Responder {
@@ -41,11 +36,6 @@ final class Responder {
     private final InstantSource clock;
     private long dateSecond = -1;
     private CharSequence date = "";
-
-    /** For the few that are asked for at the same time. */
-    private final @Nullable Prepared[] prepared = new Prepared[4];
-
-    private int oldest;
 
     Responder(Vertx vertx, InstantSource clock) {
         this.vertx = vertx;
@@ -84,58 +74,6 @@ final class Responder {
                 yield endAndClose(request, html(page, response.getStatusMessage()));
             }
         };
-    }
-
-    /**
-     * An answer to HTTP/1.1 on a connection that stays open. As long as the same is said within the
-     * same second it is the same bytes: to be duplicated, not to be kept.
-     */
-    ByteBuf bytes(Answer.Document document, RestConfig config) {
-        CharSequence now = date();
-        for (Prepared one : prepared) {
-            if (one != null && one.is(document, config, now)) {
-                return one.bytes();
-            }
-        }
-        Prepared made = new Prepared(document, config, now, written(document, config));
-        Prepared before = prepared[oldest];
-        if (before != null) {
-            before.bytes().release();
-        }
-        prepared[oldest] = made;
-        oldest = (oldest + 1) % prepared.length;
-        return made.bytes();
-    }
-
-    private ByteBuf written(Answer.Document document, RestConfig config) {
-        MultiMap headers = HttpHeaders.headers();
-        headers(headers, document, config);
-        headers.set(HttpHeaders.CONTENT_LENGTH, Integer.toString(document.body().length()));
-        StringBuilder head = new StringBuilder(256);
-        head.append("HTTP/1.1 ").append(HttpResponseStatus.valueOf(document.status()));
-        headers.forEach(header ->
-                head.append("\r\n").append(header.getKey()).append(": ").append(header.getValue()));
-        head.append("\r\n\r\n");
-        byte[] first = head.toString().getBytes(StandardCharsets.ISO_8859_1);
-        // outside the heap: a socket takes it from there without copying it first
-        return Unpooled.directBuffer(first.length + document.body().length())
-                .writeBytes(first)
-                .writeBytes(document.body().getBytes());
-    }
-
-    private record Prepared(
-            Answer.Document answer, RestConfig config, CharSequence date, ByteBuf bytes) {
-
-        /** Bodies that say the same are kept by who makes them, and comparing them is slow. */
-        @SuppressWarnings("ReferenceEquality")
-        boolean is(Answer.Document other, RestConfig otherConfig, CharSequence now) {
-            return answer.body() == other.body()
-                    && answer.status() == other.status()
-                    && answer.contentType().equals(other.contentType())
-                    && answer.headers().equals(other.headers())
-                    && config == otherConfig
-                    && date == now;
-        }
     }
 
     private Future<Void> endAndClose(HttpServerRequest request, Buffer body) {

@@ -11,6 +11,7 @@ import org.jspecify.annotations.Nullable;
  */
 final class StatusBody {
 
+    private final RestMeter meter;
     private @Nullable Kept kept;
     private @Nullable WithLease withLease;
 
@@ -18,12 +19,18 @@ final class StatusBody {
 
     private record WithLease(Buffer document, long leftMillis, Buffer bytes) {}
 
+    StatusBody(RestMeter meter) {
+        this.meter = meter;
+    }
+
     /** The body of health checks. */
     Buffer of(Probes probes) {
         Kept now = kept;
         if (now == null || !now.moment().isStill(probes)) {
             now = new Kept(probes.moment(), Json.write(StatusDocument.of(probes)));
             kept = now;
+        } else {
+            meter.answeredPrepared();
         }
         return now.bytes();
     }

@@ -1,5 +1,6 @@
 package io.kumki.restapi;
 
+import io.kumki.dcs.tls.Pem;
 import io.vertx.core.buffer.Buffer;
 import io.vertx.core.http.ClientAuth;
 import io.vertx.core.net.PemKeyCertOptions;
@@ -16,12 +17,6 @@ import java.security.cert.X509Certificate;
 import java.util.Base64;
 import java.util.List;
 import java.util.Optional;
-import java.util.regex.Matcher;
-import java.util.regex.Pattern;
-import javax.crypto.Cipher;
-import javax.crypto.EncryptedPrivateKeyInfo;
-import javax.crypto.SecretKeyFactory;
-import javax.crypto.spec.PBEKeySpec;
 import javax.net.ssl.X509TrustManager;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -41,10 +36,6 @@ record TlsMaterial(
         List<String> suites) {
 
     private static final Logger LOG = LoggerFactory.getLogger(TlsMaterial.class);
-
-    private static final Pattern ENCRYPTED =
-            Pattern.compile(
-                    "-----BEGIN ENCRYPTED PRIVATE KEY-----([^-]*)-----END ENCRYPTED PRIVATE KEY-----");
 
     /** Without {@code cafile} no client can be verified; the JDK's own list isn't ours. */
     private static final X509TrustManager NOBODY =
@@ -128,38 +119,28 @@ record TlsMaterial(
         }
     }
 
-    private static Buffer decrypted(Buffer pem, RestConfig.Tls tls) {
-        Matcher matcher = ENCRYPTED.matcher(pem.toString(StandardCharsets.ISO_8859_1));
-        if (!matcher.find()) {
-            return pem;
+    /** Vert.x reads every form of key except encrypted ones. */
+    private static Buffer decrypted(Buffer file, RestConfig.Tls tls) {
+        String pem = file.toString(StandardCharsets.ISO_8859_1);
+        if (Pem.blocks(pem, "ENCRYPTED PRIVATE KEY").isEmpty()) {
+            return file;
         }
-        String password =
-                tls.keyfilePassword()
-                        .orElseThrow(() ->
-                                new IllegalArgumentException(
-                                        "restapi.keyfile_password is missing: the private"
-                                                + " key is encrypted"));
+        if (tls.keyfilePassword().isEmpty()) {
+            throw new IllegalArgumentException(
+                    "restapi.keyfile_password is missing: the private key is encrypted");
+        }
         try {
-            EncryptedPrivateKeyInfo encrypted =
-                    new EncryptedPrivateKeyInfo(Base64.getMimeDecoder().decode(matcher.group(1)));
-            String algorithm = encrypted.getAlgParameters().toString();
-            Cipher cipher = Cipher.getInstance(algorithm);
-            cipher.init(
-                    Cipher.DECRYPT_MODE,
-                    SecretKeyFactory.getInstance(algorithm)
-                            .generateSecret(new PBEKeySpec(password.toCharArray())),
-                    encrypted.getAlgParameters());
+            byte[] key = Pem.privateKey(pem, tls.keyfilePassword()).getEncoded();
             return Buffer.buffer(
                     "-----BEGIN PRIVATE KEY-----\n"
-                            + Base64.getMimeEncoder()
-                                    .encodeToString(encrypted.getKeySpec(cipher).getEncoded())
+                            + Base64.getMimeEncoder().encodeToString(key)
                             + "\n-----END PRIVATE KEY-----\n");
-        } catch (GeneralSecurityException | IOException | IllegalArgumentException e) {
+        } catch (GeneralSecurityException | IllegalArgumentException e) {
             throw new IllegalArgumentException(
                     "restapi.keyfile: can't decrypt the private key with"
                             + " restapi.keyfile_password ("
-                            + e
-                            + "); PKCS #8 is understood (openssl pkcs8 -topk8)",
+                            + e.getMessage()
+                            + "); check the password, or convert the key (openssl pkcs8 -topk8)",
                     e);
         }
     }

@@ -86,6 +86,9 @@ class ListenerTest {
     void membersAreAllowedIfTheyShouldBe() {
         try (Api api = Api.start(CONFIG.withAllowlist(new Allowlist(List.of(), true)))) {
             assertThat(api.call("POST", "/reload", null).status()).isEqualTo(202);
+            assertThat(api.call("PATCH", "/config", "{\"ttl\": 41}").body())
+                    .as("a body that arrives during the lookup of the members")
+                    .contains("\"ttl\": 41");
             api.node.snapshot = Nodes.with(Nodes.leader(), java.util.Optional.empty());
             assertThat(api.call("POST", "/reload", null).status()).isEqualTo(403);
             assertThat(api.call("POST", "/failsafe", "{\"name\": \"n1\"}").status())

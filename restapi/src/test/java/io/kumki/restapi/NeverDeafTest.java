@@ -215,6 +215,27 @@ class NeverDeafTest {
     }
 
     @Test
+    void aClientThatReadsNoAnswersGetsNoMore() throws Exception {
+        byte[] request =
+                "GET /openapi.yaml HTTP/1.1\r\nHost: x\r\n\r\n".getBytes(StandardCharsets.US_ASCII);
+        try (Api api = Api.start();
+                Socket socket = new Socket()) {
+            socket.setReceiveBufferSize(4096);
+            socket.setTcpNoDelay(true);
+            socket.connect(
+                    new InetSocketAddress(InetAddress.getLoopbackAddress(), api.server.port()));
+            for (int i = 0; i < 300; i++) {
+                socket.getOutputStream().write(request);
+                api.get("/liveness"); // so that each request arrives alone
+            }
+            socket.getOutputStream()
+                    .write("POST /reload HTTP/1.1\r\n\r\n".getBytes(StandardCharsets.US_ASCII));
+            assertThat(api.get("/liveness").status()).isEqualTo(200);
+            assertThat(api.node.asked).as("the request behind the unread answers").isEmpty();
+        }
+    }
+
+    @Test
     void aFewRequestsMayBeSentAtOnce() {
         try (Api api = Api.start()) {
             String request = "HEAD /primary HTTP/1.1\r\nHost: x\r\n\r\n";

@@ -3,9 +3,11 @@ package io.kumki.restapi;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.kumki.restapi.Api.Reply;
+import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.OptionalLong;
 import java.util.TreeMap;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
@@ -107,6 +109,69 @@ class RoutingTest {
         assertThat(api.raw("GET /replica HTTP/1.0\r\n\r\n"))
                 .startsWith("HTTP/1.0 503 Service Unavailable\r\n")
                 .contains("\"state\": \"running\"");
+    }
+
+    @ParameterizedTest
+    @CsvSource({
+        "GET /primary, 200",
+        "GET //patroni, 200",
+        "GET patroni, 200",
+        "OPTIONS *, 503",
+        "GET http://n1:8008/primary?a=b, 200",
+        "GET /primary?%=%, 200",
+        "GET /%zz, 503",
+        "GET /config/%zz, 400",
+        "GET /configx, 503",
+        "POST /primary/../reload, 501",
+        "POST /%72eload, 501"
+    })
+    void handWrittenRequestsNeedNoHostAndPathsAreTakenLiterally(String line, int status) {
+        assertThat(api.raw(line + " HTTP/1.1\r\nConnection: close\r\n\r\n"))
+                .startsWith("HTTP/1.1 " + status);
+    }
+
+    @ParameterizedTest
+    @ValueSource(
+            strings = {"application/x-www-form-urlencoded", "multipart/form-data", "text/plain"})
+    void aBodyIsJsonWhateverItsContentType(String type) {
+        String value = "cp %p /a/%f && x=" + "y".repeat(20_000);
+        Reply reply =
+                api.call("PATCH", "/config", "{\"note\": \"" + value + "\"}", "Content-Type", type);
+        assertThat(reply.status()).isEqualTo(200);
+        assertThat(reply.body()).contains(value);
+    }
+
+    @Test
+    void aClientThatExpectsContinueGetsItOnce() {
+        String request =
+"""
+PATCH /config HTTP/1.1
+Expect: 100-continue
+Connection: close
+Content-Length: 11
+
+{"ttl": 40}\
+""";
+        assertThat(api.raw(request.replace("\n", "\r\n")))
+                .containsOnlyOnce("100 Continue")
+                .contains("HTTP/1.1 200 OK");
+    }
+
+    @Test
+    void aCachedStatusDoesNotOutliveTheLease() {
+        try (Api own = Api.start()) {
+            long hour = Duration.ofHours(1).toNanos();
+            own.node.snapshot =
+                    Nodes.with(
+                            Nodes.leader(),
+                            new NodeSnapshot.Leadership(
+                                    OptionalLong.of(own.node.nowNanos() + hour)));
+            assertThat(own.get("/primary").status()).isEqualTo(200);
+            assertThat(own.get("/primary").status()).isEqualTo(200);
+            assertThat(own.meter.prepared()).isEqualTo(1);
+            own.node.clockOffset.addAndGet(hour);
+            assertThat(own.get("/primary").status()).isEqualTo(503);
+        }
     }
 
     @Test

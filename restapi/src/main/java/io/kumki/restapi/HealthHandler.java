@@ -1,0 +1,53 @@
+package io.kumki.restapi;
+
+import static io.kumki.restapi.LenientRequest.pathOf;
+import static io.kumki.restapi.LenientRequest.queryOf;
+
+import io.vertx.core.Future;
+import io.vertx.core.http.HttpMethod;
+import io.vertx.core.http.HttpServerRequest;
+import java.util.Optional;
+
+/** Answers the health checks of load balancers from the latest snapshot. */
+final class HealthHandler {
+
+    private final NodeView view;
+    private final StatusBody body;
+    private final ReplayWaiters waiters;
+
+    HealthHandler(NodeView view, StatusBody body, ReplayWaiters waiters) {
+        this.view = view;
+        this.body = body;
+        this.waiters = waiters;
+    }
+
+    /** Completes at once, unless the request asks to wait until a WAL position is replayed. */
+    Future<Answer> check(HttpServerRequest request) {
+        Answer now = current(request);
+        Optional<ReadYourWrites> position =
+                ReadYourWrites.asked(queryOf(request)) && Probes.forReading(pathOf(request))
+                        ? ReadYourWrites.parse(queryOf(request))
+                        : Optional.empty();
+        if (position.isEmpty() || now.status() != 200) {
+            return Future.succeededFuture(now);
+        }
+        return waiters.await(position.get(), request.response())
+                .map(reached -> reached ? current(request) : answer(request, probes(), 503));
+    }
+
+    private Answer current(HttpServerRequest request) {
+        Probes probes = probes();
+        boolean healthy = probes.healthy(pathOf(request), Query.parse(queryOf(request)));
+        return answer(request, probes, healthy ? 200 : 503);
+    }
+
+    private Answer answer(HttpServerRequest request, Probes probes, int status) {
+        return request.method().equals(HttpMethod.GET)
+                ? Answer.json(status, body.of(probes))
+                : new Answer.Bare(status);
+    }
+
+    private Probes probes() {
+        return new Probes(view.snapshot(), view.nowNanos());
+    }
+}
