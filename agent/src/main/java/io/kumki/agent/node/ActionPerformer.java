@@ -22,13 +22,12 @@ import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.SortedMap;
 import java.util.TreeMap;
-import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
-import java.util.function.IntConsumer;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
+import org.slf4j.event.Level;
 
 /** Carries out one action; each is one port call. */
 final class ActionPerformer {
@@ -47,11 +46,11 @@ final class ActionPerformer {
     private final OperationRunner operations;
     private final CommandDesk commands;
     private final Consumer<Action.Exit> onExit;
-    private final IntConsumer onCheckpoint;
+    private final Runnable wake;
     private final Peers peers;
     private final FailsafePromise promise;
-    private final BooleanSupplier paused;
-    private final Consumer<SortedMap<MemberName, Lsn>> onPositions;
+    private final NameWatch names;
+    private final Knowledge knowledge;
     private boolean checkpointRuns;
     private boolean slotsAreChanging;
     private boolean replayIsResuming;
@@ -78,29 +77,59 @@ final class ActionPerformer {
     private static final Outcome DONE = new Outcome.Done();
 
     ActionPerformer(
-            MemberName self,
-            LoopParts parts,
-            LeaseKeeper lease,
-            OperationRunner operations,
-            CommandDesk commands,
-            FailsafePromise promise,
-            BooleanSupplier paused,
-            Consumer<SortedMap<MemberName, Lsn>> onPositions,
-            IntConsumer onCheckpoint) {
+            MemberName self, LoopParts parts, Commitments own, Knowledge knowledge, Runnable wake) {
         this.self = self;
         this.clock = parts.clock();
         this.store = parts.store();
         this.server = parts.server();
         this.config = parts.config();
         this.onExit = parts.onExit();
-        this.lease = lease;
-        this.operations = operations;
-        this.commands = commands;
-        this.onCheckpoint = onCheckpoint;
         this.peers = parts.peers();
-        this.promise = promise;
-        this.paused = paused;
-        this.onPositions = onPositions;
+        this.lease = own.lease();
+        this.names = own.names();
+        this.operations = own.operations();
+        this.commands = own.commands();
+        this.promise = own.promise();
+        this.knowledge = knowledge;
+        this.wake = wake;
+    }
+
+    /** Tries each action of the upkeep in order, until etcd stops answering. */
+    Future<Void> keepUp(Situation s, List<Action> actions) {
+        if (actions.isEmpty()) {
+            return Future.succeededFuture();
+        }
+        Action action = actions.getFirst();
+        if (action instanceof Action.PublishFailsafe(var members)) {
+            knowledge.failsafeWriteSent(members);
+        }
+        return perform(action, s)
+                .compose(outcome -> {
+                    if (outcome instanceof Outcome.StoreSilent) {
+                        upkeepAborted(action, outcome);
+                        return Future.succeededFuture();
+                    }
+                    if (action instanceof Action.PublishMember && outcome instanceof Outcome.Done) {
+                        names.published();
+                    }
+                    if (action instanceof Action.SetSyncNames
+                            && outcome instanceof Outcome.Refused) {
+                        knowledge.syncNamesRefused();
+                    }
+                    return keepUp(s, actions.subList(1, actions.size()));
+                });
+    }
+
+    private void upkeepAborted(Action action, Outcome outcome) {
+        if (action instanceof Action.WriteSync(_, long revision)) {
+            knowledge.syncWriteUnanswered(revision);
+        }
+        // an agent that ends closes its connection itself
+        LOG.atLevel(commands.endsAgent() ? Level.DEBUG : Level.WARN)
+                .addKeyValue("member", self)
+                .addKeyValue("action", action.getClass().getSimpleName())
+                .addKeyValue("error", outcome.text())
+                .log("etcd stopped answering, so the rest of this loop iteration is skipped");
     }
 
     Future<Outcome> perform(Action action, Situation s) {
@@ -217,7 +246,7 @@ final class ActionPerformer {
             return Optional::empty;
         }
         return () ->
-                operation instanceof Operation.Restart && paused.getAsBoolean()
+                operation instanceof Operation.Restart && knowledge.settings().pause()
                         ? Optional.empty()
                         : lease.unproven(clock.nanos());
     }
@@ -283,7 +312,7 @@ final class ActionPerformer {
         if (!lease.keep(sent, promised, clock.nanos())) {
             return new Outcome.Refused("they agreed after the lease had ended");
         }
-        onPositions.accept(positions);
+        knowledge.positionsReported(positions);
         return DONE;
     }
 
@@ -314,7 +343,10 @@ final class ActionPerformer {
                 .onComplete(result -> {
                     checkpointRuns = false;
                     if (result.succeeded() && result.result()) {
-                        onCheckpoint.accept(timeline);
+                        clock.execute(() -> {
+                            knowledge.checkpointed(timeline);
+                            wake.run();
+                        });
                     } else {
                         LOG.atWarn()
                                 .addKeyValue("timeline", timeline)

@@ -108,7 +108,7 @@ public final class Agent {
         this.loop = new HaLoop(parts);
         keepCrashes();
         keepLeases();
-        this.loop.onTurnEnded(() -> manager.turned(loop.snapshot(), ending));
+        loop.accompany(_ -> manager.turned(loop.snapshot(), ending));
     }
 
     private static ClientSSLOptions peerTls(NodeConfig node) throws RefusedConfigException {
@@ -344,7 +344,7 @@ public final class Agent {
         RestServer.start(
                         vertx,
                         Mapping.rest(node.rest()),
-                        new AgentView(loop, clock, server::walPosition),
+                        new AgentView(loop.publisher(), clock, server::walPosition),
                         new AgentControl(loop, parts, this::reload))
                 .onSuccess(opened -> {
                     if (ending) {
@@ -364,7 +364,7 @@ public final class Agent {
                                     clock,
                                     nanos -> {
                                         loop.lagged(nanos);
-                                        loop.tellProgress();
+                                        loop.publisher().reportProgress();
                                     });
                     loop.start();
                 })

@@ -16,32 +16,33 @@ import java.util.function.Supplier;
 /** Lets the REST API see the loop. */
 final class AgentView implements NodeView {
 
-    private final HaLoop loop;
+    private final NodePublisher publisher;
     private final LoopClock clock;
     private final Supplier<Future<Optional<Lsn>>> walPosition;
 
     /**
      * @param walPosition asks the server, on threads of its own
      */
-    AgentView(HaLoop loop, LoopClock clock, Supplier<Future<Optional<Lsn>>> walPosition) {
-        this.loop = loop;
+    AgentView(
+            NodePublisher publisher, LoopClock clock, Supplier<Future<Optional<Lsn>>> walPosition) {
+        this.publisher = publisher;
         this.clock = clock;
         this.walPosition = walPosition;
     }
 
     @Override
     public NodeSnapshot snapshot() {
-        return loop.snapshot();
+        return publisher.snapshot();
     }
 
     @Override
     public Future<NodeSnapshot> fresh(Duration maxAge) {
-        Optional<NodeSnapshot> recent = loop.recent(maxAge);
+        Optional<NodeSnapshot> recent = publisher.recent(maxAge);
         if (recent.isPresent()) {
             return Future.succeededFuture(recent.get()); // the loop isn't disturbed for it
         }
         Promise<NodeSnapshot> promise = Promise.promise();
-        clock.execute(() -> loop.fresh(maxAge).onComplete(promise));
+        clock.execute(() -> publisher.fresh(maxAge).onComplete(promise));
         return promise.future();
     }
 
@@ -57,16 +58,16 @@ final class AgentView implements NodeView {
 
     @Override
     public List<DecisionEntry> decisions() {
-        return loop.decisions();
+        return publisher.decisions();
     }
 
     @Override
     public EventJournal events() {
-        return loop.events();
+        return publisher.events();
     }
 
     @Override
     public LoopMetrics loopMetrics() {
-        return loop.metrics();
+        return publisher.metrics();
     }
 }

@@ -3,12 +3,16 @@ package io.kumki.agent.node;
 import io.kumki.dcs.cluster.Leadership;
 import io.kumki.dcs.cluster.MemberName;
 import io.kumki.restapi.Histogram;
+import io.kumki.restapi.LoopMetrics;
 import io.kumki.restapi.LoopTimings;
+import io.kumki.restapi.WatchdogMetrics;
 import io.vertx.core.Future;
 import java.util.Collections;
+import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.SortedMap;
 import java.util.TreeMap;
+import java.util.concurrent.atomic.AtomicLong;
 
 /**
  * Measures the loop: turns, the store, leases, changes of leader. Told on the loop's context, read
@@ -34,6 +38,10 @@ final class LoopMeter {
     private final SortedMap<String, Histogram> store = new TreeMap<>();
     private final SortedMap<String, Histogram> phases = new TreeMap<>();
 
+    private final AtomicLong turnCount = new AtomicLong();
+    private final AtomicLong storeFailures = new AtomicLong();
+    private volatile long lastTurnNanos;
+    private volatile OptionalLong leaseLeftAtRenewal = OptionalLong.empty();
     private volatile OptionalLong renewedNanos = OptionalLong.empty();
     private OptionalLong ledNanos = OptionalLong.empty();
     private OptionalLong vacantNanos = OptionalLong.empty();
@@ -54,7 +62,13 @@ final class LoopMeter {
     }
 
     void turned(long nanos) {
+        turnCount.incrementAndGet();
+        lastTurnNanos = nanos;
         turns.record(nanos);
+    }
+
+    void storeFailed() {
+        storeFailures.incrementAndGet();
     }
 
     /** Measures a request to the store until its answer, or until it isn't waited for any more. */
@@ -73,6 +87,7 @@ final class LoopMeter {
 
     /** A leader is about to renew, with so much of its lease left. */
     void renews(long leaseLeftNanos) {
+        leaseLeftAtRenewal = OptionalLong.of(leaseLeftNanos);
         leaseBudget.record(leaseLeftNanos);
     }
 
@@ -144,6 +159,21 @@ final class LoopMeter {
         vacantNanos = OptionalLong.empty();
         elected = false;
         promoted = false;
+    }
+
+    LoopMetrics metrics(
+            SortedMap<String, Long> byRule,
+            SortedMap<String, Boolean> slotsReady,
+            Optional<WatchdogMetrics> watchdog) {
+        return new LoopMetrics(
+                turnCount.get(),
+                lastTurnNanos,
+                byRule,
+                storeFailures.get(),
+                leaseLeftAtRenewal,
+                slotsReady,
+                watchdog,
+                timings());
     }
 
     LoopTimings timings() {

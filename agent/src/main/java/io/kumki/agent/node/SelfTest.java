@@ -128,7 +128,7 @@ final class SelfTest {
             RestServer.start(
                             vertx,
                             RestConfig.of("127.0.0.1", 0),
-                            new AgentView(loop, clock, server::walPosition),
+                            new AgentView(loop.publisher(), clock, server::walPosition),
                             new AgentControl(loop, parts, () -> {}))
                     .compose(rest -> {
                         loop.start();

@@ -60,7 +60,11 @@ class ActionPerformerTest {
         LoopParts parts =
                 new LoopParts(
                         "main",
-                        answering(ConfigurationSource.class, Map.of()),
+                        answering(
+                                ConfigurationSource.class,
+                                Map.of(
+                                        "initialSettings",
+                                        ClusterSettings.of(Map.of("pause", paused)))),
                         answering(ClusterStore.class, Map.of()),
                         server,
                         answering(Peers.class, Map.of()),
@@ -68,17 +72,17 @@ class ActionPerformerTest {
                         new Now(),
                         s -> Decision.of("none", "", s.memory()),
                         _ -> {});
-        return new ActionPerformer(
-                ME,
-                parts,
-                new LeaseKeeper(parts.store(), ME),
-                new OperationRunner(
-                        parts.server(), parts.config(), parts.clock(), () -> {}, (_, _) -> {}),
-                new CommandDesk(),
-                new FailsafePromise(),
-                () -> paused,
-                _ -> {},
-                _ -> {});
+        Commitments own =
+                Commitments.none(
+                        ME,
+                        parts.store(),
+                        new OperationRunner(
+                                parts.server(),
+                                parts.config(),
+                                parts.clock(),
+                                () -> {},
+                                (_, _) -> {}));
+        return new ActionPerformer(ME, parts, own, new Knowledge(parts, own), () -> {});
     }
 
     private record Now() implements LoopClock {

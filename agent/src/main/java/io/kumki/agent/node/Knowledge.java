@@ -1,0 +1,225 @@
+package io.kumki.agent.node;
+
+import io.kumki.agent.ha.Aftermath;
+import io.kumki.agent.ha.Crashes;
+import io.kumki.agent.ha.Following;
+import io.kumki.agent.ha.LocalServer;
+import io.kumki.agent.ha.Memory;
+import io.kumki.agent.ha.OperationOutcome;
+import io.kumki.agent.ha.PeerAnswer;
+import io.kumki.agent.ha.Self;
+import io.kumki.agent.ha.Situation;
+import io.kumki.agent.ha.StandbyTarget;
+import io.kumki.dcs.cluster.ClusterSettings;
+import io.kumki.dcs.cluster.ClusterView;
+import io.kumki.dcs.cluster.Leadership;
+import io.kumki.dcs.cluster.Lsn;
+import io.kumki.dcs.cluster.Member;
+import io.kumki.dcs.cluster.MemberName;
+import java.util.Optional;
+import java.util.OptionalLong;
+import java.util.SortedMap;
+import java.util.TreeMap;
+
+/**
+ * The one owner of what this node has learned: the cluster, its settings, the local server, and the
+ * rules' memory. These facts change only through the named events below, on the loop's context.
+ */
+final class Knowledge {
+
+    private final LoopParts parts;
+    private final LoopClock clock;
+    private final Commitments own;
+
+    private ClusterView view = ClusterView.EMPTY.silent();
+    private volatile Optional<NodeBoard.LastGood> lastGood = Optional.empty();
+    private volatile ClusterSettings settings;
+    private LocalServer server =
+            new LocalServer(
+                    new LocalServer.DataDirectory.Unreadable("not looked at yet"),
+                    LocalServer.Postmaster.RUNNING,
+                    Optional.empty(),
+                    new TreeMap<>());
+    private boolean serverIsStale = true;
+    private StandbyTarget comparedTarget = StandbyTarget.NOBODY;
+    private boolean followsTarget = true;
+    private Memory memory = Memory.FRESH;
+    private int checkpointedTimeline;
+
+    Knowledge(LoopParts parts, Commitments own) {
+        this.parts = parts;
+        this.clock = parts.clock();
+        this.own = own;
+        this.settings = parts.config().initialSettings();
+    }
+
+    /** All facts at this moment. */
+    Situation now() {
+        return situation(Optional.empty());
+    }
+
+    /** All facts at this moment, with what other members have just answered. */
+    Situation with(SortedMap<MemberName, PeerAnswer> answers) {
+        return situation(Optional.of(answers));
+    }
+
+    private Situation situation(Optional<SortedMap<MemberName, PeerAnswer>> peers) {
+        Self self =
+                parts.config()
+                        .self(parts.server().canRewind())
+                        .withUnfit(parts.guard().missing(), parts.guard().unguarded())
+                        .withNamesake(own.names().other());
+        Situation s = situation(self, peers);
+        return !followsTarget && Following.target(s).equals(comparedTarget)
+                ? s.withFollowsTarget(false)
+                : s;
+    }
+
+    private Situation situation(Self self, Optional<SortedMap<MemberName, PeerAnswer>> peers) {
+        long now = clock.nanos();
+        OptionalLong promised = own.promise().until(now);
+        Memory known =
+                promised.isPresent() ? memory.leavingLeadUntil(promised.getAsLong()) : memory;
+        return new Situation(
+                self,
+                view,
+                settings,
+                server.withSlotsReady(parts.server().slotsReady()),
+                true,
+                own.lease().facts().withResetAt(parts.guard().resetAtNanos()),
+                own.operations().ongoing(),
+                own.commands().waiting(),
+                peers,
+                known,
+                now,
+                clock.wall());
+    }
+
+    ClusterView view() {
+        return view;
+    }
+
+    /** The last answer of etcd; empty before the first. On any thread. */
+    Optional<NodeBoard.LastGood> lastGood() {
+        return lastGood;
+    }
+
+    /** On any thread. */
+    ClusterSettings settings() {
+        return settings;
+    }
+
+    LocalServer server() {
+        return server;
+    }
+
+    /** Whether an operation has ended since the server was last observed. */
+    boolean serverIsStale() {
+        return serverIsStale;
+    }
+
+    boolean dataIsOfThisCluster() {
+        return ownIdentifier().isPresent() && ownIdentifier().equals(view.systemIdentifier());
+    }
+
+    boolean dataIsOfAnotherCluster() {
+        return ownIdentifier().isPresent()
+                && view.systemIdentifier().isPresent()
+                && !dataIsOfThisCluster();
+    }
+
+    private Optional<String> ownIdentifier() {
+        return server.control().map(LocalServer.ControlData::systemIdentifier);
+    }
+
+    void etcdAnswered(ClusterView fresh) {
+        view = own.promise().complete(fresh, clock.nanos());
+        lastGood = Optional.of(new NodeBoard.LastGood(fresh, clock.nanos(), clock.wall()));
+    }
+
+    void etcdFellSilent() {
+        view = own.promise().complete(view.silent(), clock.nanos());
+    }
+
+    void settingsChanged(ClusterSettings accepted) {
+        settings = accepted;
+    }
+
+    /** The last view no longer proves which member leads. */
+    void leadInDoubt(String why) {
+        view = view.unreachable(why);
+    }
+
+    /** Another agent holds the leader key under this member's name. */
+    void namesakeLeads(long leaseId) {
+        view = view.withLeadership(new Leadership.Namesake(leaseId));
+    }
+
+    void leaderKeyReleased() {
+        view = view.withLeadership(new Leadership.Vacant());
+    }
+
+    /**
+     * The write may or may not be applied, so old and new members both count until the next read.
+     */
+    void failsafeWriteSent(SortedMap<MemberName, String> members) {
+        SortedMap<MemberName, String> either =
+                new TreeMap<>(view.failsafe().orElse(new TreeMap<>()));
+        either.putAll(members);
+        view = view.withFailsafe(either);
+    }
+
+    /** Members reported their WAL positions directly, while etcd is silent. */
+    void positionsReported(SortedMap<MemberName, Lsn> positions) {
+        SortedMap<MemberName, Member> members = new TreeMap<>(view.members());
+        positions.forEach(
+                (name, lsn) -> members.computeIfPresent(name, (_, member) -> member.at(lsn)));
+        view = view.withMembers(members);
+    }
+
+    void serverObserved(LocalServer observed) {
+        server = observed;
+        serverIsStale = false;
+    }
+
+    void targetCompared(StandbyTarget target, boolean follows) {
+        comparedTarget = target;
+        followsTarget = follows;
+    }
+
+    /** A decision or the upkeep has produced the memory for the next turn. */
+    void remember(Memory next) {
+        memory = next;
+    }
+
+    void crashesInherited(Crashes crashes) {
+        memory = memory.withCrashes(crashes);
+    }
+
+    void syncWriteUnanswered(long revision) {
+        memory = memory.withSyncUnanswered(revision);
+    }
+
+    void syncNamesRefused() {
+        memory = memory.withSyncNamesUnknown();
+    }
+
+    /** Only between turns: a decision in progress would overwrite the memory. */
+    void operationEnded(Situation.Ongoing ended, OperationOutcome outcome) {
+        memory = Aftermath.of(memory, ended, outcome, settings.timing().ttl(), clock.nanos());
+        server = server.unseenSince(ended.operation());
+        serverIsStale = true;
+    }
+
+    /** At any time; the rules see it from the next turn on. */
+    void checkpointed(int timeline) {
+        checkpointedTimeline = timeline;
+    }
+
+    void turnBegins() {
+        if (checkpointedTimeline != 0) {
+            memory = memory.withCheckpointedTimeline(checkpointedTimeline);
+            checkpointedTimeline = 0;
+        }
+    }
+}

@@ -1,0 +1,91 @@
+package io.kumki.agent.node;
+
+import io.kumki.agent.ha.Following;
+import io.kumki.agent.ha.LocalServer;
+import io.kumki.agent.ha.Memory;
+import io.kumki.agent.ha.StandbyTarget;
+import io.vertx.core.Future;
+import java.time.Duration;
+import java.util.Optional;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/** Observes the local server within a time limit and reports to {@link Knowledge}. */
+final class ServerLook {
+
+    private static final Logger LOG = LoggerFactory.getLogger(ServerLook.class);
+
+    /** The queries themselves have a limit of two seconds. */
+    private static final Duration OBSERVE_LIMIT = Duration.ofMillis(2_500);
+
+    private final LoopParts parts;
+    private final LoopClock clock;
+    private final Knowledge knowledge;
+    private final OperationRunner operations;
+    private final Runnable afterLook;
+
+    ServerLook(
+            LoopParts parts, Knowledge knowledge, OperationRunner operations, Runnable afterLook) {
+        this.parts = parts;
+        this.clock = parts.clock();
+        this.knowledge = knowledge;
+        this.operations = operations;
+        this.afterLook = afterLook;
+    }
+
+    /** Never fails: a server that can't be observed is a server without an answer. */
+    Future<LocalServer> observe() {
+        return Within.limit(
+                        parts.server().observe(),
+                        OBSERVE_LIMIT,
+                        clock,
+                        () -> new IllegalStateException("the server can't be observed"))
+                .otherwise(failure -> {
+                    LOG.atWarn()
+                            .addKeyValue("member", knowledge.now().me())
+                            .addKeyValue("error", String.valueOf(failure.getMessage()))
+                            .log("the local server could not be observed");
+                    LocalServer server = knowledge.server();
+                    return new LocalServer(
+                                    server.data(),
+                                    server.postmaster(),
+                                    Optional.empty(),
+                                    server.pendingRestart())
+                            .withHealth(server.health())
+                            .withClientsHeldOff(server.clientsHeldOff());
+                })
+                .onSuccess(this::observed);
+    }
+
+    private void observed(LocalServer server) {
+        knowledge.serverObserved(server);
+        if (server.running()
+                && server.answer().isPresent()
+                && operations.ongoing().isEmpty()
+                && knowledge.now().memory().bootstrap() instanceof Memory.BootstrapStage.None) {
+            operations.adopted(server.primary());
+        }
+        afterLook.run();
+    }
+
+    /**
+     * Checks that a running standby follows the right server. Without an answer, it counts as
+     * right.
+     */
+    Future<Void> compareTarget() {
+        if (!knowledge.server().standby() || operations.ongoing().isPresent()) {
+            return Future.succeededFuture();
+        }
+        StandbyTarget target = Following.target(knowledge.now());
+        return Within.limit(
+                        parts.server().follows(target),
+                        OBSERVE_LIMIT,
+                        clock,
+                        () -> new IllegalStateException("the settings can't be read"))
+                .otherwise(true)
+                .map(follows -> {
+                    knowledge.targetCompared(target, follows);
+                    return null;
+                });
+    }
+}
