@@ -75,6 +75,15 @@ public interface NodeControl {
     /** Reads the local configuration again before the next turn. */
     void reload();
 
+    /**
+     * Takes a Citus worker's event; only the coordinator's leader acts on it. For {@code
+     * before_demote} it completes once the group's queries are held back, or after the event's
+     * timeout. Never fails.
+     */
+    default Future<Void> citusEvent(CitusEvent event) {
+        return Future.succeededFuture();
+    }
+
     /** The failsafe key as last read. */
     Optional<SortedMap<MemberName, String>> failsafeMembers();
 

@@ -33,6 +33,11 @@ public interface NodeView {
     /** The monotonic clock that the deadlines of {@link NodeSnapshot} are on. */
     long nowNanos();
 
+    /** Empty on a node without a {@code citus} section. */
+    default Optional<CitusStatus> citus() {
+        return Optional.empty();
+    }
+
     /** The newest decisions first, at most 100. */
     List<DecisionEntry> decisions();
 
