@@ -3,10 +3,14 @@
 # heredocs, mounts or links), so that old builders read it. docs/container.md says how to use it.
 ARG BASE=debian:trixie-slim
 
-# A wrong pair of base and version is told before anything is built. It needs a JDK 25 and the version among BASE's packages:
+# A missing package is reported before anything is built. The build needs a JDK 25 and the version among BASE's packages:
 # debian:trixie-slim with 17, debian:forky-slim with 18.
 FROM ${BASE} AS base
 ARG PG_MAJOR=17
+# Each becomes the package postgresql-PG_MAJOR-NAME.
+ARG EXTENSIONS="cron pgaudit pgvector"
+# Such as postgresql-17-citus-13.0. Debian has none, so BASE must have a package source with it.
+ARG CITUS_PACKAGE=
 RUN set -eu; \
     apt-get -qq update; \
     for package in "postgresql-$PG_MAJOR" openjdk-25-jdk-headless; do \
@@ -16,8 +20,25 @@ RUN set -eu; \
             exit 1; \
         fi; \
     done; \
+    if [ -n "$CITUS_PACKAGE" ] && [ -z "$(apt-cache show "$CITUS_PACKAGE" 2>/dev/null)" ]; then \
+        echo "ERROR: CITUS_PACKAGE=$CITUS_PACKAGE: the package sources of this base image don't have it. Debian has no Citus:" \
+            "set BASE to an image with the package source of Citus; see docs/container.md" >&2; \
+        exit 1; \
+    fi; \
+    for name in $EXTENSIONS; do \
+        if [ -z "$(apt-cache show "postgresql-$PG_MAJOR-$name" 2>/dev/null)" ]; then \
+            echo "ERROR: this base image has no package postgresql-$PG_MAJOR-$name: correct the build argument EXTENSIONS" >&2; \
+            exit 1; \
+        fi; \
+    done; \
     apt-get clean; \
     rm -rf /var/lib/apt/lists/*
+
+FROM base AS sources
+ARG STAGE=build
+LABEL io.kumki.stage=$STAGE
+COPY . /src
+RUN rm -r /src/packaging/image
 
 FROM base AS build
 # Whose images these are: tools/run-containers clears away old ones of its own.
@@ -31,11 +52,13 @@ RUN set -eux; \
     apt-get clean; \
     rm -rf /var/lib/apt/lists/*
 # A Java of only the modules we need: a tenth of the package's size. Its path says 25, so that lib/find-java finds it.
+# The class archive for heaps above 32 GB is never used.
 RUN set -eux; \
     jdk=$(echo /usr/lib/jvm/java-25-openjdk-*); \
     "$jdk/bin/jlink" --output /opt/java-25 --strip-java-debug-attributes --no-header-files --no-man-pages \
         --compress zip-0 --generate-cds-archive --add-modules \
         java.base,java.logging,java.management,java.naming,java.net.http,java.security.jgss,java.security.sasl,java.sql,java.transaction.xa,java.xml,jdk.management,jdk.naming.dns,jdk.unsupported; \
+    rm -f /opt/java-25/lib/server/classes_nocoops*.jsa; \
     ln -s "$jdk" /opt/jdk
 ENV JAVA_HOME=/opt/jdk
 # A distribution that was made before (tools/make-distribution), its place in the context: for CI, which has just tested its jars.
@@ -58,7 +81,8 @@ COPY agent/pom.xml agent/
 COPY ctl/pom.xml ctl/
 COPY image/pom.xml image/
 RUN [ -n "$DISTRIBUTION" ] || mvn -B -ntp -q -Dquick -DskipTests -Pdistribution -Ddistribution.lib=/tmp/lib -pl agent,ctl -am package
-COPY . .
+# Without packaging/image, so that a changed entry point doesn't run Maven again.
+COPY --from=sources /src .
 # The class archives name path, size and time of each jar: they are made where the jars will be, with the Java that will
 # run them, and all jars get one time, so that a layer taken from the cache still fits.
 RUN set -eux; \
@@ -72,26 +96,39 @@ RUN set -eux; \
 
 FROM base
 ARG PG_MAJOR=17
+ARG EXTENSIONS="cron pgaudit pgvector"
+ARG CITUS_PACKAGE=
+ARG LOCALES=en_US
 ARG POSTGRES_UID=999
 ARG POSTGRES_GID=999
 # The user comes before the package, which would take the next free number. The package would also create a cluster.
+# A new volume gets owner and mode of the directory that it covers. The modes with the sticky bit allow "docker run --user".
 RUN set -eux; \
     groupadd --system --gid "$POSTGRES_GID" postgres; \
     useradd --system --uid "$POSTGRES_UID" --gid postgres --home-dir /var/lib/postgresql --shell /bin/bash postgres; \
     mkdir -p /etc/postgresql-common /usr/share/man/man1 /usr/share/man/man7; \
     echo 'create_main_cluster = false' >/etc/postgresql-common/createcluster.conf; \
     apt-get update; \
-    DEBIAN_FRONTEND=noninteractive apt-get install -y --no-install-recommends "postgresql-$PG_MAJOR" tini; \
+    DEBIAN_FRONTEND=noninteractive apt-get install -y --no-install-recommends "postgresql-$PG_MAJOR" \
+        tini locales libnss-wrapper openssl zstd pgbackrest $CITUS_PACKAGE \
+        $(for name in $EXTENSIONS; do echo "postgresql-$PG_MAJOR-$name"; done); \
+    for name in $LOCALES; do localedef -i "$name" -c -f UTF-8 "$name.UTF-8"; done; \
     apt-get clean; \
     rm -rf /var/lib/apt/lists/* /var/log/*.log /var/log/apt/* /var/cache/debconf/*-old; \
     rm -rf /var/lib/postgresql; \
-    install -d -o postgres -g postgres -m 0700 /var/lib/postgresql
+    install -d -o postgres -g postgres -m 1777 /var/lib/postgresql /var/run/postgresql; \
+    install -d -o postgres -g postgres -m 0700 /var/lib/postgresql/data; \
+    mkdir /docker-entrypoint-initdb.d
 COPY --from=build /opt/java-25 /opt/java-25
 COPY --from=build /opt/kumki /opt/kumki
-COPY packaging/image/kumki.yml /etc/kumki/kumki.yml
-COPY packaging/image/entrypoint /opt/kumki/image/
 COPY --from=build /opt/own /opt/kumki
-RUN ln -s /opt/kumki/bin/kumki /opt/kumki/bin/kumkictl /usr/local/bin/
+RUN set -eu; \
+    ln -s /opt/kumki/bin/kumki /opt/kumki/bin/kumkictl /opt/kumki/image/healthcheck.sh /usr/local/bin/; \
+    for name in psql pg_dump pg_dumpall pg_restore pg_isready createdb dropdb createuser vacuumdb; do \
+        ln -s /opt/kumki/image/client "/usr/local/bin/$name"; \
+    done
+COPY packaging/image/kumki.yml /etc/kumki/kumki.yml
+COPY packaging/image/entrypoint packaging/image/first-start packaging/image/client packaging/image/healthcheck.sh /opt/kumki/image/
 ENV PATH=/usr/local/bin:/usr/lib/postgresql/${PG_MAJOR}/bin:/usr/sbin:/usr/bin:/sbin:/bin \
     JAVA_HOME=/opt/java-25 \
     LANG=C.UTF-8 \
@@ -104,7 +141,7 @@ USER postgres
 VOLUME /var/lib/postgresql
 EXPOSE 5432 8008
 STOPSIGNAL SIGTERM
-# Until its first success a failure says nothing: a first copy of the leader may take hours, and is no illness.
+# Failures don't count until the first success, because the first base backup may take hours.
 HEALTHCHECK --interval=5s --timeout=3s --start-period=24h --retries=3 CMD ["kumki", "healthcheck", "postgresql"]
 ENTRYPOINT ["/usr/bin/tini", "--", "/opt/kumki/image/entrypoint"]
 CMD ["kumki", "/etc/kumki/kumki.yml"]

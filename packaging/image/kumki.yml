@@ -1,5 +1,5 @@
-# The image's own configuration: what no variable can say. KUMKI_* and PATRONI_* variables lie over it (docs/container.md lists
-# the ones a node needs); mount another file here to replace it.
+# The image's own configuration: variables override it (docs/container.md).
+# Mount another file here to replace it.
 restapi:
   listen: 0.0.0.0:8008
 bootstrap:
@@ -23,6 +23,7 @@ postgresql:
       username: postgres
     replication:
       username: replicator
+  # While these three lines are unchanged, the agent adapts them to the access variables.
   pg_hba:
     - local all all peer
     - host all all all scram-sha-256

@@ -8,6 +8,7 @@ import io.kumki.agent.config.Problem;
 import io.kumki.agent.config.RefusedConfigException;
 import io.kumki.agent.config.ResultingConfig;
 import io.kumki.agent.config.StrictValidator;
+import io.kumki.agent.image.ImageConventions;
 import io.kumki.agent.node.AgentProcess;
 import io.kumki.dcs.logging.FieldLogging;
 import java.io.IOException;
@@ -87,7 +88,9 @@ public final class Main {
             if (options.contains("--self-test")) {
                 return AgentProcess.selfTest();
             }
-            LocalConfigLoader loader = new LocalConfigLoader(path, System.getenv());
+            LocalConfigLoader loader =
+                    new LocalConfigLoader(
+                            path, System.getenv(), new ImageConventions(System.getenv()));
             LocalConfig local = loader.load();
             warnings = local.warnings();
             if (options.contains("--validate-config")) {

@@ -9,7 +9,7 @@ import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /** The strict checks of addresses: can we listen there, can others reach us, does etcd answer. */
-final class AddressChecks {
+public final class AddressChecks {
 
     private static final Set<String> NOT_REACHABLE_BY_OTHERS =
             Set.of("127.0.0.1", "0.0.0.0", "*", "::1", "localhost");
@@ -56,7 +56,7 @@ final class AddressChecks {
     }
 
     /** Whether the text has the form of a network, an address or a host name. */
-    static boolean network(String entry) {
+    public static boolean network(String entry) {
         int slash = entry.indexOf('/');
         if (slash < 0) {
             return entry.matches("[^\\s\\[\\]/@,]+");

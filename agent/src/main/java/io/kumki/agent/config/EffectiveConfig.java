@@ -21,29 +21,34 @@ import org.jspecify.annotations.Nullable;
  * @param settings what steers the loop: only dynamic
  * @param dynamic the dynamic configuration taken over, its three times adjusted to their rule: what
  *     {@link DynamicConfigCache} keeps
- * @param warnings values that were replaced or left out, one sentence each
+ * @param findings values that were replaced or ignored
  */
 public record EffectiveConfig(
         PostgresConfig postgres,
         ClusterSettings settings,
         Map<String, @Nullable Object> dynamic,
-        List<String> warnings) {
+        List<ConfigWarning> findings) {
 
     public EffectiveConfig {
         dynamic = Section.of(dynamic).values();
-        warnings = List.copyOf(warnings);
+        findings = List.copyOf(findings);
     }
 
     /** The keys of which a wrong value refuses the configuration. */
     public static final List<String> REFUSABLE =
             List.of("ttl", "loop_wait", "retry_timeout", "postgresql");
 
-    /** How each warning about a server parameter begins. */
-    private static final String PARAMETER = "postgresql parameter ";
+    /** One sentence for each finding. */
+    public List<String> warnings() {
+        return findings.stream().map(ConfigWarning::text).toList();
+    }
 
     /** Those of the warnings that are about server parameters. */
     public List<String> parameterProblems() {
-        return warnings.stream().filter(warning -> warning.startsWith(PARAMETER)).toList();
+        return findings.stream()
+                .filter(ConfigWarning.Parameter.class::isInstance)
+                .map(ConfigWarning::text)
+                .toList();
     }
 
     /** See {@link #merge(NodeConfig, Map)}. */
@@ -69,16 +74,20 @@ public record EffectiveConfig(
         List<String> warnings = new ArrayList<>(SettingsCheck.findingsOfLoop(dynamic));
         Section section = Section.of(dynamic);
         ClusterSettings settings = ClusterSettings.of(dynamic);
+        ParameterMerge merged = new ParameterMerge(local, section.section("postgresql"));
+        SortedMap<String, String> parameters = merged.parameters();
+        parameters.putAll(forced(local, dynamic, settings));
         PostgresConfig postgres =
                 new PostgresMerge(
                                 local,
                                 section.section("postgresql"),
                                 settings.standbyCluster(),
-                                forced(local, dynamic, settings),
                                 warnings)
-                        .merge();
+                        .merge(parameters);
         Map<String, @Nullable Object> adjusted = withTiming(section, settings.timing(), warnings);
-        return new EffectiveConfig(postgres, settings, adjusted, warnings);
+        List<ConfigWarning> findings = new ArrayList<>(merged.warnings());
+        warnings.forEach(text -> findings.add(new ConfigWarning.General(text)));
+        return new EffectiveConfig(postgres, settings, adjusted, findings);
     }
 
     /**

@@ -103,6 +103,8 @@ final class EnvironmentVariables {
         }
         add(table, "RAFT_", "raft.", Conversion.TEXT, "SELF_ADDR BIND_ADDR DATA_DIR PASSWORD");
         add(table, "RAFT_", "raft.", Conversion.LIST, "PARTNER_ADDRS");
+        add(table, "WATCHDOG_", "watchdog.", Conversion.TEXT, "MODE DEVICE");
+        add(table, "WATCHDOG_", "watchdog.", Conversion.INTEGER, "SAFETY_MARGIN");
         add(table, "CITUS_", "citus.", Conversion.INTEGER, "GROUP");
         add(table, "CITUS_", "citus.", Conversion.TEXT, "DATABASE");
         return table;

@@ -16,8 +16,8 @@ import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What a container of the image knows about itself. It lies below files and variables: its name and
- * the addresses that it tells the others are its host name, with the ports that it listens on.
+ * Defaults in the container image, which files and variables override. The host name is the
+ * member's name and its published address.
  */
 final class ImageDefaults {
 
@@ -54,7 +54,7 @@ final class ImageDefaults {
         }
     }
 
-    /** The configuration with what nothing else says. */
+    /** Adds the defaults for keys that have no value. */
     LocalConfig under(LocalConfig written) {
         if (binDir.isEmpty()) {
             return written;
@@ -70,10 +70,50 @@ final class ImageDefaults {
         }
         List<Problem> problems = new ArrayList<>(written.problems());
         for (String role : List.of("superuser", "replication")) {
-            missingPassword(tree, role).ifPresent(problems::add);
+            if (!written.standalone()) {
+                missingPassword(tree, role).ifPresent(problems::add);
+            }
         }
         return new LocalConfig(
-                written.source(), tree, origins, problems, written.mistakes(), written.warnings());
+                written.source(),
+                tree,
+                origins,
+                problems,
+                written.mistakes(),
+                written.warnings(),
+                written.image());
+    }
+
+    /** In the image, problems name variables, and a server without etcd needs no {@code etcd3}. */
+    static List<Problem> adapt(List<Problem> problems, LocalConfig local) {
+        if (local.image().isEmpty()) {
+            return problems;
+        }
+        return problems.stream()
+                .filter(problem -> !(local.standalone() && problem.path().equals("etcd3")))
+                .map(problem ->
+                        new Problem(
+                                problem.path(),
+                                problem.shown(),
+                                problem.message() + hint(problem, local)))
+                .toList();
+    }
+
+    private static String hint(Problem problem, LocalConfig local) {
+        if (local.problems().contains(problem)) {
+            return "";
+        }
+        if (problem.path().equals("etcd3")) {
+            return " (variable KUMKI_ETCD3_HOSTS). For one server without etcd, remove all etcd settings and set PATRONI_ENABLE=false";
+        }
+        if (Section.at(local.tree(), problem.path()) != null) {
+            return " (from " + local.origin(problem.path()) + ")";
+        }
+        return EnvironmentVariables.FIXED.entrySet().stream()
+                .filter(entry -> entry.getValue().path().equals(problem.path()))
+                .map(entry -> " (variable KUMKI_" + entry.getKey() + ")")
+                .findFirst()
+                .orElse("");
     }
 
     /**

@@ -4,6 +4,7 @@ import java.util.Collections;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.SortedMap;
 import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
@@ -17,6 +18,7 @@ import org.jspecify.annotations.Nullable;
  * @param problems what can't be used at all
  * @param mistakes what a node runs with, although it can't be meant so
  * @param warnings what was ignored on the way, one sentence each
+ * @param image present in the container image
  */
 public record LocalConfig(
         String source,
@@ -24,7 +26,8 @@ public record LocalConfig(
         SortedMap<String, String> origins,
         List<Problem> problems,
         List<Problem> mistakes,
-        List<String> warnings) {
+        List<String> warnings,
+        Optional<ImageSetup> image) {
 
     // not the compact form: it loses the annotation on the map's values for other modules
     public LocalConfig(
@@ -33,7 +36,9 @@ public record LocalConfig(
             SortedMap<String, String> origins,
             List<Problem> problems,
             List<Problem> mistakes,
-            List<String> warnings) {
+            List<String> warnings,
+            Optional<ImageSetup> image) {
+        this.image = image;
         this.source = source;
         this.tree = Collections.unmodifiableMap(new LinkedHashMap<>(tree));
         this.origins = Collections.unmodifiableSortedMap(new TreeMap<>(origins));
@@ -44,11 +49,16 @@ public record LocalConfig(
 
     /** All of it from one source. */
     LocalConfig(String source, Map<String, @Nullable Object> tree, List<String> warnings) {
-        this(source, tree, new TreeMap<>(), List.of(), List.of(), warnings);
+        this(source, tree, new TreeMap<>(), List.of(), List.of(), warnings, Optional.empty());
+    }
+
+    /** Whether it is that of one server without etcd. */
+    boolean standalone() {
+        return image.filter(ImageSetup::standalone).isPresent();
     }
 
     /** The file or variable that set the value at a path. */
-    String origin(String path) {
+    public String origin(String path) {
         for (String part = path; ; part = part.substring(0, part.lastIndexOf('.'))) {
             String origin = origins.get(part);
             if (origin != null || part.lastIndexOf('.') < 0) {

@@ -1,5 +1,6 @@
 package io.kumki.agent.config;
 
+import io.kumki.dcs.environment.OwnVariables;
 import io.kumki.dcs.json.ConfigPatch;
 import java.io.IOException;
 import java.nio.charset.CharacterCodingException;
@@ -13,6 +14,7 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.stream.Stream;
@@ -31,13 +33,30 @@ public final class LocalConfigLoader {
     private final Optional<Path> path;
     private final Map<String, String> variables;
     private final ImageDefaults image;
+    private final Conventions conventions;
     private boolean hadFile;
+
+    /** Applies further variables, such as those that other container images use. */
+    @FunctionalInterface
+    public interface Conventions {
+        /**
+         * @param fixed paths that {@code KUMKI_} or {@code PATRONI_} variables have set
+         */
+        LocalConfig apply(LocalConfig written, Set<String> fixed);
+    }
 
     /**
      * @param path file or directory; one that doesn't exist is as if none was given
      * @param environment all variables of the process; others than ours are ignored
      */
     public LocalConfigLoader(Optional<Path> path, Map<String, String> environment) {
+        this(path, environment, (written, _) -> written);
+    }
+
+    /** As above, and applies {@code conventions} at each load. */
+    public LocalConfigLoader(
+            Optional<Path> path, Map<String, String> environment, Conventions conventions) {
+        this.conventions = conventions;
         this.path = path;
         this.variables = Map.copyOf(environment);
         this.image = new ImageDefaults(environment);
@@ -48,8 +67,8 @@ public final class LocalConfigLoader {
      *     configured at all; nothing else is checked here
      */
     public LocalConfig load() throws InvalidConfigException {
-        List<String> warnings = new ArrayList<>();
-        LocalConfig loaded = loadSources(warnings);
+        EnvironmentConfig environment = EnvironmentConfig.of(variables);
+        LocalConfig loaded = loadSources(environment);
         if (loaded.tree().isEmpty() && loaded.problems().isEmpty()) {
             Optional<String> absent = path.filter(file -> !Files.exists(file)).map(Path::toString);
             String source = absent.orElse(loaded.source());
@@ -60,16 +79,24 @@ public final class LocalConfigLoader {
                             + "Name a YAML file or a directory of them as argument, or set"
                             + " KUMKI_* or PATRONI_* variables");
         }
-        return image.under(loaded);
+        return image.under(conventions.apply(loaded, environment.origins().keySet()));
     }
 
-    private LocalConfig loadSources(List<String> warnings) throws InvalidConfigException {
-        EnvironmentConfig environment = EnvironmentConfig.of(variables);
+    private LocalConfig loadSources(EnvironmentConfig environment) throws InvalidConfigException {
+        List<String> warnings = new ArrayList<>();
         List<Problem> mistakes = new ArrayList<>();
         if (path.isPresent() && (hadFile || Files.exists(path.get()))) {
             SortedMap<String, String> origins = new TreeMap<>();
             Map<String, @Nullable Object> tree = files(path.get(), origins, mistakes);
             hadFile = true;
+            if (environment.whole().isPresent() && variables.containsKey(OwnVariables.IMAGE)) {
+                // the image always has a file
+                String name = "KUMKI_CONFIGURATION";
+                Map<String, @Nullable Object> whole =
+                        mapping(environment.whole().get(), name, mistakes);
+                tree = ConfigPatch.apply(tree, whole);
+                trace("", whole, name, origins);
+            }
             warnings.addAll(environment.warnings());
             origins.putAll(environment.origins());
             return new LocalConfig(
@@ -78,14 +105,16 @@ public final class LocalConfigLoader {
                     origins,
                     environment.problems(),
                     mistakes,
-                    warnings);
+                    warnings,
+                    Optional.empty());
         }
         path.ifPresent(
                 absent -> warnings.add(absent + " does not exist: only the environment is used"));
         if (environment.whole().isPresent()) {
             String name = EnvironmentConfig.WHOLE;
             Map<String, @Nullable Object> tree = mapping(environment.whole().get(), name, mistakes);
-            return new LocalConfig(name, tree, new TreeMap<>(), List.of(), mistakes, warnings);
+            return new LocalConfig(
+                    name, tree, new TreeMap<>(), List.of(), mistakes, warnings, Optional.empty());
         }
         warnings.addAll(environment.warnings());
         return new LocalConfig(
@@ -94,7 +123,8 @@ public final class LocalConfigLoader {
                 environment.origins(),
                 environment.problems(),
                 mistakes,
-                warnings);
+                warnings,
+                Optional.empty());
     }
 
     /**

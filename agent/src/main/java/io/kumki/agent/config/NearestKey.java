@@ -1,5 +1,6 @@
 package io.kumki.agent.config;
 
+import io.kumki.dcs.cluster.ControlledParameters;
 import io.kumki.dcs.cluster.Spelling;
 import java.util.List;
 import java.util.Locale;

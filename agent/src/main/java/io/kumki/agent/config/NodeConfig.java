@@ -14,6 +14,7 @@ import org.jspecify.annotations.Nullable;
  * @param threadPoolSize parallel requests to other members
  * @param postgresql the local {@code postgresql} section as written; {@link EffectiveConfig} reads
  *     it together with the dynamic one
+ * @param image present in the container image
  */
 public record NodeConfig(
         String scope,
@@ -29,7 +30,8 @@ public record NodeConfig(
         LeaseGuardMode leaseGuard,
         Optional<CitusSettings> citus,
         int threadPoolSize,
-        Map<String, @Nullable Object> postgresql) {
+        Map<String, @Nullable Object> postgresql,
+        Optional<ImageSetup> image) {
 
     // not the compact form: it loses the annotation on the map's values for other modules
     public NodeConfig(
@@ -46,7 +48,9 @@ public record NodeConfig(
             LeaseGuardMode leaseGuard,
             Optional<CitusSettings> citus,
             int threadPoolSize,
-            Map<String, @Nullable Object> postgresql) {
+            Map<String, @Nullable Object> postgresql,
+            Optional<ImageSetup> image) {
+        this.image = image;
         this.scope = scope;
         this.namespace = namespace;
         this.name = name;
@@ -61,6 +65,11 @@ public record NodeConfig(
         this.citus = citus;
         this.threadPoolSize = threadPoolSize;
         this.postgresql = Section.of(postgresql).values();
+    }
+
+    /** Whether this is one server without etcd; then {@link #etcd} has no endpoint. */
+    public boolean standalone() {
+        return image.filter(ImageSetup::standalone).isPresent();
     }
 
     @Override

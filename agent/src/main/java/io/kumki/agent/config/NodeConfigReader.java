@@ -39,18 +39,18 @@ public final class NodeConfigReader {
     public static Reading read(LocalConfig local) throws InvalidConfigException {
         Map<String, @Nullable Object> tree = OldLayouts.renewed(local.tree());
         List<Problem> problems = new ArrayList<>(local.problems());
-        problems.addAll(ConfigValidator.problems(tree));
+        problems.addAll(ImageDefaults.adapt(ConfigValidator.problems(tree), local));
         if (!problems.isEmpty()) {
             throw new InvalidConfigException(local.source(), problems);
         }
         List<String> warnings = new ArrayList<>(local.warnings());
         local.mistakes().forEach(mistake -> warnings.add(mistake.sentence()));
         NodeConfigReader reader = new NodeConfigReader(tree, warnings);
-        NodeConfig config = reader.config();
+        NodeConfig config = reader.config(local.image());
         return new Reading(config, reader.warnings);
     }
 
-    private NodeConfig config() {
+    private NodeConfig config(Optional<ImageSetup> image) {
         List<String> unknown = KnownKeys.unknown(tree);
         if (!unknown.isEmpty()) {
             warnings.add(
@@ -82,7 +82,8 @@ public final class NodeConfigReader {
                 leaseGuard(),
                 citus(root.section("citus")),
                 poolSize("", root),
-                postgresql.values());
+                postgresql.values(),
+                image);
     }
 
     private static String withMeaning(String unknown) {

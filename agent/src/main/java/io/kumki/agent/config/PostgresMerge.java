@@ -9,7 +9,6 @@ import java.time.Duration;
 import java.util.Arrays;
 import java.util.LinkedHashMap;
 import java.util.List;
-import java.util.Locale;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
@@ -19,7 +18,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Merges the two {@code postgresql} sections: key by key the local one replaces the dynamic one as
- * a whole; parameters are merged by name; some keys belong to one side alone.
+ * a whole; some keys belong to one side alone.
  */
 final class PostgresMerge {
 
@@ -50,20 +49,18 @@ final class PostgresMerge {
     private final Section local;
     private final Section merged;
     private final Optional<StandbyCluster> remote;
-    private final SortedMap<String, String> forced;
+
     private final List<String> warnings;
 
     /**
-     * @param forced parameters that have these values whatever is configured
      * @param remote of a standby cluster: how it is copied, and its archive, replace the section's
      */
     PostgresMerge(
             NodeConfig node,
             Section dynamic,
             Optional<StandbyCluster> remote,
-            SortedMap<String, String> forced,
             List<String> warnings) {
-        this.forced = forced;
+
         this.remote = remote;
         this.node = node;
         this.dynamic = dynamic;
@@ -80,11 +77,14 @@ final class PostgresMerge {
         this.merged = Section.of(both);
     }
 
-    PostgresConfig merge() {
+    /**
+     * @param serverParameters as {@link ParameterMerge} gives them
+     */
+    PostgresConfig merge(SortedMap<String, String> serverParameters) {
         Map<String, Credentials> roles = roles();
         List<String> methods = replicaMethods();
         PostgresConfig.Files files = files();
-        SortedMap<String, String> parameters = parameters();
+        SortedMap<String, String> parameters = new TreeMap<>(serverParameters);
         leaveOutDefaultPlaces(parameters, files);
         return new PostgresConfig(
                 node.scope(),
@@ -197,31 +197,6 @@ final class PostgresMerge {
         return new Credentials(section.text("username"), section.text("password"), options);
     }
 
-    private SortedMap<String, String> parameters() {
-        Map<String, @Nullable Object> fromDynamic = lowerCase(dynamic.section("parameters"));
-        SortedMap<String, String> parameters = ControlledParameters.read(fromDynamic, warnings);
-        fromDynamic.forEach((name, value) -> {
-            if (ControlledParameters.derived(name)) {
-                warnings.add(
-                        "postgresql parameter "
-                                + name
-                                + " is ignored: it is made from "
-                                + (name.equals("cluster_name") ? "scope" : "postgresql.listen"));
-            } else if (!ControlledParameters.controlled(name)) {
-                put(parameters, name, value);
-            }
-        });
-        lowerCase(local.section("parameters"))
-                .forEach((name, value) -> {
-                    if (!ControlledParameters.controlled(name)) {
-                        parameters.remove(name);
-                        put(parameters, name, value);
-                    }
-                });
-        parameters.putAll(forced);
-        return parameters;
-    }
-
     /**
      * These files named where they are anyway: not a sign that somebody else writes them. Relative
      * paths begin in the data directory.
@@ -237,32 +212,6 @@ final class PostgresMerge {
                         parameters.remove(name);
                     }
                 });
-    }
-
-    /** A null leaves the parameter to the server; a list is joined by commas. */
-    private void put(SortedMap<String, String> parameters, String name, @Nullable Object value) {
-        if (value == null) {
-            return;
-        }
-        String text =
-                value instanceof List<?> list
-                                && list.stream().allMatch(item -> Section.scalar(item) != null)
-                        ? String.join(",", list.stream().map(Section::scalar).toList())
-                        : Section.scalar(value);
-        if (text == null || text.indexOf('\0') >= 0 || text.indexOf('\n') >= 0) {
-            warnings.add(
-                    "postgresql parameter "
-                            + name
-                            + " is ignored: its value must be one line of text, a number or on/off");
-        } else {
-            parameters.put(name, text);
-        }
-    }
-
-    private static Map<String, @Nullable Object> lowerCase(Section section) {
-        Map<String, @Nullable Object> copy = new LinkedHashMap<>();
-        section.values().forEach((name, value) -> copy.put(name.toLowerCase(Locale.ROOT), value));
-        return copy;
     }
 
     private List<String> lines(String key) {

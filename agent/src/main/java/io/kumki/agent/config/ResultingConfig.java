@@ -52,6 +52,8 @@ public final class ResultingConfig {
                 mapping(indent + "  ", inner, map(value), map(standard));
             } else if (value != null) {
                 value(indent, key, value, local.origin(inner));
+            } else if (standard instanceof ImageSetup.Sourced(String base, String origin)) {
+                value(indent, key, base, origin);
             } else if (standard != null) {
                 value(indent, key, standard, DEFAULT);
             } else {
@@ -119,7 +121,9 @@ public final class ResultingConfig {
                         node.rest().limits().requestQueueSize(),
                         "thread_pool_size",
                         node.rest().limits().threadPoolSize()));
-        all.put("etcd3", Map.of("protocol", node.etcd().https() ? "https" : "http"));
+        if (!node.standalone()) {
+            all.put("etcd3", Map.of("protocol", node.etcd().https() ? "https" : "http"));
+        }
         all.put("ctl", Map.of("insecure", node.ctl().insecure()));
         all.put(
                 "watchdog",
@@ -155,7 +159,8 @@ public final class ResultingConfig {
 
     private static Map<String, Object> dynamic(NodeConfig node, EffectiveConfig effective) {
         // those of the node stand in its own section
-        SortedMap<String, String> parameters = new TreeMap<>(effective.postgres().parameters());
+        SortedMap<String, Object> parameters = new TreeMap<>(effective.postgres().parameters());
+        node.image().ifPresent(image -> parameters.putAll(image.baseParameters()));
         parameters
                 .keySet()
                 .removeAll(Section.of(node.postgresql().get("parameters")).values().keySet());

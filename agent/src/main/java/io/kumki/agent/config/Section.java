@@ -17,12 +17,12 @@ import org.jspecify.annotations.Nullable;
  * A mapping of the configuration, read by the types its users mean. A value of another type reads
  * as absent: whether that is a problem was the validator's question.
  */
-record Section(Map<String, @Nullable Object> values) {
+public record Section(Map<String, @Nullable Object> values) {
 
     static final Section EMPTY = new Section(Map.of());
 
     /** An empty section for anything but a mapping. */
-    static Section of(@Nullable Object value) {
+    public static Section of(@Nullable Object value) {
         if (!(value instanceof Map<?, ?> map)) {
             return EMPTY;
         }
@@ -32,7 +32,7 @@ record Section(Map<String, @Nullable Object> values) {
     }
 
     /** The value at a path such as {@code restapi.authentication.username}. */
-    static @Nullable Object at(Map<String, ?> tree, String path) {
+    public static @Nullable Object at(Map<String, ?> tree, String path) {
         Object node = tree;
         for (String key : path.split("\\.", -1)) {
             if (!(node instanceof Map<?, ?> map)) {
@@ -98,7 +98,7 @@ record Section(Map<String, @Nullable Object> values) {
     }
 
     /** Text of a scalar, booleans as YAML 1.1 and PostgreSQL write them; null for anything else. */
-    static @Nullable String scalar(@Nullable Object value) {
+    public static @Nullable String scalar(@Nullable Object value) {
         return switch (value) {
             case String text -> text;
             case Boolean flag -> flag ? "on" : "off";

@@ -35,7 +35,7 @@ public final class GeneratedConf {
     }
 
     /** The settings of a file, the last one of each name; none if the file can't be read. */
-    static SortedMap<String, String> read(Path file) {
+    public static SortedMap<String, String> read(Path file) {
         SortedMap<String, String> settings = new TreeMap<>();
         try {
             ForeignText.read(file).lines().forEach(line -> parse(line, settings));
@@ -45,7 +45,8 @@ public final class GeneratedConf {
         return settings;
     }
 
-    private static void parse(String line, SortedMap<String, String> into) {
+    /** Adds the setting of one line, if it has one. */
+    public static void parse(String line, SortedMap<String, String> into) {
         if (line.stripLeading().startsWith("#")) {
             return;
         }

@@ -10,6 +10,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
+import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -24,6 +25,11 @@ import org.slf4j.LoggerFactory;
 public final class Programs {
 
     private static final Logger LOG = LoggerFactory.getLogger(Programs.class);
+
+    /** libpq prefers PGPASSWORD to the password file, so a standby would send the wrong one. */
+    private static final Pattern PASSWORDS_AND_DATA =
+            Pattern.compile(
+                    "PGDATA|POSTGRES_PASSWORD.*|(PGPASSWORD|POSTGRES_PASS|REPLICATION_PASS|REPLICATOR_PGSQL_PASSWD)(_FILE)?");
 
     private Programs() {}
 
@@ -79,7 +85,7 @@ public final class Programs {
         return variable.startsWith("PATRONI_")
                 || variable.startsWith("KUMKI_")
                 || variable.startsWith("KUBERNETES_")
-                || variable.startsWith("POSTGRES_PASSWORD")
+                || PASSWORDS_AND_DATA.matcher(variable).matches()
                 || variable.equals("NOTIFY_SOCKET")
                 || variable.equals("WATCHDOG_USEC")
                 || variable.equals("WATCHDOG_PID")

@@ -1,6 +1,7 @@
 package io.kumki.agent.postgres;
 
 import io.kumki.agent.config.PostgresConfig;
+import io.kumki.dcs.cluster.ControlledParameters;
 import io.kumki.dcs.cluster.ParameterChange;
 import java.util.ArrayList;
 import java.util.List;
@@ -16,19 +17,7 @@ final class ServerParameters {
      * Controlled by the cluster: also passed on the command line, so that {@code ALTER SYSTEM}
      * can't win. With the value used if the configuration has none.
      */
-    private static final SortedMap<String, String> CONTROLLED =
-            new TreeMap<>(
-                    Map.of(
-                            "wal_level", "replica",
-                            "hot_standby", "on",
-                            "max_connections", "100",
-                            "max_wal_senders", "10",
-                            "max_prepared_transactions", "0",
-                            "max_locks_per_transaction", "64",
-                            "max_replication_slots", "10",
-                            "max_worker_processes", "8",
-                            "track_commit_timestamp", "off",
-                            "wal_log_hints", "on"));
+    private static final SortedMap<String, String> CONTROLLED = ControlledParameters.defaults();
 
     /**
      * Must not be smaller on a standby than they were on its primary; label in the control file.

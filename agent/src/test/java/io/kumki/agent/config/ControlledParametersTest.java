@@ -2,8 +2,8 @@ package io.kumki.agent.config;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.kumki.dcs.cluster.ControlledParameters;
 import io.kumki.dcs.cluster.SettingsCheck;
-import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.Test;
@@ -54,12 +54,16 @@ class ControlledParametersTest {
                     "");
 
     @Test
-    void limitsAreTheOnesThatTheCheckOfSettingsTells() {
+    void limitsAreTheOnesThatTheCheckOfSettingsTells() throws Exception {
+        NodeConfig node = NodeConfigReader.read(Configs.local(Configs.MINIMAL)).config();
         for (String name : NAMES) {
             assertThat(ControlledParameters.controlled(name)).as(name).isTrue();
             for (Object value : VALUES) {
-                List<String> replaced = new ArrayList<>();
-                String taken = ControlledParameters.read(Map.of(name, value), replaced).get(name);
+                ParameterMerge merged =
+                        new ParameterMerge(
+                                node, Section.of(Map.of("parameters", Map.of(name, value))));
+                List<ConfigWarning> replaced = merged.warnings();
+                String taken = merged.parameters().get(name);
                 List<String> told =
                         SettingsCheck.findings(
                                 Map.of("postgresql", Map.of("parameters", Map.of(name, value))));

@@ -2,6 +2,7 @@ package io.kumki.ctl.config;
 
 import io.kumki.ctl.console.CtlException;
 import io.kumki.ctl.output.YamlText;
+import io.kumki.dcs.environment.ImageFiles;
 import io.kumki.dcs.environment.OwnVariables;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -55,7 +56,11 @@ public final class ConfigSource {
                             + " Check the -c/--config-file parameter");
         }
         if (readable) {
-            return ConfigTree.merge(read(path), EnvironmentConfig.read(environment));
+            Map<String, @Nullable Object> file =
+                    variables.containsKey(OwnVariables.IMAGE)
+                            ? inImage(read(path), variables, environment)
+                            : read(path);
+            return ConfigTree.merge(file, EnvironmentConfig.read(environment));
         }
         Optional<String> whole =
                 Optional.ofNullable(environment.get("PATRONI_CONFIGURATION"))
@@ -64,6 +69,29 @@ public final class ConfigSource {
             return YamlText.parseMapping(whole.get(), "PATRONI_CONFIGURATION");
         }
         return EnvironmentConfig.read(environment);
+    }
+
+    /**
+     * In the container image the agent has more sources than its file, and the client follows it.
+     */
+    private static Map<String, @Nullable Object> inImage(
+            Map<String, @Nullable Object> file,
+            Map<String, String> variables,
+            Map<String, String> own) {
+        Path defaults = Path.of(ImageFiles.CLIENT_DEFAULTS);
+        Map<String, @Nullable Object> tree =
+                Files.isReadable(defaults) ? ConfigTree.merge(readFile(defaults), file) : file;
+        String whole = own.getOrDefault("PATRONI_CONFIGURATION", "");
+        if (!whole.isBlank()) {
+            tree = ConfigTree.merge(tree, YamlText.parseMapping(whole, "KUMKI_CONFIGURATION"));
+        }
+        for (String name : List.of("POSTGRES_USER", "POSTGRES_PASS", "POSTGRES_PASSWORD")) {
+            String key = name.equals("POSTGRES_USER") ? "username" : "password";
+            for (String value : OwnVariables.foreign(name, variables).values().values()) {
+                tree = ConfigTree.set(tree, "postgresql.authentication.superuser." + key, value);
+            }
+        }
+        return tree;
     }
 
     private static Path defaultPath(Map<String, String> environment) {

@@ -1,6 +1,8 @@
 package io.kumki.ctl.config;
 
 import io.kumki.ctl.console.CtlException;
+import io.kumki.dcs.environment.ImageFiles;
+import java.util.Collections;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
@@ -65,12 +67,17 @@ public final class StoreChoice {
     }
 
     /**
-     * The section {@code etcd3} of a configuration.
+     * The section {@code etcd3} of a configuration; for a server without etcd, the key that names
+     * its file.
      *
      * @throws CtlException if there is no store, or one that comes before etcd3: the agents would
      *     use that one
      */
     public static Map<String, @Nullable Object> etcd3(Map<String, @Nullable Object> root) {
+        if (root.containsKey(ImageFiles.STORE_KEY)
+                && STORES.stream().noneMatch(root::containsKey)) {
+            return Collections.singletonMap(ImageFiles.STORE_KEY, root.get(ImageFiles.STORE_KEY));
+        }
         String first =
                 STORES.stream()
                         .filter(root::containsKey)

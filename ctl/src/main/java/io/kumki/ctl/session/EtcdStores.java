@@ -3,12 +3,15 @@ package io.kumki.ctl.session;
 import io.kumki.ctl.config.EtcdSection;
 import io.kumki.ctl.console.CtlException;
 import io.kumki.dcs.ClusterStore;
+import io.kumki.dcs.environment.ImageFiles;
 import io.kumki.dcs.etcd.ClusterPath;
 import io.kumki.dcs.etcd.EtcdClusterStore;
 import io.kumki.dcs.etcd.EtcdConfig;
+import io.kumki.dcs.etcd.FileClusterStore;
 import io.vertx.core.Vertx;
 import io.vertx.core.VertxOptions;
 import io.vertx.core.file.FileSystemOptions;
+import java.nio.file.Path;
 import java.util.Map;
 import java.util.Optional;
 import java.util.OptionalInt;
@@ -28,6 +31,10 @@ public final class EtcdStores implements StoreOpener, AutoCloseable {
             String namespace,
             String scope,
             OptionalInt group) {
+        if (etcd3.get(ImageFiles.STORE_KEY) instanceof String file) {
+            return FileClusterStore.open(
+                    eventLoop(), Path.of(file), ClusterPath.of(namespace, scope), System::nanoTime);
+        }
         EtcdConfig config = EtcdSection.parse(etcd3);
         Optional<String> groupName =
                 group.isPresent() ? Optional.of("" + group.getAsInt()) : Optional.empty();

@@ -240,7 +240,7 @@ public final class SettingsCheck {
                     Optional.ofNullable(postgresql.get("parameters")),
                     Remedy.WHOLE_REFUSED.text);
             if (postgresql.get("parameters") instanceof Map<?, ?> parameters) {
-                findings.addAll(ParameterLimits.findings(parameters));
+                findings.addAll(ControlledParameters.findings(parameters));
             }
         }
     }

@@ -10,14 +10,14 @@ import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.SortedMap;
 import java.util.TreeMap;
 
 /**
  * Our variables, each under its {@code PATRONI_} name. {@code KUMKI_X} is another name of {@code
  * PATRONI_X} and wins over it; {@code X_FILE} of either names a file that holds the value of X, so
- * that a secret needn't stand in the environment. In the container image {@code POSTGRES_PASSWORD}
- * and its file count as the superuser's, below all others: other PostgreSQL images have it so.
+ * that a secret needn't stand in the environment.
  *
  * @param values by the name with {@code PATRONI_}
  * @param origins the same names to the variable that was really set
@@ -40,8 +40,12 @@ public record OwnVariables(
     /** Set in the container image: where its PostgreSQL programs are. */
     public static final String IMAGE = "KUMKI_IMAGE_BIN_DIR";
 
-    private static final String FOREIGN = "POSTGRES_PASSWORD";
-    private static final String FOREIGN_TARGET = "SUPERUSER_PASSWORD";
+    /** Set by the image's entry point: the arguments {@code -c NAME=VALUE}, one on each line. */
+    public static final String IMAGE_ARGUMENTS = "KUMKI_IMAGE_ARGUMENTS";
+
+    private static final Set<String> READ_BY_IMAGE =
+            Set.of(IMAGE, IMAGE_ARGUMENTS, "PATRONI_ENABLE");
+
     private static final long MAX_FILE_BYTES = 1 << 20;
 
     /**
@@ -67,12 +71,20 @@ public record OwnVariables(
 
     /** Reads the files that the variables name; others than ours are left out. */
     public static OwnVariables of(Map<String, String> environment) {
-        Reader reader = new Reader(new TreeMap<>(environment));
+        SortedMap<String, String> variables = new TreeMap<>(environment);
         if (environment.containsKey(IMAGE)) {
-            reader.takeForeign();
+            variables.keySet().removeAll(READ_BY_IMAGE);
         }
+        Reader reader = new Reader(variables);
         reader.take(PREFIX);
         reader.take(OWN_PREFIX);
+        return new OwnVariables(reader.values, reader.origins, reader.problems, reader.warnings);
+    }
+
+    /** Reads a variable without our prefix, or the file in {@code NAME_FILE}: at most one value. */
+    public static OwnVariables foreign(String name, Map<String, String> environment) {
+        Reader reader = new Reader(new TreeMap<>(environment));
+        reader.takeForeign(name);
         return new OwnVariables(reader.values, reader.origins, reader.problems, reader.warnings);
     }
 
@@ -87,20 +99,20 @@ public record OwnVariables(
             this.environment = environment;
         }
 
-        private void takeForeign() {
-            String text = environment.getOrDefault(FOREIGN, "");
+        private void takeForeign(String name) {
+            String text = environment.getOrDefault(name, "");
             if (!text.isEmpty()) {
-                put(FOREIGN_TARGET, FOREIGN, text);
+                put(name, name, text);
             }
-            String file = environment.getOrDefault(FOREIGN + FILE, "");
+            String file = environment.getOrDefault(name + FILE, "");
             if (!file.isEmpty()) {
-                file(FOREIGN_TARGET, FOREIGN, FOREIGN + FILE, file);
+                file(name, name, name + FILE, file);
             }
         }
 
         private void take(String prefix) {
             environment.forEach((name, text) -> {
-                if (name.startsWith(prefix) && !name.equals(IMAGE)) {
+                if (name.startsWith(prefix)) {
                     String rest = name.substring(prefix.length());
                     if (!rest.endsWith(FILE)) {
                         put(rest, name, text);

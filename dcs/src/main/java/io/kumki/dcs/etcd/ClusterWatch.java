@@ -224,7 +224,7 @@ final class ClusterWatch implements WatchStream.Receiver {
         }
     }
 
-    private static Change change(String name) {
+    static Change change(String name) {
         return switch (name) {
             case "leader" -> Change.LEADER;
             case "config" -> Change.CONFIG;

@@ -5,29 +5,13 @@ import io.etcd.jetcd.api.RangeResponse;
 import io.kumki.dcs.ClusterStore;
 import io.kumki.dcs.ClusterStore.ChangeListener;
 import io.kumki.dcs.LeaseRenewal;
-import io.kumki.dcs.OperatorStore;
 import io.kumki.dcs.OperatorStore.Scope;
 import io.kumki.dcs.OperatorStore.StoreHealth;
 import io.kumki.dcs.StoreUnavailableException;
 import io.kumki.dcs.WriteOutcome;
 import io.kumki.dcs.cluster.ClusterSettings.Timing;
-import io.kumki.dcs.cluster.ClusterStatus;
 import io.kumki.dcs.cluster.ClusterView;
-import io.kumki.dcs.cluster.FailoverRequest;
-import io.kumki.dcs.cluster.LeaderChanges;
-import io.kumki.dcs.cluster.Member;
-import io.kumki.dcs.cluster.MemberName;
-import io.kumki.dcs.cluster.SyncState;
-import io.kumki.dcs.cluster.TimelineHistory;
 import io.kumki.dcs.etcd.EtcdCalls.Repeat;
-import io.kumki.dcs.json.ConfigJson;
-import io.kumki.dcs.json.FailoverJson;
-import io.kumki.dcs.json.FailsafeJson;
-import io.kumki.dcs.json.HistoryJson;
-import io.kumki.dcs.json.LeaderChangesJson;
-import io.kumki.dcs.json.MemberJson;
-import io.kumki.dcs.json.StatusJson;
-import io.kumki.dcs.json.SyncJson;
 import io.vertx.core.Context;
 import io.vertx.core.Future;
 import io.vertx.core.Promise;
@@ -40,8 +24,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.OptionalLong;
-import java.util.Set;
-import java.util.SortedMap;
 import java.util.function.Function;
 import java.util.function.LongSupplier;
 import java.util.function.Supplier;
@@ -56,13 +38,13 @@ import org.slf4j.LoggerFactory;
  * it and their results back to the caller's context. The Vert.x stays the caller's: {@link #close}
  * doesn't end it.
  */
-public final class EtcdClusterStore implements OperatorStore {
+public final class EtcdClusterStore extends KeyValueStore {
 
     private static final Logger LOG = LoggerFactory.getLogger(EtcdClusterStore.class);
 
     private final Vertx vertx;
     private final ContextInternal context;
-    private final ClusterPath path;
+
     private final Channels channels;
     private final Tokens tokens;
     private final Endpoints endpoints;
@@ -70,7 +52,7 @@ public final class EtcdClusterStore implements OperatorStore {
     private final Leases leases;
     private final Writes writes;
     private final ViewReader reader;
-    private final GroupReader groups;
+
     private final ClusterWatch watch;
     private final Discovery discovery;
     private final Inspection inspection;
@@ -84,8 +66,8 @@ public final class EtcdClusterStore implements OperatorStore {
             ClusterPath path,
             LongSupplier nanoClock,
             Function<Context, Hosts.Resolver> names) {
+        super(path);
         this.vertx = vertx;
-        this.path = path;
         this.context = ((VertxInternal) vertx).createEventLoopContext();
         this.config = config;
         this.channels = new Channels(vertx, usable(config));
@@ -101,7 +83,7 @@ public final class EtcdClusterStore implements OperatorStore {
         this.leases = new Leases(calls);
         this.writes = new Writes(calls);
         this.reader = new ViewReader(path);
-        this.groups = new GroupReader(path);
+
         this.watch =
                 new ClusterWatch(
                         vertx, context, calls, endpoints, tokens, path.prefix(), nanoClock);
@@ -212,22 +194,7 @@ public final class EtcdClusterStore implements OperatorStore {
     }
 
     @Override
-    public Future<SortedMap<Integer, ClusterView>> readGroups() {
-        return readGroupsWithout(Set.of());
-    }
-
-    @Override
-    public Future<SortedMap<Integer, ClusterView>> readGroupMembers() {
-        return readGroupsWithout(Set.of("config", "history"));
-    }
-
-    private Future<SortedMap<Integer, ClusterView>> readGroupsWithout(Set<String> skipped) {
-        return readBelow(
-                groups.prefix(),
-                keys -> groups.views(keys.getKvsList(), keys.getHeader().getRevision(), skipped));
-    }
-
-    private <T> Future<T> readBelow(String prefix, Function<RangeResponse, T> parse) {
+    <T> Future<T> readBelow(String prefix, Function<RangeResponse, T> parse) {
         RangeRequest request =
                 RangeRequest.newBuilder()
                         .setKey(EtcdApi.bytes(prefix))
@@ -247,134 +214,6 @@ public final class EtcdClusterStore implements OperatorStore {
     }
 
     @Override
-    public Future<WriteOutcome> acquireLeader(MemberName self, long leaseId, long seenRevision) {
-        return perform(
-                Write.create(
-                                path,
-                                "leader",
-                                self.value(),
-                                leaseId,
-                                kv ->
-                                        kv.getLease() == leaseId
-                                                && kv.getValue()
-                                                        .equals(EtcdApi.bytes(self.value())))
-                        .unlessNewer(path.key("failsafe"), seenRevision));
-    }
-
-    @Override
-    public Future<WriteOutcome> reattachLeader(MemberName self, long createRevision, long leaseId) {
-        return perform(Write.moveInTerm(path, "leader", self.value(), createRevision, leaseId));
-    }
-
-    @Override
-    public Future<WriteOutcome> takeLeaderAfterBootstrap(MemberName self, long leaseId) {
-        return perform(Write.put(path, "leader", self.value(), leaseId));
-    }
-
-    @Override
-    public Future<WriteOutcome> releaseLeader(MemberName self, long createRevision) {
-        return perform(Write.deleteTerm(path, "leader", self.value(), createRevision));
-    }
-
-    @Override
-    public Future<WriteOutcome> putMember(Member member, long leaseId) {
-        return perform(
-                Write.put(path, "members/" + member.name(), MemberJson.write(member), leaseId));
-    }
-
-    @Override
-    public Future<WriteOutcome> beginBootstrap() {
-        // an empty key may be anybody's: after a lost answer nobody can tell whose
-        return perform(Write.create(path, "initialize", "", 0, _ -> false));
-    }
-
-    @Override
-    public Future<WriteOutcome> cancelBootstrap() {
-        return perform(Write.delete(path, "initialize"));
-    }
-
-    @Override
-    public Future<WriteOutcome> putInitialize(String systemIdentifier, boolean onlyIfAbsent) {
-        return perform(
-                onlyIfAbsent
-                        ? Write.create(
-                                path,
-                                "initialize",
-                                systemIdentifier,
-                                0,
-                                kv -> kv.getValue().equals(EtcdApi.bytes(systemIdentifier)))
-                        : Write.put(path, "initialize", systemIdentifier, 0));
-    }
-
-    @Override
-    public Future<WriteOutcome> putConfig(
-            Map<String, Object> values, OptionalLong expectedRevision) {
-        return put("config", ConfigJson.write(values), expectedRevision);
-    }
-
-    @Override
-    public Future<WriteOutcome> putFailover(
-            FailoverRequest request, OptionalLong expectedRevision) {
-        return put("failover", FailoverJson.write(request), expectedRevision);
-    }
-
-    @Override
-    public Future<WriteOutcome> putSync(SyncState state, OptionalLong expectedRevision) {
-        return put("sync", SyncJson.write(state), expectedRevision);
-    }
-
-    @Override
-    public Future<WriteOutcome> deleteSync(OptionalLong expectedRevision) {
-        return perform(
-                expectedRevision.isPresent()
-                        ? Write.deleteAtRevision(path, "sync", expectedRevision.getAsLong())
-                        : Write.delete(path, "sync"));
-    }
-
-    @Override
-    public Future<WriteOutcome> putStatus(MemberName leader, ClusterStatus status) {
-        return perform(
-                Write.putWhileLeader(path, "status", StatusJson.write(status), leader.value()));
-    }
-
-    @Override
-    public Future<WriteOutcome> putHistory(MemberName leader, TimelineHistory history) {
-        return perform(
-                Write.putWhileLeader(path, "history", HistoryJson.write(history), leader.value()));
-    }
-
-    @Override
-    public Future<WriteOutcome> putFailsafe(
-            MemberName leader, SortedMap<MemberName, String> members) {
-        return perform(
-                Write.putWhileLeader(
-                        path, "failsafe", FailsafeJson.write(members), leader.value()));
-    }
-
-    @Override
-    public Future<LeaderChanges> readLeaderChanges() {
-        return readBelow(
-                path.key(LeaderChangeKeys.PREFIX),
-                keys -> LeaderChangeKeys.read(path, keys.getKvsList()));
-    }
-
-    @Override
-    public Future<WriteOutcome> putLeaderChanges(LeaderChanges changes) {
-        return put(
-                LeaderChangeKeys.CHANGES,
-                LeaderChangesJson.write(changes.entries()),
-                OptionalLong.of(changes.modRevision()));
-    }
-
-    @Override
-    public Future<WriteOutcome> putResignation(LeaderChanges.Resignation resignation) {
-        return put(
-                LeaderChangeKeys.RESIGNATION,
-                LeaderChangesJson.write(resignation),
-                OptionalLong.empty());
-    }
-
-    @Override
     public Future<List<Scope>> readScopes() {
         return onContext(() -> inspection.scopes().recover(EtcdClusterStore::unavailable));
     }
@@ -382,11 +221,6 @@ public final class EtcdClusterStore implements OperatorStore {
     @Override
     public Future<StoreHealth> checkHealth() {
         return onContext(() -> inspection.health().recover(EtcdClusterStore::unavailable));
-    }
-
-    @Override
-    public Future<WriteOutcome> deleteCluster() {
-        return perform(Write.deleteAll(path));
     }
 
     @Override
@@ -417,14 +251,8 @@ public final class EtcdClusterStore implements OperatorStore {
         });
     }
 
-    private Future<WriteOutcome> put(String key, String value, OptionalLong expectedRevision) {
-        return perform(
-                expectedRevision.isPresent()
-                        ? Write.putAtRevision(path, key, value, expectedRevision.getAsLong())
-                        : Write.put(path, key, value, 0));
-    }
-
-    private Future<WriteOutcome> perform(Write write) {
+    @Override
+    Future<WriteOutcome> perform(Write write) {
         return onContext(() -> writes.perform(write, calls.deadlineNanos()));
     }
 

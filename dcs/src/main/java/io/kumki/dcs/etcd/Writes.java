@@ -75,7 +75,7 @@ final class Writes {
                 .findFirst();
     }
 
-    private static String refusal(Write write, Optional<KeyValue> now) {
+    static String refusal(Write write, Optional<KeyValue> now) {
         return now.map(kv ->
                         "key %s holds \"%s\" at revision %d"
                                 .formatted(

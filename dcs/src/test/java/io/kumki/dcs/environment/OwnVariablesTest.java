@@ -43,26 +43,16 @@ class OwnVariablesTest {
     }
 
     @Test
-    void inTheImageThePasswordOfOtherImagesIsTheSuperusersAndCountsLeast() throws IOException {
-        Map<String, String> image =
-                Map.of("KUMKI_IMAGE_BIN_DIR", "/x", "POSTGRES_PASSWORD", "secret1");
-        OwnVariables read = OwnVariables.of(image);
+    void aForeignVariableIsReadOnlyByItsName() {
+        Map<String, String> set = new HashMap<>(Map.of("POSTGRES_PASSWORD", "secret1"));
+        assertThat(OwnVariables.of(set).values()).isEmpty();
+        assertThat(OwnVariables.foreign("POSTGRES_PASSWORD", set).values().values())
+                .containsExactly("secret1");
 
-        assertThat(read.values())
-                .containsExactlyEntriesOf(Map.of("PATRONI_SUPERUSER_PASSWORD", "secret1"));
-        assertThat(read.origins()).containsEntry("PATRONI_SUPERUSER_PASSWORD", "POSTGRES_PASSWORD");
-
-        Map<String, String> both = new HashMap<>(image);
-        both.put("PATRONI_SUPERUSER_PASSWORD", "secret2");
-        assertThat(OwnVariables.of(both).values())
-                .containsEntry("PATRONI_SUPERUSER_PASSWORD", "secret2");
-        both.put("POSTGRES_PASSWORD_FILE", "/x");
-        assertThat(OwnVariables.of(both).problems())
+        set.put("POSTGRES_PASSWORD_FILE", "/x");
+        assertThat(OwnVariables.foreign("POSTGRES_PASSWORD", set).problems())
                 .extracting(OwnVariables.Problem::message)
                 .containsExactly("POSTGRES_PASSWORD is set as well: leave one of them out");
-        assertThat(OwnVariables.of(Map.of("POSTGRES_PASSWORD", "x")).values())
-                .as("outside of the image it is somebody else's")
-                .isEmpty();
     }
 
     @Test

@@ -136,7 +136,7 @@ public record WorkPlace(long device, long inode, Optional<String> system) {
      *
      * @return empty if there is no such file
      */
-    static Optional<String> systemIdentifier(Path dataDir) throws IOException {
+    public static Optional<String> systemIdentifier(Path dataDir) throws IOException {
         byte[] bytes = new byte[Long.BYTES];
         try (InputStream file =
                         Files.newInputStream(dataDir.resolve("global").resolve("pg_control"));

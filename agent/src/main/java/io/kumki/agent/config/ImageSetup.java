@@ -1,0 +1,44 @@
+package io.kumki.agent.config;
+
+import java.nio.file.Path;
+import java.util.Collections;
+import java.util.List;
+import java.util.Optional;
+import java.util.SortedMap;
+import java.util.TreeMap;
+
+/**
+ * What the container image's conventions add to a configuration, beyond its keys.
+ *
+ * @param standalone one server without etcd
+ * @param baseParameters server parameters that the dynamic and the local configuration override
+ * @param clusterParameters controlled parameters that variables ask for
+ * @param managesRoles the image wrote {@code pg_hba.conf}, so the agent can log in without a
+ *     password and keep the roles' passwords as configured
+ * @param certificateDirectory where a self-signed certificate is created if there is none
+ * @param everyStart the command that the leader runs once after each start; empty for none
+ */
+public record ImageSetup(
+        boolean standalone,
+        SortedMap<String, Sourced> baseParameters,
+        SortedMap<String, Sourced> clusterParameters,
+        boolean managesRoles,
+        Optional<Path> certificateDirectory,
+        List<String> everyStart) {
+
+    public ImageSetup {
+        baseParameters = Collections.unmodifiableSortedMap(new TreeMap<>(baseParameters));
+        clusterParameters = Collections.unmodifiableSortedMap(new TreeMap<>(clusterParameters));
+        everyStart = List.copyOf(everyStart);
+    }
+
+    /** A value and the variable, file or limit that it comes from. */
+    public record Sourced(String value, String origin) {
+
+        /** Without the value, which may be a secret. */
+        @Override
+        public String toString() {
+            return origin;
+        }
+    }
+}

@@ -1,0 +1,150 @@
+package io.kumki.agent.image;
+
+import io.kumki.agent.config.ImageSetup;
+import io.kumki.agent.config.PostgresConfig;
+import io.kumki.agent.ha.Memory;
+import io.kumki.agent.ha.Situation;
+import io.kumki.agent.postgres.AtomicFiles;
+import io.kumki.agent.postgres.ConfiguredRoles;
+import io.kumki.agent.postgres.ProgramCall;
+import io.kumki.agent.postgres.ProgramRun;
+import io.kumki.agent.postgres.Programs;
+import io.kumki.dcs.environment.ImageFiles;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.sql.SQLException;
+import java.time.Duration;
+import java.util.List;
+import java.util.concurrent.ArrayBlockingQueue;
+import java.util.concurrent.ExecutorService;
+import java.util.concurrent.ThreadPoolExecutor;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Supplier;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * What the agent in the image does beside its loop: it marks the data directory, applies changed
+ * passwords, runs the init scripts again, and tells the health check when the start is complete.
+ */
+public final class ImageDuties {
+
+    private static final Logger LOG = LoggerFactory.getLogger(ImageDuties.class);
+    private static final Duration SCRIPT_LIMIT = Duration.ofHours(24);
+
+    private final ImageSetup setup;
+    private final Supplier<PostgresConfig> configuration;
+    private final Membership membership;
+    private final Passwords passwords = new Passwords();
+
+    /** While this file exists, {@code kumki healthcheck} fails with its text. */
+    private final Path starting;
+
+    /** One thread. While it works, only the latest turn waits. */
+    private final ExecutorService worker =
+            new ThreadPoolExecutor(
+                    0,
+                    1,
+                    1,
+                    TimeUnit.MINUTES,
+                    new ArrayBlockingQueue<>(1),
+                    Thread.ofVirtual().factory(),
+                    new ThreadPoolExecutor.DiscardOldestPolicy());
+
+    // the worker's thread only
+    private boolean scriptsDue;
+    private String lastFailure = "";
+
+    /**
+     * @param configuration called on the loop's context
+     * @param runtime this data directory's own directory on tmpfs
+     */
+    public ImageDuties(ImageSetup setup, Supplier<PostgresConfig> configuration, Path runtime)
+            throws IOException {
+        Path dataDir = configuration.get().files().dataDir();
+        this.setup = setup;
+        this.configuration = configuration;
+        this.membership = new Membership(dataDir, Path.of(ImageFiles.STATE));
+        this.starting = runtime.resolve("starting");
+        this.scriptsDue = !setup.everyStart().isEmpty() && Identity.holdsCluster(dataDir);
+        announce(
+                setup.standalone()
+                        ? "the agent is starting"
+                        : "the agent is waiting for etcd; its log has the details");
+    }
+
+    /** Doesn't block. */
+    public void afterTurn(Situation s) {
+        PostgresConfig config = configuration.get();
+        worker.execute(() -> {
+            try {
+                work(s, config);
+                lastFailure = "";
+            } catch (IOException | SQLException e) {
+                if (!e.toString().equals(lastFailure)) {
+                    lastFailure = e.toString();
+                    LOG.atWarn()
+                            .addKeyValue("error", lastFailure)
+                            .log("can't update passwords or the container's files; trying again");
+                }
+            }
+        });
+    }
+
+    private void work(Situation s, PostgresConfig config) throws IOException, SQLException {
+        boolean answers = s.server().answer().isPresent();
+        if (!(s.memory().bootstrap() instanceof Memory.BootstrapStage.None)) {
+            announce("the database is being created, or its init scripts are running");
+            scriptsDue = false;
+            if (answers && setup.standalone()) {
+                membership.mark();
+            }
+            return;
+        }
+        boolean leads = s.iHoldKey() && s.server().primary();
+        boolean ready = !setup.standalone() || leads || s.paused();
+        try {
+            if (answers) {
+                whileRunning(config, leads && !s.paused());
+            }
+        } finally {
+            // a single server passes through recovery at its start, and clients expect to write
+            if (ready) {
+                Files.deleteIfExists(starting);
+            } else {
+                announce("the server isn't the primary yet; see \"kumkictl why\"");
+            }
+        }
+    }
+
+    private void whileRunning(PostgresConfig config, boolean leads)
+            throws IOException, SQLException {
+        if (setup.standalone()) {
+            membership.mark();
+        } else {
+            membership.unmark(); // a restored backup may have brought the file back
+        }
+        if (setup.managesRoles()) {
+            passwords.update(config, leads);
+        }
+        if (leads && scriptsDue) {
+            scriptsDue = false;
+            ProgramRun run =
+                    Programs.run(
+                            ProgramCall.of(setup.everyStart())
+                                    .plus(List.of(ConfiguredRoles.connectionString(config)))
+                                    .within(SCRIPT_LIMIT));
+            if (!run.succeeded()) {
+                LOG.atError()
+                        .addKeyValue("error", run.summary())
+                        .log(
+                                "an init script failed, and the server keeps running; fix the script and restart the container");
+            }
+        }
+    }
+
+    private void announce(String reason) throws IOException {
+        AtomicFiles.replace(starting, reason + "\n", AtomicFiles.Access.OWNER);
+    }
+}

@@ -1,0 +1,75 @@
+package io.kumki.agent.image;
+
+import io.kumki.agent.config.DynamicConfigCache;
+import io.kumki.agent.config.RefusedConfigException;
+import io.kumki.agent.ha.LocalServer;
+import io.kumki.agent.postgres.AtomicFiles;
+import io.kumki.agent.postgres.rejoin.UnfinishedMarker;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.List;
+
+/**
+ * Keeps a cluster member's volume from starting as a single writable server.
+ *
+ * <p>Data that an agent has managed starts without etcd only if it has the file {@value #SINGLE}.
+ * The absence counts, so Patroni's volumes and those of earlier versions are protected too.
+ *
+ * @param state the agent's directory in the volume
+ */
+record Membership(Path dataDir, Path state) {
+
+    static final String SINGLE = "kumki.single";
+
+    private static final List<String> TRACES =
+            List.of(DynamicConfigCache.FILE, "postgresql.base.conf", "standby.signal");
+
+    /** Must precede the first contact with etcd. */
+    void startAsMember() throws IOException {
+        AtomicFiles.replace(memberNote(), "", AtomicFiles.Access.OWNER);
+        unmark();
+    }
+
+    void startAsSingle() throws IOException, RefusedConfigException {
+        boolean hasData = Identity.holdsCluster(dataDir);
+        // the agent sets a half-created cluster aside and never starts it
+        boolean halfCreated =
+                UnfinishedMarker.read(dataDir)
+                        .filter(LocalServer.UnfinishedWork.BOOTSTRAP::equals)
+                        .isPresent();
+        boolean wasMember =
+                Files.exists(memberNote())
+                        || (!halfCreated
+                                && TRACES.stream().map(dataDir::resolve).anyMatch(Files::exists));
+        if (wasMember && !Files.exists(dataDir.resolve(SINGLE))) {
+            throw new RefusedConfigException(
+                    "This volume belongs to a member of a cluster, but no etcd is configured. As a single server it could become a second primary. Set KUMKI_ETCD3_HOSTS and KUMKI_SCOPE. If it has left its cluster for good, "
+                            + (hasData
+                                    ? "create the file " + dataDir.resolve(SINGLE)
+                                    : "delete the file " + memberNote()));
+        }
+        if (hasData) {
+            mark();
+        }
+        Files.deleteIfExists(memberNote());
+    }
+
+    void mark() throws IOException {
+        AtomicFiles.replace(
+                dataDir.resolve(SINGLE),
+                "This server may run without etcd.\n",
+                AtomicFiles.Access.in(dataDir));
+    }
+
+    void unmark() throws IOException {
+        if (Files.deleteIfExists(dataDir.resolve(SINGLE))) {
+            AtomicFiles.syncDirectory(dataDir);
+        }
+    }
+
+    /** Protects a member whose data directory is still empty. */
+    private Path memberNote() {
+        return state.resolve("member");
+    }
+}

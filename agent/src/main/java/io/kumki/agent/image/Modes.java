@@ -1,0 +1,143 @@
+package io.kumki.agent.image;
+
+import io.kumki.dcs.environment.OwnVariables;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.Locale;
+import java.util.Optional;
+
+/** What the container is: one server or a cluster's member, with or without Citus. */
+final class Modes {
+
+    private static final String DEFAULT_SCOPE = "postgres-cluster";
+    private static final List<String> STORES =
+            List.of("etcd3", "etcd", "consul", "exhibitor", "kubernetes", "raft", "zookeeper");
+
+    private final Draft draft;
+    private final boolean standalone;
+
+    Modes(Draft draft) {
+        this.draft = draft;
+        // A scope or a misspelled etcd variable shows that a member was meant. As a single
+        // server it would be a second primary behind the cluster's load balancer.
+        boolean memberMeant =
+                draft.at("scope") != null
+                        || draft.environment().keySet().stream()
+                                .anyMatch(name ->
+                                        name.matches(
+                                                "(KUMKI|PATRONI)_(ETCD.*|SCOPE)|ETCD3?_HOSTS?"));
+        this.standalone =
+                !hasStore(draft) && !draft.flag(Variable.PATRONI_ENABLE).orElse(memberMeant);
+    }
+
+    private static boolean hasStore(Draft draft) {
+        return STORES.stream().anyMatch(store -> draft.at(store) != null);
+    }
+
+    boolean standalone() {
+        return standalone;
+    }
+
+    void apply() {
+        Optional<Boolean> enabled = draft.flag(Variable.PATRONI_ENABLE);
+        if (enabled.isPresent() && enabled.get() != hasStore(draft)) {
+            draft.refuse(
+                    Variable.PATRONI_ENABLE,
+                    enabled.get()
+                            ? "a cluster needs etcd; set KUMKI_ETCD3_HOSTS"
+                            : "etcd is configured too; remove this variable or the etcd settings");
+        }
+        // Otherwise a member with a forgotten scope would become the leader of a second cluster.
+        if (standalone || enabled.isPresent()) {
+            draft.setDefault("scope", DEFAULT_SCOPE);
+        }
+        if (draft.isTrue(Variable.SLEEP_MODE)) {
+            draft.ignore("it applies only to the container's own start", Variable.SLEEP_MODE);
+        }
+        draft.get(Variable.LOG_LEVEL)
+                .ifPresent(level ->
+                        draft.set(
+                                "log.level",
+                                level.value().toUpperCase(Locale.ROOT),
+                                level.origin()));
+        draft.number(Variable.TIMEOUT, 1)
+                .ifPresent(seconds -> draft.set("postgresql.pg_ctl_timeout", seconds, "TIMEOUT"));
+    }
+
+    /** Returns the extensions that the first start must create because the agent doesn't. */
+    List<String> applyCitus(Parameters parameters, String firstDatabase) {
+        List<String> extensions = List.of();
+        if (draft.isTrue(Variable.CITUS_ENABLE)) {
+            String role =
+                    draft.choice(
+                                    Variable.CITUS_ROLE,
+                                    List.of("standalone", "coordinator", "worker"))
+                            .orElse("standalone");
+            requireCitus();
+            if (!role.equals("standalone")) {
+                joinGroup(role, firstDatabase);
+            } else if (draft.at("citus") == null) {
+                draft.refuse(
+                        Variable.CITUS_GROUP, "needs CITUS_ROLE=worker or CITUS_ROLE=coordinator");
+                draft.ignore(
+                        "CITUS_ROLE is standalone, so the extension goes into the first database of POSTGRES_DB",
+                        Variable.CITUS_DATABASE,
+                        Variable.CITUS_AUTO_REGISTER_WORKERS);
+                parameters.preloadFirst("citus", "CITUS_ENABLE");
+                extensions = List.of("citus");
+            }
+        } else {
+            // without its group, a worker would use the keys of another cluster
+            draft.refuse(Variable.CITUS_GROUP, "needs CITUS_ENABLE=true");
+            draft.ignore(
+                    "CITUS_ENABLE isn't true",
+                    Variable.CITUS_ROLE,
+                    Variable.CITUS_DATABASE,
+                    Variable.CITUS_AUTO_REGISTER_WORKERS);
+        }
+        if (standalone && draft.at("citus") != null) {
+            draft.refuse(
+                    "CITUS_ROLE",
+                    "coordinator and workers find each other through etcd; set KUMKI_ETCD3_HOSTS and KUMKI_SCOPE");
+        }
+        return extensions;
+    }
+
+    private void requireCitus() {
+        String programs =
+                draft.text("postgresql.bin_dir")
+                        .orElse(draft.environment().getOrDefault(OwnVariables.IMAGE, ""));
+        if (!Files.exists(Path.of(programs).resolveSibling("lib/citus.so"))) {
+            draft.refuse(
+                    Variable.CITUS_ENABLE,
+                    "this image has no Citus; build it with the argument CITUS_PACKAGE (docs/container.md)");
+        }
+    }
+
+    private void joinGroup(String role, String firstDatabase) {
+        if (role.equals("coordinator")) {
+            if (draft.number(Variable.CITUS_GROUP, 0).orElse(0) != 0) {
+                draft.refuse(
+                        Variable.CITUS_GROUP,
+                        "the coordinator is group 0; remove the variable, or set CITUS_ROLE=worker");
+            }
+            draft.set("citus.group", 0, "CITUS_ROLE");
+        } else {
+            draft.number(Variable.CITUS_GROUP, 1)
+                    .ifPresent(group -> draft.set("citus.group", group, "CITUS_GROUP"));
+            if (draft.text("citus.group").orElse("0").equals("0")) {
+                draft.refuse(
+                        Variable.CITUS_ROLE,
+                        "needs CITUS_GROUP=1, 2, …; workers with the same number replicate each other");
+            }
+        }
+        draft.copy(Variable.CITUS_DATABASE, "citus.database");
+        draft.setDefault("citus.database", firstDatabase);
+        if (!draft.flag(Variable.CITUS_AUTO_REGISTER_WORKERS).orElse(true)) {
+            draft.refuse(
+                    Variable.CITUS_AUTO_REGISTER_WORKERS,
+                    "the coordinator registers every worker group in etcd; remove the variable, and start a group only when it should join");
+        }
+    }
+}

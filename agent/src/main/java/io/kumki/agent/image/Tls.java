@@ -1,0 +1,151 @@
+package io.kumki.agent.image;
+
+import io.kumki.agent.config.ImageSetup.Sourced;
+import io.kumki.agent.postgres.AtomicFiles;
+import io.kumki.agent.postgres.ProgramCall;
+import io.kumki.agent.postgres.ProgramRun;
+import io.kumki.agent.postgres.Programs;
+import io.kumki.agent.postgres.ShellWords;
+import io.kumki.dcs.environment.ImageFiles;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.Locale;
+import java.util.Optional;
+
+/** The server's certificate: the user's, or a self-signed one. */
+final class Tls {
+
+    private static final String CERTIFICATE = "server.crt";
+    private static final String KEY = "server.key";
+
+    private final Draft draft;
+    private final Container container;
+    private final Parameters parameters;
+    private Optional<Path> certificateDirectory = Optional.empty();
+
+    Tls(Draft draft, Container container, Parameters parameters) {
+        this.draft = draft;
+        this.container = container;
+        this.parameters = parameters;
+    }
+
+    Optional<Path> certificateDirectory() {
+        return certificateDirectory;
+    }
+
+    void apply() throws IOException {
+        if (!draft.isTrue(Variable.FORCE_SSL)
+                && draft.names(Variable.SSL_KEY_FILE, Variable.SSL_CA_FILE, Variable.SSL_DIR)
+                        .isEmpty()) {
+            // OpenSSL uses this name for its list of CAs, so it may be meant for other programs
+            draft.ignore(
+                    "PostgreSQL uses it only together with SSL_KEY_FILE", Variable.SSL_CERT_FILE);
+            return;
+        }
+        String origin =
+                draft.names(
+                        Variable.FORCE_SSL,
+                        Variable.SSL_CERT_FILE,
+                        Variable.SSL_KEY_FILE,
+                        Variable.SSL_CA_FILE,
+                        Variable.SSL_DIR);
+        parameters.set("ssl", new Sourced("on", origin));
+        use(Variable.SSL_CA_FILE);
+        Optional<Path> certificate = use(Variable.SSL_CERT_FILE);
+        Optional<Path> key = use(Variable.SSL_KEY_FILE);
+        if (certificate.isPresent() != key.isPresent()) {
+            draft.refuse(Variable.SSL_CERT_FILE, "needs SSL_KEY_FILE too");
+            draft.refuse(Variable.SSL_KEY_FILE, "needs SSL_CERT_FILE too");
+        } else if (parameters.value("ssl_cert_file").isPresent()) {
+            draft.ignore("the certificate has a path of its own", Variable.SSL_DIR);
+            if (key.isPresent()) {
+                checkKey(key.get(), "SSL_KEY_FILE");
+            }
+        } else {
+            Path directory =
+                    draft.path(Variable.SSL_DIR).orElse(container.file(ImageFiles.STATE + "/tls"));
+            certificateDirectory = Optional.of(directory);
+            parameters.set(
+                    "ssl_cert_file",
+                    new Sourced(directory.resolve(CERTIFICATE).toString(), origin));
+            parameters.set("ssl_key_file", new Sourced(directory.resolve(KEY).toString(), origin));
+            checkKey(directory.resolve(KEY), "SSL_DIR");
+        }
+    }
+
+    private Optional<Path> use(Variable variable) {
+        Optional<Path> path = draft.path(variable);
+        path.ifPresent(file -> {
+            if (!Files.isRegularFile(file) || !Files.isReadable(file)) {
+                draft.refuse(variable, "isn't a readable file; mount it, or change its owner");
+            }
+            parameters.set(
+                    variable.name().toLowerCase(Locale.ROOT),
+                    new Sourced(file.toString(), variable.name()));
+        });
+        return path;
+    }
+
+    /** PostgreSQL's rule: mode 0600, or 0640 if root owns the file. */
+    private void checkKey(Path key, String origin) throws IOException {
+        if (!Files.exists(key)) {
+            return;
+        }
+        int forbidden = Files.getAttribute(key, "unix:uid").equals(0) ? 0037 : 0077;
+        if (((Integer) Files.getAttribute(key, "unix:mode") & forbidden) != 0) {
+            draft.refuse(
+                    new Sourced(key.toString(), origin),
+                    "PostgreSQL refuses a key that other users can read; run chown "
+                            + container.id("uid")
+                            + " and chmod 600 on it");
+        }
+    }
+
+    /** Creates a self-signed pair unless the directory has one. Never overwrites a user's file. */
+    static void ensureCertificate(Path directory, String host) throws IOException {
+        Path certificate = directory.resolve(CERTIFICATE);
+        Path key = directory.resolve(KEY);
+        Path newCertificate = directory.resolve(CERTIFICATE + ".kumki-new");
+        Path newKey = directory.resolve(KEY + ".kumki-new");
+        if (!Files.exists(certificate) && !Files.exists(key)) {
+            Files.createDirectories(directory);
+            String kind = host.matches("[\\d.]+|.*:.*") ? "IP:" : "DNS:";
+            ProgramRun run =
+                    Programs.run(
+                            ProgramCall.of(
+                                            ShellWords.split(
+                                                    "openssl req -x509 -newkey ec -pkeyopt ec_paramgen_curve:P-256 -nodes -days 3650 -subj /CN=kumki"))
+                                    .plus(
+                                            List.of(
+                                                    "-addext",
+                                                    "subjectAltName=DNS:localhost," + kind + host,
+                                                    "-keyout",
+                                                    newKey.toString(),
+                                                    "-out",
+                                                    newCertificate.toString())));
+            if (!run.succeeded()) {
+                throw new IOException(
+                        "openssl can't create a certificate in "
+                                + directory
+                                + ": "
+                                + run.summary());
+            }
+            install(newKey, key);
+        }
+        if (!Files.exists(certificate) && Files.exists(newCertificate)) {
+            install(newCertificate, certificate);
+        }
+        if (!Files.exists(certificate) || !Files.exists(key)) {
+            throw new IOException(
+                    directory
+                            + " has only one of server.crt and server.key; add the other, or remove it");
+        }
+    }
+
+    private static void install(Path made, Path target) throws IOException {
+        AtomicFiles.replace(target, Files.readString(made), AtomicFiles.Access.OWNER);
+        Files.delete(made);
+    }
+}

@@ -1,0 +1,160 @@
+package io.kumki.agent.image;
+
+import java.util.List;
+import java.util.stream.Stream;
+
+/** The variables that users know from other images. The table in the manual is made from this. */
+enum Variable {
+    POSTGRES_USER(Family.IDENTITY, "the superuser's name; default `postgres`"),
+    POSTGRES_PASSWORD(Family.IDENTITY, "the superuser's password", "POSTGRES_PASS", "PGPASSWORD"),
+    RESET_PASSWORD(
+            Family.IDENTITY,
+            "`true` requires a password. The leader sets a changed password even without it"),
+    REPLICATION_USER(Family.IDENTITY, "the replication role; default `replicator`"),
+    REPLICATION_PASS(Family.IDENTITY, "its password", "REPLICATOR_PGSQL_PASSWD"),
+    PGDATA(Family.IDENTITY, "the data directory. It must be in a volume", "DATADIR"),
+    POSTGRES_UID(Family.IDENTITY, "must be the container's user: start it with `--user UID:GID`"),
+    POSTGRES_GID(Family.IDENTITY, "must be the container's group"),
+    POSTGRES_DB(
+            Family.FIRST_START,
+            "databases, separated by commas; default: the superuser's name",
+            "POSTGRES_DBNAME"),
+    POSTGRES_MULTIPLE_EXTENSIONS(
+            Family.FIRST_START,
+            "extensions for the first database: `name` or `name:version`, separated by commas"),
+    POSTGRES_TEMPLATE_EXTENSIONS(
+            Family.FIRST_START, "`true`: create the extensions in `template1` too"),
+    SCHEMA_NAME(Family.FIRST_START, "schemas for the first database, separated by commas"),
+    ALL_DATABASES(
+            Family.FIRST_START, "`true`: create schemas and extensions in all listed databases"),
+    IGNORE_INIT_HOOK_LOCKFILE(
+            Family.FIRST_START,
+            "`true`: run the init scripts again when a restarted container first leads"),
+    POSTGRES_INITDB_ARGS(Family.FIRST_START, "options for `initdb`", "INITDB_EXTRA_ARGS"),
+    POSTGRES_INITDB_WALDIR(
+            Family.FIRST_START, "the WAL directory, also on standbys. It must be in a volume"),
+    WAL_SEGSIZE(Family.FIRST_START, "the size of a WAL segment in MB"),
+    DEFAULT_ENCODING(Family.FIRST_START, "the encoding; default `UTF8`"),
+    DEFAULT_COLLATION(Family.FIRST_START, "the sort order; default `C.UTF-8`"),
+    DEFAULT_CTYPE(Family.FIRST_START, "the character classes; default `C.UTF-8`"),
+    EXTRA_CONF(Family.PARAMETERS, "lines of `postgresql.conf`, joined by `\\n`"),
+    EXTRA_CONF_DIR(Family.PARAMETERS, "a directory of `*.conf` files; default `/settings`"),
+    WAL_SIZE(Family.PARAMETERS, "`max_wal_size`"),
+    MIN_WAL_SIZE(Family.PARAMETERS, "`min_wal_size`"),
+    WAL_LEVEL(Family.PARAMETERS, "`wal_level`"),
+    MAINTENANCE_WORK_MEM(Family.PARAMETERS, "`maintenance_work_mem`"),
+    SHARED_PRELOAD_LIBRARIES(Family.PARAMETERS, "`shared_preload_libraries`"),
+    ARCHIVE_MODE(Family.PARAMETERS, "`archive_mode`"),
+    ARCHIVE_COMMAND(Family.PARAMETERS, "`archive_command`"),
+    ARCHIVE_CLEANUP_COMMAND(Family.PARAMETERS, "`archive_cleanup_command`"),
+    RESTORE_COMMAND(Family.PARAMETERS, "`restore_command`"),
+    PG_TUNE(
+            Family.PARAMETERS,
+            "`false`: no tuning. `true`: tune even without limits, from the machine's memory"),
+    PG_TUNE_MEMORY(Family.PARAMETERS, "the memory to tune for, in MB"),
+    PG_TUNE_CPUS(Family.PARAMETERS, "the number of CPUs to tune for"),
+    PG_TUNE_MAX_CONNECTIONS(Family.PARAMETERS, "`max_connections`"),
+    EXTERNAL_ACCESS_ENABLE(
+            Family.ACCESS, "`false`: from other hosts only the replication role can log in"),
+    EXTERNAL_ACCESS_METHOD(
+            Family.ACCESS,
+            "how clients log in: `scram-sha-256` (default), `md5` or `password`",
+            "PASSWORD_AUTHENTICATION",
+            "PG_AUTH_METHOD",
+            "POSTGRES_HOST_AUTH_METHOD"),
+    ALLOW_IP_RANGE(
+            Family.ACCESS, "the networks that clients may connect from, separated by commas"),
+    IP_LIST(Family.ACCESS, "the addresses to listen on; `127.0.0.1` is added"),
+    FORCE_SSL(Family.ACCESS, "`true`: connections from other hosts need TLS"),
+    SSL_CERT_FILE(Family.ACCESS, "the server's certificate"),
+    SSL_KEY_FILE(Family.ACCESS, "its private key"),
+    SSL_CA_FILE(
+            Family.ACCESS,
+            "the CA of client certificates. With `FORCE_SSL` clients need a certificate and a password"),
+    SSL_DIR(
+            Family.ACCESS,
+            "a directory with `server.crt` and `server.key`. If both are missing, a self-signed pair is created"),
+    PATRONI_ENABLE(
+            Family.MODES,
+            "`true`: a cluster member, with `postgres-cluster` as the default scope. `false`: one server without etcd"),
+    SLEEP_MODE(Family.MODES, "`true`: the container idles and leaves the volume untouched"),
+    LOG_LEVEL(Family.MODES, "the agent's log level"),
+    TIMEOUT(Family.MODES, "seconds that PostgreSQL may take to start or stop (`pg_ctl_timeout`)"),
+    CITUS_ENABLE(Family.MODES, "`true`: use Citus. The image must be built with `CITUS_PACKAGE`"),
+    CITUS_ROLE(
+            Family.MODES,
+            "`standalone` (default: the extension without workers), `coordinator` or `worker`"),
+    CITUS_GROUP(
+            Family.MODES, "a worker's group, from 1. Members of one group replicate each other"),
+    CITUS_DATABASE(Family.MODES, "the database with Citus; default: the first of `POSTGRES_DB`"),
+    CITUS_AUTO_REGISTER_WORKERS(
+            Family.MODES,
+            "`false` is refused, because the coordinator registers every worker group"),
+    CITUS_COORDINATOR_HOST(
+            Family.IGNORED, "members find the coordinator through etcd", "CITUS_COORDINATOR_PORT"),
+    TIMEOUT_CHANGE_PASSWORD(
+            Family.IGNORED, "the leader retries a password change until it succeeds"),
+    OPENERP_PGSQL_PASSWD(
+            Family.IGNORED,
+            "create the role with a script in /docker-entrypoint-initdb.d, which can read this variable"),
+    AUTO_UPGRADE(
+            Family.IGNORED,
+            "the image has one major version (build argument PG_MAJOR) and refuses data of another; upgrade with pg_upgrade",
+            "PG_VERSION"),
+    UPGRADE_ONLY(
+            Family.REFUSED,
+            "the image has one major version, so run pg_upgrade in a container that has both"),
+    REPLICATE_FROM(
+            Family.REFUSED,
+            "containers with the same KUMKI_SCOPE and KUMKI_ETCD3_HOSTS replicate by themselves. To follow another server, configure standby_cluster",
+            "REPLICATE_PORT",
+            "SLAVEHOST",
+            "SLAVEPORT",
+            "SLAVEUSER",
+            "SLAVEPASSWORD"),
+    PROMOTE_MASTER(Family.REFUSED, "use `kumkictl switchover` or `kumkictl failover`"),
+    DESTROY_DATABASE_ON_RESTART(
+            Family.REFUSED,
+            "no variable deletes data. Use `kumkictl reinit`, or remove the volume",
+            "RECREATE_DATADIR"),
+    BACKUP_ENABLED(
+            Family.REFUSED,
+            "the image doesn't schedule backups. Set ARCHIVE_MODE and ARCHIVE_COMMAND and run `pgbackrest backup` from a timer (docs/container.md, Backups)"),
+    BACKUPS(
+            Family.REFUSED,
+            "the image doesn't schedule dumps. Run `pg_dump` from a timer (docs/container.md, Backups)",
+            "BACKUP_ONLY_FILTER"),
+    POSTGRESQL_PASSWORD(
+            Family.REFUSED,
+            "it isn't a server parameter. Use POSTGRES_USER, POSTGRES_PASSWORD, REPLICATION_PASS, POSTGRES_DB or PGDATA",
+            "POSTGRESQL_POSTGRES_PASSWORD",
+            "POSTGRESQL_REPLICATION_PASSWORD",
+            "POSTGRESQL_USERNAME",
+            "POSTGRESQL_USER",
+            "POSTGRESQL_DATABASE",
+            "POSTGRESQL_DATA_DIR");
+
+    enum Family {
+        IDENTITY,
+        FIRST_START,
+        PARAMETERS,
+        ACCESS,
+        MODES,
+        /** Causes a warning; the meaning says what to do instead. */
+        IGNORED,
+        /** Ends the start unless it is {@code false}; the meaning says what to do instead. */
+        REFUSED
+    }
+
+    final Family family;
+    final String meaning;
+
+    @SuppressWarnings("ImmutableEnumChecker") // Stream.toList is unmodifiable
+    final List<String> names;
+
+    Variable(Family family, String meaning, String... otherNames) {
+        this.family = family;
+        this.meaning = meaning;
+        this.names = Stream.concat(Stream.of(name()), Stream.of(otherNames)).toList();
+    }
+}

@@ -1,0 +1,3 @@
+#!/bin/sh
+# The name under which compose files of other images call the health check.
+exec kumki healthcheck "$@"
