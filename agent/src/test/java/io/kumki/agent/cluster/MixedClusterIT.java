@@ -13,12 +13,12 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
 /**
- * One node runs the peer's daemon, two run ours: the lead moves between them, and WAL piles up on
- * neither side.
+ * One node runs Patroni, two run Kumki: leadership moves between them, and WAL piles up on neither
+ * side.
  */
 class MixedClusterIT {
 
-    private static final Path PATRONI = Path.of("/var/cache/kumki/patroni-trixie/bin/patroni");
+    static final Path PATRONI = Path.of("/var/cache/kumki/patroni-trixie/bin/patroni");
     private static final int SEGMENT_BYTES = 16 << 20;
 
     /**
