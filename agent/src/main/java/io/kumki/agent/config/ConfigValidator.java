@@ -13,6 +13,12 @@ import org.jspecify.annotations.Nullable;
  */
 final class ConfigValidator {
 
+    static final String ETCD_V2_ADVICE =
+            "etcd's API v2 (section etcd) is not supported. Keys of v2 are invisible to v3, so a"
+                    + " member that changes alone finds no cluster. Move the whole cluster first,"
+                    + " while it still runs Patroni and is in maintenance mode: rename the section"
+                    + " etcd to etcd3 on all members, as docs/migrate.md describes";
+
     static final List<String> OTHER_STORES =
             List.of("consul", "exhibitor", "kubernetes", "raft", "zookeeper");
 
@@ -62,9 +68,7 @@ final class ConfigValidator {
 
     private static String missingStore(Map<String, ?> tree) {
         if (tree.containsKey("etcd")) {
-            return "is missing, and etcd's API v2 (section etcd) is not spoken here; rename the"
-                    + " section etcd to etcd3: the same endpoints serve API v3, but keys of one are"
-                    + " invisible to the other, so all members of the cluster must change together";
+            return "is missing, and " + ETCD_V2_ADVICE;
         }
         return OTHER_STORES.stream()
                 .filter(tree::containsKey)

@@ -138,8 +138,7 @@ public final class StrictValidator {
             add(
                     "etcd",
                     tree.get("etcd"),
-                    "didn't pass validation: etcd's API v2 is not spoken here; rename the section"
-                            + " to etcd3, on all members");
+                    "didn't pass validation: " + ConfigValidator.ETCD_V2_ADVICE);
         } else {
             ConfigValidator.OTHER_STORES.stream()
                     .filter(tree::containsKey)

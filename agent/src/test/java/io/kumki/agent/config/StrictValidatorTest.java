@@ -135,7 +135,7 @@ class StrictValidatorTest {
         assertThat(lines("etcd3: null\netcd: {host: h}"))
                 .singleElement()
                 .asString()
-                .contains("rename the section to etcd3");
+                .contains("Move the whole cluster first", "maintenance mode", "etcd to etcd3");
     }
 
     @Test
