@@ -2,9 +2,9 @@
 # and install with tools/install-deps what is missing, so a bare Debian with a JDK 25 is enough.
 SHELL := /bin/bash
 .DEFAULT_GOAL := help
-.PHONY: help build test demo bench sim chaos containers watchdog-vm systemd-check format clean
+.PHONY: help build packages package-check test demo bench sim chaos containers watchdog-vm systemd-check format clean
 
-ifneq ($(filter build test demo bench sim chaos containers watchdog-vm systemd-check format clean,$(MAKECMDGOALS)),)
+ifneq ($(filter build packages package-check test demo bench sim chaos containers watchdog-vm systemd-check format clean,$(MAKECMDGOALS)),)
 export JAVA_HOME := $(shell . packaging/lib/find-java && find_java jdk)
 ifeq ($(JAVA_HOME),)
 $(error no JDK 25, see above)
@@ -22,11 +22,21 @@ MINUTES ?= 10
 chaos_args = --minutes $(MINUTES) $(if $(SEED),--seed $(SEED)) $(if $(MODE),--mode $(MODE))
 
 help: ## this list
-	@sed -n 's/^\([a-z-]*\):.*## /\1\t/p' Makefile | expand -t 13
+	@sed -n 's/^\([a-z-]*\):.*## /\1\t/p' Makefile | expand -t 15
 
 build: ## the distribution in target/kumki (bin/kumki, bin/kumkictl, lib/)
 	tools/install-deps build
 	tools/make-distribution
+
+packages: ## a .deb and a tarball in target/packages, each with its own Java runtime; COMPRESSION=fast saves time
+	tools/install-deps build packages
+	tools/make-distribution
+	rm -rf target/packages
+	tools/make-packages
+
+package-check: packages ## follow the manual on fresh Debian hosts: install, upgrade, remove; as root; SUITES="bookworm trixie"
+	tools/install-deps package-check
+	for suite in $(or $(SUITES),bookworm trixie); do tools/package-check $$suite || exit; done
 
 test: ## all tests of all modules, with real etcd and PostgreSQL; what CI runs
 	tools/install-deps test
