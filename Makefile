@@ -1,5 +1,5 @@
-# The commands of this repository; `make help` lists them. They find a JDK 25 by themselves (JAVA_HOME, /usr/lib/jvm)
-# and install with tools/install-deps what is missing, so a bare Debian with a JDK 25 is enough.
+# The commands of this repository; `make help` lists them. They find a JDK 25 by themselves (JAVA_HOME, /usr/lib/jvm) and install
+# missing packages with tools/install-deps, so a bare Debian with a JDK 25 is enough.
 SHELL := /bin/bash
 .DEFAULT_GOAL := help
 .PHONY: help build packages package-check test demo bench sim chaos containers watchdog-vm systemd-check format clean
@@ -17,7 +17,7 @@ SEEDS ?= 2000
 FROM ?= 1
 sim_args = $(if $(SEED),--seed $(SEED),--seeds $(SEEDS) --from $(FROM)) $(if $(MODE),--mode $(MODE))
 
-# make chaos MINUTES=10 MODE=async|sync|strict|quorum|failsafe SEED=17 (chosen by chance where it isn't given)
+# make chaos MINUTES=10 MODE=async|sync|strict|quorum|failsafe SEED=17 (random by default)
 MINUTES ?= 10
 chaos_args = --minutes $(MINUTES) $(if $(SEED),--seed $(SEED)) $(if $(MODE),--mode $(MODE))
 
@@ -47,7 +47,7 @@ test: ## all tests of all modules, with real etcd and PostgreSQL; what CI runs
 	tools/fetch-etcd-new >/dev/null || true
 	tools/run-tests
 
-demo: ## three nodes and an etcd on this machine until Ctrl-C; ARGS=--check kills the primary, looks, and ends
+demo: ## three nodes and an etcd on this machine until Ctrl-C; ARGS=--check kills the primary, checks the failover and exits
 	tools/install-deps demo
 	tools/make-distribution
 	tools/demo $(ARGS)

@@ -1,15 +1,15 @@
 /*
- * The lease guard: stops a PostgreSQL server hard when the lease of its agent has run out.
+ * The lease guard: stops a PostgreSQL server by force when the lease of its agent has run out.
  *
  *   kumki-lease-guard DIRECTORY DATA_DIRECTORY
  *
- * It outlives its agent: a killed, hung or frozen agent can't leave a primary behind its lease. DIRECTORY (on tmpfs)
+ * It outlives its agent: a killed, hung or frozen agent can't leave a primary running past its lease. DIRECTORY (on tmpfs)
  * holds
  *   deadline  written in place by the agent: two slots of 80 bytes, each "STATE NANOS PID SEQUENCE CHECKSUM\n" in
  *             columns of fixed width; STATE is armed, idle or end, NANOS is CLOCK_BOOTTIME, which counts suspended time,
- *             PID is the agent's, the checksum is FNV-1a (64 bits, in hexadecimal) of what stands before it. The newest
- *             slot that is whole counts
- *   guard     locked by the one guard of this directory, which writes "PID NANOS" into it at each look: its sign of life
+ *             PID is the agent's, the checksum is FNV-1a (64 bits, in hexadecimal) of the preceding text. The newest
+ *             valid slot counts
+ *   guard     locked by the one guard of this directory, which writes "PID NANOS" into it as its heartbeat
  *   rest      written by the agent: its REST URL in the first line, its name and scope in the fourth and fifth. If the agent is gone when the
  *             deadline passes, and another one answers there as that leader, the server is left to that one
  *   fired     written by the guard when it has stopped the server: what it did, for the agent's log
@@ -38,13 +38,14 @@
 #define MILLI 1000000LL
 #define SECOND 1000000000LL
 
-/* How long a changed deadline may go unseen, and how old the sign of life may be. */
+/* The interval at which the guard reads the deadline and writes its heartbeat. */
 #define LOOK (200 * MILLI)
 /* An immediate shutdown needs milliseconds; a postmaster that doesn't react is killed with its children. */
 #define QUIT_LIMIT (250 * MILLI)
 #define KILL_LIMIT (5 * SECOND)
 
-/* The successor is asked on this machine. The deadline on file leaves a tenth of the ttl, at most a second. */
+/* The limit for asking a successor on this machine. The deadline is a tenth of the ttl, at most a second, before the
+   lease ends. */
 #define ASK_LIMIT (150 * MILLI)
 
 enum state { ARMED, IDLE, END };
@@ -53,7 +54,7 @@ enum state { ARMED, IDLE, END };
 #define SLOT 80
 #define SLOTS 2
 #define CHECKED (SLOT - 17)
-/* A slot that is seen half written is whole within microseconds. */
+/* A half-written slot is complete within microseconds. */
 #define READINGS 10
 #define READ_AGAIN (MILLI / 10)
 
@@ -91,7 +92,7 @@ static unsigned long long checksum(const char *text, size_t length) {
     return hash;
 }
 
-/* Whether the slot is whole. */
+/* Returns whether the slot is valid. */
 static int read_slot(const char *text, struct order *order) {
     char slot[SLOT + 1], word[16];
     unsigned long long check;
@@ -106,7 +107,7 @@ static int read_slot(const char *text, struct order *order) {
     return 1;
 }
 
-/* A file that can't be read, or holds nonsense, changes nothing: the last deadline still counts. */
+/* If the file is unreadable or invalid, the last deadline still applies. */
 static void read_order(int directory, struct order *order) {
     for (int reading = 0; reading < READINGS; reading++) {
         char text[SLOTS * SLOT + 1] = {0};
@@ -146,7 +147,7 @@ static int works_in(long pid, const struct place *data) {
     return stat(path, &cwd) == 0 && cwd.st_dev == data->device && cwd.st_ino == data->inode;
 }
 
-/* Each process of a server is attached to a System V segment, also where most of its memory isn't. */
+/* Each server process attaches a System V segment, even if most shared memory uses mmap. */
 static int has_shared_memory(long pid) {
     static const char MARK[] = "/SYSV";
     char path[64], text[4096 + sizeof MARK];
@@ -165,8 +166,8 @@ static int has_shared_memory(long pid) {
     return found;
 }
 
-/* Whether it looks like a server's. The program may have any name (postgresql.bin_name), so the name alone
-   doesn't tell; but one that has just been started, and the logger, have nothing else yet. */
+/* Whether the process looks like a server's. The name alone isn't enough, because postgresql.bin_name can change it.
+   But the logger and a process that has just started have no shared memory. */
 static int is_server(long pid) {
     char path[64], name[32];
     snprintf(path, sizeof path, "/proc/%ld/comm", pid);
@@ -175,7 +176,7 @@ static int is_server(long pid) {
     return has_shared_memory(pid);
 }
 
-/* A zombie holds nothing any more, but stays until its parent looks. */
+/* A zombie holds no resources, but stays until its parent reaps it. */
 static int lives(long pid) {
     char path[64], text[256];
     snprintf(path, sizeof path, "/proc/%ld/stat", pid);
@@ -194,7 +195,7 @@ static long named(const struct place *data) {
     return pid > 1 && lives(pid) ? pid : 0;
 }
 
-/* Whatever its program is called: no other process is named there and works there. */
+/* The process that postmaster.pid names, if it works in the data directory. Its program may have any name. */
 static long postmaster(const struct place *data) {
     long pid = named(data);
     return pid != 0 && works_in(pid, data) ? pid : 0;
@@ -208,7 +209,7 @@ static int each_process(const struct place *data, int signal) {
     if (proc == NULL) return 0;
     for (struct dirent *entry; (entry = readdir(proc)) != NULL;) {
         long pid = strtol(entry->d_name, NULL, 10);
-        /* where it works comes last: that asks its file system, and a foreign one may be dead */
+        /* check the working directory last: that accesses its file system, which may hang */
         if (pid <= 1 || !(pid == server || is_server(pid)) || !works_in(pid, data) || !lives(pid)) continue;
         kill((pid_t) pid, signal);
         count++;
@@ -249,7 +250,7 @@ static void stop_server(int directory, const char *place, long long deadline) {
     if (server == 0 && each_process(data, 0) == 0) {
         long other = named(data);
         if (other != 0)
-            report(directory, "the lease ran out, and no server was found to stop: postmaster.pid names process %ld, which lives and "
+            report(directory, "the lease ran out, and no server was found to stop: postmaster.pid names process %ld, which is running but "
                    "doesn't work in that directory as far as this user can see; if it is the server, stop it", other);
         return;
     }
@@ -268,7 +269,7 @@ static void stop_server(int directory, const char *place, long long deadline) {
                server, how, (now() - deadline) / MILLI);
 }
 
-/* Connects within the limit; the address must be a number. */
+/* Connects within the limit; the address must be numeric. */
 static int connect_to(const char *url) {
     char host[64], port[8];
     struct sockaddr_in v4 = {.sin_family = AF_INET};
@@ -292,15 +293,15 @@ static int connect_to(const char *url) {
     return -1;
 }
 
-/* A line of the file as the member of a JSON object that it must be in the answer; 0 if the line isn't there. */
+/* Formats a line of the file as the JSON member that the answer must contain. Returns 0 if the line is missing. */
 static int member(const char *text, int line, const char *key, char *json, size_t size) {
     for (; line > 0 && (text = strchr(text, '\n')) != NULL; line--) text++;
     if (text == NULL || strcspn(text, "\n") == 0) return 0;
     return snprintf(json, size, "\"%s\": \"%.*s\"", key, (int) strcspn(text, "\n"), text) < (int) size;
 }
 
-/* Whether the dead agent has a successor that leads, such as Patroni, which tells this guard nothing. No answer in time,
-   or none without TLS, means no. */
+/* Whether a successor of the dead agent leads, such as Patroni, which writes no deadlines. A late answer, or an API
+   that requires TLS, counts as no. */
 static int succeeded(int directory, long agent) {
     static const char REQUEST[] = "GET /leader HTTP/1.0\r\n\r\n";
     char rest[4096], answer[16384], name[300], scope[300];
@@ -335,7 +336,7 @@ int main(int argc, char **argv) {
     int lock = usable("guard", openat(directory, "guard", O_RDWR | O_CREAT | O_CLOEXEC, 0600));
     if (lock < 0) return 1;
     if (flock(lock, LOCK_EX | LOCK_NB) != 0) return 3;
-    /* Its agent's signals, terminal and end are not its own. What fails here only makes it less sturdy. */
+    /* Detach from the agent's signals and terminal. A failure here only makes the guard less robust. */
     setsid();
     for (int s = 1; s < 32; s++)
         if (s == SIGHUP || s == SIGINT || s == SIGPIPE || s == SIGTERM) signal(s, SIG_IGN);

@@ -17,8 +17,7 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
 /**
- * Measures a cluster of the distribution on this machine ({@code ttl: 20, loop_wait: 2, retry_timeout: 5}) and prints one line a
- * figure, with the goal beside it.
+ * Measures a cluster of the distribution on this machine ({@code ttl: 20, loop_wait: 2, retry_timeout: 5}) and prints one line per figure, with the goal beside it.
  */
 public class Bench {
 
@@ -201,7 +200,7 @@ public class Bench {
         }
     }
 
-    /** Of the last minute: with others on the processors, only the CPU time of a request says something. */
+    /** The load of the last minute. On a busy machine, only the CPU time per request is meaningful. */
     private static String load() throws IOException {
         return Files.readString(Path.of("/proc/loadavg")).split(" ")[0];
     }

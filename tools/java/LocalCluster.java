@@ -325,7 +325,7 @@ final class LocalCluster implements AutoCloseable {
         }
     }
 
-    /** The preferred port if nobody has it, else any free one. */
+    /** The preferred port if it is free, else any free one. */
     private static int port(int preferred) {
         for (int candidate : new int[] {preferred, 0}) {
             try (ServerSocket socket =

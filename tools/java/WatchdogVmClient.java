@@ -4,13 +4,11 @@ import java.nio.file.Path;
 import java.time.Duration;
 
 /**
- * The agent's watchdog code as tools/watchdog-vm runs it: proves a lead each second, as the loop
- * does after each renewal, to a real driver. {@code disarm} gives it up after the third; {@code
- * hold} goes on until somebody freezes or kills it.
+ * Runs the agent's watchdog code against a real driver, for tools/watchdog-vm. It reports a lease renewal each second. {@code disarm} stops after the third, and {@code hold} continues until the process is frozen or killed.
  */
 final class WatchdogVmClient {
 
-    /** With the margin of 5 s the machine is reset 10 s after the last proof. */
+    /** With the margin of 5 s the machine is reset 10 s after the last renewal. */
     private static final Duration TTL = Duration.ofSeconds(15);
 
     private static final Duration LOOP_WAIT = Duration.ofSeconds(1);
@@ -20,8 +18,7 @@ final class WatchdogVmClient {
         WatchdogSettings settings =
                 new WatchdogSettings(
                         WatchdogSettings.Mode.REQUIRED, Path.of("/dev/watchdog"), 5, "default");
-        // the virtual machine's devices count for longer than a second, so nothing is done between
-        // two proofs
+        // these devices have time-outs above a second, so they need no keep-alives between renewals
         Watchdog watchdog =
                 new Watchdog(settings, Watchdog::device, System::nanoTime, (_, _) -> {});
         watchdog.timesAre(TTL, LOOP_WAIT);

@@ -7,7 +7,7 @@ import java.util.List;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
 
-/** One writer a node, an INSERT every 10 ms, reconnecting every 10 ms: when were writes acknowledged? */
+/** Records when writes are acknowledged. One writer per node inserts a row, or reconnects, every 10 ms. */
 final class WriteProbe implements AutoCloseable {
 
     private static final long PAUSE_MS = 10;

@@ -20,7 +20,7 @@ public final class NotifySocket {
     private static final int MSG_DONTWAIT = 0x40;
     private static final int MSG_NOSIGNAL = 0x4000;
 
-    /** {@code sun_path} holds so much, its ending zero included. */
+    /** The size of {@code sun_path}, including the terminating zero. */
     private static final int LONGEST_PATH = 108;
 
     private static final int FAMILY_BYTES = 2;
@@ -43,7 +43,7 @@ public final class NotifySocket {
     /**
      * The socket that {@code NOTIFY_SOCKET} names; empty without the variable.
      *
-     * @throws IllegalArgumentException if it names none; the message says why
+     * @throws IllegalArgumentException if it isn't a socket address; the message says why
      */
     public static Optional<NotifySocket> of(Map<String, String> environment) {
         String name = environment.getOrDefault("NOTIFY_SOCKET", "");
@@ -57,7 +57,7 @@ public final class NotifySocket {
                             + name
                             + ": must be an absolute path or @ and a name, shorter than "
                             + LONGEST_PATH
-                            + " bytes; the service manager is told nothing");
+                            + " bytes; the service manager gets no notifications");
         }
         return Optional.of(new NotifySocket(name));
     }

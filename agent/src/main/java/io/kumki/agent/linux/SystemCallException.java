@@ -2,15 +2,15 @@ package io.kumki.agent.linux;
 
 import java.io.IOException;
 
-/** A system call said no. */
+/** A system call failed. */
 public final class SystemCallException extends IOException {
 
     private static final long serialVersionUID = 1;
 
-    /** The descriptor's driver doesn't know such an ioctl. */
+    /** The descriptor's driver doesn't support this ioctl. */
     public static final int ENOTTY = 25;
 
-    /** Somebody else has the lock. */
+    /** Another process holds the lock. */
     public static final int EWOULDBLOCK = 11;
 
     private final int errno;

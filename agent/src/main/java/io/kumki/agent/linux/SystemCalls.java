@@ -15,7 +15,7 @@ import java.lang.invoke.VarHandle;
 
 /**
  * System calls by file descriptor. Each blocks its thread. All throw {@link SystemCallException}
- * with the {@code errno} of the very call.
+ * with the {@code errno} of that call.
  */
 public final class SystemCalls {
 
@@ -26,7 +26,7 @@ public final class SystemCalls {
 
     public static final int O_RDWR = 02;
 
-    /** Of flock(2); see {@code asm-generic/fcntl.h}. */
+    /** Operations of flock(2); see {@code asm-generic/fcntl.h}. */
     private static final int LOCK_EX_NB = 2 | 4;
 
     public static final int O_NONBLOCK = 04000;
@@ -104,7 +104,7 @@ public final class SystemCalls {
         }
     }
 
-    /** Writes all bytes in one call; fewer written is an error. */
+    /** Writes all bytes in one call. A short write is an error. */
     public static void write(int fd, byte[] bytes) throws SystemCallException {
         try (Arena arena = Arena.ofConfined()) {
             MemorySegment state = arena.allocate(STATE);
@@ -127,10 +127,10 @@ public final class SystemCalls {
     }
 
     /**
-     * Locks the file of the descriptor for it alone, as flock(2) does: the lock belongs to the open
-     * file, so it ends when the last process that has it by inheritance has closed it.
+     * Takes an exclusive flock(2). The lock belongs to the open file, so it lasts until every
+     * process that inherited the descriptor has closed it.
      *
-     * @throws SystemCallException with {@link SystemCallException#EWOULDBLOCK} if somebody has it
+     * @throws SystemCallException with {@link SystemCallException#EWOULDBLOCK} if the lock is held
      */
     public static void flock(int fd, String name) throws SystemCallException {
         try (Arena arena = Arena.ofConfined()) {
@@ -221,8 +221,8 @@ public final class SystemCalls {
     private static final long LONGEST_TEXT = 256;
 
     /**
-     * {@code invokeExact} declares every throwable, but C throws none: what comes is a handle whose
-     * types are wrong, a mistake of ours. An error of the JVM, such as no memory left, stays one.
+     * {@code invokeExact} declares every throwable, but C throws none. An exception therefore means
+     * a handle with wrong types, which is a bug. Errors of the JVM pass through unchanged.
      */
     private static IllegalStateException broken(String call, Throwable e) {
         if (e instanceof Error error) {

@@ -16,11 +16,11 @@ import java.util.Set;
 
 /**
  * Replaces whole files so that a reader sees the old or the new content and a crash leaves one of
- * the two. A symbolic link stays one: its target is replaced.
+ * the two. A symbolic link is kept, and its target is replaced.
  */
 public final class AtomicFiles {
 
-    /** Who may read the file. */
+    /** The permissions of the file. */
     public enum Access {
         /** 0600. */
         OWNER("rw-------"),
@@ -37,7 +37,9 @@ public final class AtomicFiles {
             return PosixFilePermissions.fromString(mode);
         }
 
-        /** What files in this data directory get: group access if the directory itself has it. */
+        /**
+         * The mode for files in this data directory. They get group access if the directory has it.
+         */
         public static Access in(Path dataDir) throws IOException {
             return Files.isDirectory(dataDir)
                             && Files.getPosixFilePermissions(dataDir)

@@ -10,13 +10,13 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The access file while a custom bootstrap works: it lets in only us, whatever roles and rules the
- * restored cluster has, and those rules must not outlive the bootstrap.
+ * Manages {@code pg_hba.conf} during a custom bootstrap. It admits only the agent, whatever roles
+ * and rules the restored cluster has. These temporary rules must not outlive the bootstrap.
  *
- * <p>What was there before is kept twice. The copy in the data directory says that the bootstrap
- * goes on. The one beside the access file is for a configuration directory of its own: its file can
- * be put back after the data directory has gone, by whomever. An empty copy stands for "there was
- * none", since PostgreSQL refuses an empty file.
+ * <p>The original is saved twice. The copy in the data directory marks a bootstrap in progress. The
+ * copy beside {@code pg_hba.conf} lets any agent restore a separate configuration directory after
+ * the data directory is gone. An empty copy means that there was no original, since PostgreSQL
+ * refuses an empty file.
  */
 final class BootstrapAccess {
 
@@ -31,7 +31,7 @@ final class BootstrapAccess {
         this.installation = installation;
     }
 
-    /** Whether the access file in {@code dataDir} is the one of a custom bootstrap. */
+    /** Whether {@code pg_hba.conf} in {@code dataDir} is the one of a custom bootstrap. */
     static boolean runs(Path dataDir) {
         return Files.exists(dataDir.resolve(SAVED));
     }
@@ -63,11 +63,11 @@ final class BootstrapAccess {
         return Files.exists(file) && Files.size(file) > 0;
     }
 
-    /** Saves what is there, once, and lets in only us. */
+    /** Saves the original, once, and admits only the agent. */
     void restrict() throws IOException {
         Path file = file();
         if (!runs(installation.dataDir())) {
-            // an older one beside it is of a bootstrap that nobody cleaned up after
+            // an older copy beside it is left over from an interrupted bootstrap
             Path original = Files.exists(beside()) ? beside() : file;
             String content = Files.exists(original) ? ForeignText.read(original) : "";
             AtomicFiles.replace(marker(), content, access(marker()));
@@ -81,7 +81,7 @@ final class BootstrapAccess {
                 List.of(
                         "host %s %s 127.0.0.1/32",
                         "host %s %s ::1/128",
-                        "host %s %s samehost", // where we listen on another address only
+                        "host %s %s samehost", // for a server that doesn't listen on loopback
                         "local %s %s")) {
             lines.add(from.formatted("all", superuser) + " trust");
             lines.add(from.formatted("replication", replication) + " trust");
@@ -90,8 +90,8 @@ final class BootstrapAccess {
     }
 
     /**
-     * Puts back what {@link #restrict} saved, if anything; without an original ours goes. No server
-     * may run with it that isn't restarted.
+     * Restores what {@link #restrict} saved. Without an original, it removes the temporary file. A
+     * running server must be restarted afterwards.
      *
      * @return whether there was something to put back
      */
@@ -108,14 +108,14 @@ final class BootstrapAccess {
         }
         AtomicFiles.syncDirectory(installation.config().files().configDir());
         Files.deleteIfExists(beside());
-        // last, since it is what keeps others from doing the same at the same time
+        // last, because this file keeps other callers from doing the same concurrently
         if (Files.deleteIfExists(marker())) {
             AtomicFiles.syncDirectory(installation.dataDir());
         }
         return true;
     }
 
-    /** Of a bootstrap that broke off and whose data directory somebody removed by hand. */
+    /** Cleans up after an interrupted bootstrap whose data directory was removed by hand. */
     static void endLeftOver(Installation installation) throws IOException {
         BootstrapAccess access = new BootstrapAccess(installation);
         if (!runs(installation.dataDir()) && access.putBack()) {

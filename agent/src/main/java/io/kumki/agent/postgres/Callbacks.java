@@ -15,11 +15,12 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Calls the configured callback scripts in the background, one at a time: a newer one ends the
- * running one with its children, and begins when that is gone. {@code on_reload} has a lane of its
- * own.
+ * running one with its children, and begins when that is gone. {@code on_reload} runs independently
+ * of the others.
  *
- * <p>Who decides about roles calls by name; stops and reloads are told where they happen, with the
- * role of the last call. Before the first call, while a cluster is being created, they aren't told.
+ * <p>The code that decides roles calls callbacks by name. Stops and reloads are reported where they
+ * happen, with the role of the last call. They aren't reported before the first call, while a
+ * cluster is being created.
  */
 final class Callbacks implements AutoCloseable {
 
@@ -28,10 +29,10 @@ final class Callbacks implements AutoCloseable {
     /** A callback that runs for a day is stuck. */
     private static final Duration LIMIT = Duration.ofDays(1);
 
-    /** What a callback has to end in when the next one is due; then it is killed. */
+    /** How long a callback may take to exit when the next one is due. Then it is killed. */
     private static final Duration GRACE = Duration.ofMillis(200);
 
-    /** How long the end of the agent waits for a callback. */
+    /** How long an exiting agent waits for a callback. */
     private static final Duration FAREWELL = Duration.ofSeconds(5);
 
     private static final String RELOAD = "on_reload";
@@ -44,7 +45,7 @@ final class Callbacks implements AutoCloseable {
 
     private static final String DEMOTED = "demoted";
 
-    /** Of the last call; empty before the first. */
+    /** The role of the last call; empty before the first. */
     private volatile String role = "";
 
     /** The last call was a configured {@code on_stop}. */
@@ -107,7 +108,7 @@ final class Callbacks implements AutoCloseable {
         }
     }
 
-    /** The leadership is over and the server is down, which nobody may have stopped. */
+    /** The leadership has ended and the server is down, possibly after a crash. */
     void demoted() {
         if (!stopTold) {
             call("on_role_change", DEMOTED);
@@ -120,7 +121,7 @@ final class Callbacks implements AutoCloseable {
     }
 
     /**
-     * A standby was told whom to follow. If that changes its role, the change is all that is told.
+     * A standby got a new upstream. If that changes its role, only the role change is reported.
      *
      * @param leadsStandbyCluster whether it follows a remote as its cluster's leader now
      */
@@ -142,7 +143,9 @@ final class Callbacks implements AutoCloseable {
                 Programs.run(
                         ProgramCall.of(words).within(LIMIT).withGrace(GRACE).cancelledBy(mine));
         if (mine.cancelled()) {
-            LOG.atInfo().addKeyValue("action", name).log("callback ended for the next one");
+            LOG.atInfo()
+                    .addKeyValue("action", name)
+                    .log("callback terminated because the next one is due");
         } else if (!run.succeeded()) {
             LOG.atWarn()
                     .addKeyValue("action", name)
@@ -152,8 +155,8 @@ final class Callbacks implements AutoCloseable {
     }
 
     /**
-     * The agent ends: what runs, such as {@code on_stop} that takes an address away, gets a moment
-     * in which its output is still read, and goes on without us after it.
+     * Called when the agent exits. Waits briefly for a running callback, such as an {@code on_stop}
+     * that removes an address, and then leaves it running.
      */
     @Override
     public void close() {

@@ -5,10 +5,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.function.Supplier;
 
-/**
- * Says whether work may go on: asks a running piece of work to stop. Thread-safe; a hook registered
- * after the cancel runs at once.
- */
+/** Asks running work to stop. Thread-safe; a hook registered after the cancel runs at once. */
 public final class Cancellation {
 
     private final List<Runnable> hooks = new ArrayList<>();
@@ -20,13 +17,14 @@ public final class Cancellation {
     }
 
     /**
-     * @param lost why the work has lost its ground; empty while it has it. Asked on any thread
+     * @param lost why the work's precondition no longer holds; empty while it does. Called on any
+     *     thread
      */
     public Cancellation(Supplier<Optional<String>> lost) {
         this.lost = lost;
     }
 
-    /** Why the next step must not be done if it can't be taken back: ask just before it. */
+    /** Why an irreversible step must not run. Call it right before such a step. */
     public Optional<String> lostGround() {
         return lost.get();
     }

@@ -10,18 +10,20 @@ import java.util.SortedSet;
 import java.util.TreeSet;
 
 /**
- * Holds clients off a server by its access file. The file for everybody stands aside meanwhile, and
- * that it does is what tells that the gate is closed: whoever finds it there, an agent started anew
- * or a copy of this data directory, can open it.
+ * Blocks clients by replacing {@code pg_hba.conf}. The original is saved under another name, and
+ * clients count as blocked while that file exists. So a restarted agent, or one with a copy of this
+ * data directory, can admit them again.
  *
- * <p>Each step may be repeated after a crash between any two. Callers take turns.
+ * <p>Each step may be repeated after a crash. Callers must not run concurrently.
  */
 final class ClientGate {
 
-    /** The access file for everybody. */
+    /** The original {@code pg_hba.conf}. */
     private static final String ASIDE = "pg_hba.conf.kumki-open";
 
-    /** Says so to everybody else; and PostgreSQL doesn't start with a file that has no lines. */
+    /**
+     * Rejects all other clients. It also keeps the file from being empty, which PostgreSQL refuses.
+     */
     private static final String LAST_LINES = "local all all reject\nhost all all all reject\n";
 
     private static final String FIRST_LINE =
@@ -37,33 +39,33 @@ final class ClientGate {
         return Files.exists(aside());
     }
 
-    /** From the next start or reload on only our own roles get in by {@code file}. */
+    /** From the next start or reload, {@code file} admits only the cluster's own roles. */
     void close(Path file) throws IOException {
         String open = isNarrowed(file) && closed() ? ForeignText.read(aside()) : read(file);
         AtomicFiles.replace(aside(), open, access(aside()));
         narrow(file, open.lines().toList());
     }
 
-    /** Writes the access file for what is configured now. */
+    /** Writes {@code pg_hba.conf} for what is configured now. */
     boolean narrow(Path file, List<String> lines) throws IOException {
         return AtomicFiles.replace(file, narrowed(lines), access(file));
     }
 
-    /** What is left of the access file for everybody. */
+    /** The rules of the original {@code pg_hba.conf} that remain while clients are blocked. */
     String narrowed(List<String> lines) {
         StringBuilder text = new StringBuilder(FIRST_LINE).append('\n');
         HeldOffAccess.of(lines, roles()).forEach(line -> text.append(line).append('\n'));
         return text.append(LAST_LINES).toString();
     }
 
-    /** Puts the file for everybody back, unless somebody has written another meanwhile. */
+    /** Restores the original, unless the file was rewritten in the meantime. */
     void putBack(Path file) throws IOException {
         if (closed() && isNarrowed(file)) {
             AtomicFiles.replace(file, ForeignText.read(aside()), access(file));
         }
     }
 
-    /** The server has been told, or doesn't run: the gate counts as open. */
+    /** Records that clients are admitted. Call it after a reload, or while the server is down. */
     void opened() throws IOException {
         if (Files.deleteIfExists(aside())) {
             AtomicFiles.syncDirectory(installation.dataDir());

@@ -17,16 +17,17 @@ final class ClockWatch {
 
     private static final Logger LOG = LoggerFactory.getLogger(ClockWatch.class);
 
-    /** Far above what a synchronised clock is off by, and what a message may be under way. */
+    /** Far above the error of a synchronised clock and the transit time of a message. */
     static final Duration FAR = Duration.ofSeconds(30);
 
-    /** One look may be at a message that lay in a queue while the receiver was frozen. */
+    /** A single sample may be a message that was queued while the receiver was frozen. */
     private static final int LOOKS = 3;
 
     private final AtomicInteger farLooks = new AtomicInteger();
 
     /**
-     * @param ahead receipt less sending of the newest message: how far this machine is ahead
+     * @param ahead receipt time minus send time of the newest message: how far this machine is
+     *     ahead
      * @param sender whose clock it is compared with
      * @return whether it warned now
      */

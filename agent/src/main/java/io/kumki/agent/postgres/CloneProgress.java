@@ -6,8 +6,8 @@ import java.util.OptionalLong;
  * How far a clone has come.
  *
  * @param source where it comes from; {@code none} for a method without a source
- * @param bytes what lies in the data directory and its tablespaces now
- * @param totalBytes what the source has; empty if it doesn't tell us
+ * @param bytes the current size of the data directory and its tablespaces
+ * @param totalBytes the size of the source; empty if it is unknown
  * @param seconds since the method began
  */
 public record CloneProgress(

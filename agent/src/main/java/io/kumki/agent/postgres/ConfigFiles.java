@@ -18,12 +18,12 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Writes the server's configuration files. Each file is replaced as a whole and only if it changes;
- * writers take turns.
+ * Writes the server's configuration files. Each file is replaced as a whole and only if it changes.
+ * Writes are serialised.
  *
- * <p>What we set ourselves beside the configuration ({@code synchronous_standby_names}, a standby's
- * upstream) lives in the generated file and is carried over from it, so that a restarted agent
- * drops neither synchronous replication nor the last good upstream.
+ * <p>The agent's own settings ({@code synchronous_standby_names}, a standby's upstream) are stored
+ * in the generated file and read back from it. So a restarted agent drops neither synchronous
+ * replication nor the last good upstream.
  */
 final class ConfigFiles {
 
@@ -45,7 +45,7 @@ final class ConfigFiles {
     private final ReentrantLock lock = new ReentrantLock();
     private @Nullable SyncNames syncNames;
 
-    /** What was asked for since the agent's start; empty: what the configuration has. */
+    /** The value requested since the agent started. If empty, the configured value applies. */
     private record SyncNames(Optional<String> value) {}
 
     ConfigFiles(Installation installation) {
@@ -65,12 +65,12 @@ final class ConfigFiles {
         record Recovery(SortedMap<String, String> settings) implements Role {}
 
         /**
-         * A backup that was restored by hand: whatever it was given for its recovery stays until
-         * that is over.
+         * A backup that was restored by hand. It keeps its recovery settings until the recovery
+         * ends.
          */
         record Restored(SortedMap<String, String> settings) implements Role {}
 
-        /** As it is now. */
+        /** Keeps the current role. */
         record Unchanged() implements Role {}
     }
 
@@ -87,7 +87,7 @@ final class ConfigFiles {
             BootstrapAccess.endLeftOver(installation);
             keepOriginal();
             if (role instanceof Role.Standby) {
-                // a primary's affair; who is promoted sets it anew
+                // only a primary uses it, and a promotion sets it again
                 syncNames = null;
                 putAccessBack();
                 gate.opened();
@@ -108,7 +108,7 @@ final class ConfigFiles {
         }
     }
 
-    /** Another content of {@code pg_hba.conf}, until the next write. */
+    /** Overrides the content of {@code pg_hba.conf} until the next write. */
     void writeAccessRules(String content) throws IOException {
         lock.lock();
         try {
@@ -119,7 +119,7 @@ final class ConfigFiles {
         }
     }
 
-    /** From the next write on; empty: none but what the configuration itself sets. */
+    /** Applies from the next write. If empty, only the configured value applies. */
     void setSyncNames(Optional<String> names) {
         lock.lock();
         try {
@@ -129,15 +129,15 @@ final class ConfigFiles {
         }
     }
 
-    /** Whether the access file lets in only the cluster's own roles. */
+    /** Whether {@code pg_hba.conf} lets in only the cluster's own roles. */
     boolean clientsHeldOff() {
         return gate.closed();
     }
 
     /**
-     * From the next start on the access file lets in only the cluster's own roles.
+     * From the next start on {@code pg_hba.conf} lets in only the cluster's own roles.
      *
-     * @return false if it isn't ours to write
+     * @return false if the agent doesn't manage the file
      */
     boolean holdClientsOff() throws IOException {
         lock.lock();
@@ -153,9 +153,9 @@ final class ConfigFiles {
     }
 
     /**
-     * Puts the access file for everybody back.
+     * Restores the original {@code pg_hba.conf}.
      *
-     * @param tell lets the server read it; false: it couldn't be told, so clients count as held off
+     * @param tell reloads the server. If it returns false, clients still count as blocked
      */
     boolean admitClients(BooleanSupplier tell) throws IOException {
         lock.lock();
@@ -187,14 +187,14 @@ final class ConfigFiles {
         return parameters.containsKey("hba_file");
     }
 
-    /** Whether the access file's content is in the configuration. */
+    /** Whether the configuration provides the content of {@code pg_hba.conf}. */
     private boolean managed(SortedMap<String, String> parameters) {
         return !installation.config().pgHba().isEmpty()
                 && !elsewhere(parameters)
                 && !BootstrapAccess.runs(installation.dataDir());
     }
 
-    /** The recovery settings that stand in the generated file of a standby; else none. */
+    /** The recovery settings in a standby's generated file; empty for other roles. */
     SortedMap<String, String> recoverySettings() {
         SortedMap<String, String> settings = new TreeMap<>();
         if (DataDirectories.standbySignal(installation.dataDir())) {
@@ -257,7 +257,7 @@ final class ConfigFiles {
     }
 
     /**
-     * @param carried not into a standby: a clone brings the file of its source along
+     * @param carried not used for a standby, because a clone contains its source's file
      */
     private void carrySyncNames(
             SortedMap<String, String> settings, SortedMap<String, String> before, boolean carried) {
@@ -269,7 +269,10 @@ final class ConfigFiles {
         }
     }
 
-    /** Where it is; in the data directory if a separate configuration directory has none. */
+    /**
+     * The file's location. It is in the data directory if a separate configuration directory has
+     * none.
+     */
     private Path accessFile(String name) {
         Path configured = installation.inConfigDir(name);
         Path original = installation.dataDir().resolve(name);
@@ -302,7 +305,8 @@ final class ConfigFiles {
     }
 
     /**
-     * The access files, if the configuration has their content and no parameter points elsewhere.
+     * Writes {@code pg_hba.conf} and {@code pg_ident.conf} if the configuration has their content
+     * and no parameter points elsewhere.
      */
     private boolean writeAccess(SortedMap<String, String> parameters) throws IOException {
         PostgresConfig config = installation.config();
@@ -378,7 +382,7 @@ final class ConfigFiles {
         return settings.getOrDefault(RecoverySettings.TRIGGER, "");
     }
 
-    /** {@code ALTER SYSTEM} must not decide whom a standby follows, nor whom commits wait for. */
+    /** {@code ALTER SYSTEM} must not set a standby's upstream or the synchronous standbys. */
     private boolean cleanAutoConf() throws IOException {
         Path file = installation.dataDir().resolve("postgresql.auto.conf");
         if (!Files.exists(file)) {

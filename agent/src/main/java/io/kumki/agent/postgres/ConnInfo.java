@@ -13,7 +13,7 @@ import java.util.Optional;
  */
 public record ConnInfo(Map<String, String> values) {
 
-    /** Keys by the first major version that knows them; others pass everywhere. */
+    /** Keys with the first major version that supports them. All versions accept the other keys. */
     private static final Map<String, Integer> SINCE =
             Map.of(
                     "target_session_attrs", 10,
@@ -56,7 +56,7 @@ public record ConnInfo(Map<String, String> values) {
     }
 
     /**
-     * Of several hosts only the primary. Until PostgreSQL 13 libpq can only ask for one whose
+     * Selects the primary among several hosts. Until PostgreSQL 13 libpq can only ask for one whose
      * transactions begin read-write, which a primary may be configured not to do.
      */
     public ConnInfo toPrimary(int major) {
@@ -69,7 +69,7 @@ public record ConnInfo(Map<String, String> values) {
         return new ConnInfo(changed);
     }
 
-    /** Without the keys that libpq of that major version doesn't know. */
+    /** Without the keys that libpq of that major version doesn't support. */
     public ConnInfo forMajor(int major) {
         Map<String, String> known = new LinkedHashMap<>(values);
         known.keySet().removeIf(key -> SINCE.getOrDefault(key, 0) > major);

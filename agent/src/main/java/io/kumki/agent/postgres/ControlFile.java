@@ -108,7 +108,7 @@ public record ControlFile(SortedMap<String, String> values) {
         return value.isEmpty() ? Lsn.ZERO : Lsn.parse(value);
     }
 
-    /** What the decision core needs, with what else lies in the directory. */
+    /** The facts that the rules need, from this file and the rest of the directory. */
     public ControlData toControlData(boolean standbySignal, boolean alone, boolean backupLabel) {
         return new ControlData(
                 systemIdentifier(),

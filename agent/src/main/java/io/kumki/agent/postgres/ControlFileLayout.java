@@ -13,8 +13,8 @@ import java.util.TreeMap;
 import java.util.zip.CRC32C;
 
 /**
- * Reads {@code global/pg_control} itself, without starting a program: it is looked at in every turn
- * and fifty times a second during a stop.
+ * Reads {@code global/pg_control} itself, without starting a program, because it is read in every
+ * loop iteration and fifty times a second during a stop.
  *
  * <p>The offsets are those of PostgreSQL 12 to 18 (control file versions 1201, 1300 and 1800) on
  * 64-bit machines. The file's own checksum over exactly that layout proves them right; whenever it

@@ -20,8 +20,8 @@ import java.util.Set;
  * Creates a cluster with the operator's own command, such as the restore of a backup, and lets it
  * recover and leave recovery.
  *
- * <p>Meanwhile {@code pg_hba.conf} lets in only us: the restored cluster may hold other roles and
- * rules than configured.
+ * <p>Meanwhile {@code pg_hba.conf} admits only the agent, because the restored cluster may hold
+ * other roles and rules than configured.
  */
 final class CustomBootstrap {
 
@@ -122,17 +122,20 @@ final class CustomBootstrap {
                 : new Role.Primary();
     }
 
-    /** For a bootstrap that failed, before its data directory goes; the server must be stopped. */
+    /**
+     * Cleans up after a failed bootstrap, before its data directory is set aside. The server must
+     * be stopped.
+     */
     void discard() throws IOException {
         access.putBack();
     }
 
     /**
-     * Puts the access file back, takes the recovery settings away and lets the server archive;
-     * nothing after initdb without an archive.
+     * Restores {@code pg_hba.conf}, removes the recovery settings and enables archiving. Does
+     * nothing after an initdb without archiving.
      *
-     * <p>The server restarts, since it ran with an access file of its own and without {@code
-     * hot_standby}: it must not be left waiting for a restart that nobody asked for.
+     * <p>The server restarts, because it ran with a temporary {@code pg_hba.conf} and without
+     * {@code hot_standby}. Otherwise it would be left with an unexpected pending restart.
      */
     OperationResult finish(Cancellation cancellation) throws IOException, InterruptedException {
         boolean custom = BootstrapAccess.runs(installation.dataDir());

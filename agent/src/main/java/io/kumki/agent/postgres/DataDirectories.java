@@ -7,7 +7,7 @@ import java.nio.file.Path;
 import java.util.List;
 import java.util.stream.Stream;
 
-/** What can be told about a data directory from its files. */
+/** Reads facts about a data directory from its files. */
 public final class DataDirectories {
 
     private DataDirectories() {}
@@ -69,8 +69,8 @@ public final class DataDirectories {
     }
 
     /**
-     * Options by which {@code postgres} works on these data: {@code -D} alone loses against a
-     * {@code data_directory} in any file that the configuration includes.
+     * Options that make {@code postgres} use this data directory. A {@code data_directory} in any
+     * included file would override {@code -D} alone.
      */
     public static List<String> options(Path dataDir) {
         return List.of("-D", dataDir.toString(), "--data_directory=" + dataDir);

@@ -6,14 +6,14 @@ import java.nio.file.Path;
 import java.util.Optional;
 
 /**
- * What keeps a server from living in its data directory, found out before anything is asked or
- * touched, with the remedy. That a server lives there says nothing about owner and version: it may
- * be another user's, or its programs may have been replaced. A {@code postmaster.pid} alone, as a
- * hard kill leaves it, says nothing at all.
+ * Finds problems that keep a server from using its data directory, with their remedies, before
+ * anything is changed. A running server proves nothing about owner and version: it may be another
+ * user's, or its programs may have been replaced. A leftover {@code postmaster.pid} proves nothing
+ * at all.
  */
 public final class DataDirectoryCheck {
 
-    /** PostgreSQL's own files and the first segments of the log take 40 MiB of it. */
+    /** PostgreSQL's own files and the first WAL segments take 40 MiB of it. */
     private static final long LEAST_FREE = 64L << 20;
 
     /** Whose remedies fit. */
@@ -27,8 +27,8 @@ public final class DataDirectoryCheck {
 
     /**
      * @param binaryMajor of the {@code postgres} program; 0 if it isn't known
-     * @return a sentence about the directory, without its name; empty if it will do
-     * @throws IOException if it can't be looked at
+     * @return a sentence about the directory, without its name; empty if it is usable
+     * @throws IOException if it can't be inspected
      */
     public static Optional<String> problem(Path dataDir, int binaryMajor, Place where)
             throws IOException {
@@ -73,7 +73,7 @@ public final class DataDirectoryCheck {
         }
         if (there && !mine) {
             return Optional.of(
-                    "it belongs to %1$s, and PostgreSQL, which runs as the agent's user %2$s, takes only a directory of its own: \"chown -R %2$s %3$s\", or run the agent as %1$s"
+                    "it belongs to %1$s, and PostgreSQL, which runs as the agent's user %2$s, requires a directory that it owns: \"chown -R %2$s %3$s\", or run the agent as %1$s"
                             .formatted(Files.getOwner(place), me, dataDir));
         }
         if (!there && !Files.isWritable(place) && !readOnly(place)) {
@@ -118,7 +118,7 @@ public final class DataDirectoryCheck {
                             "only %d MiB are free there, and a cluster needs %d at the very least: make room, or take a larger volume"
                                     .formatted(free >> 20, LEAST_FREE >> 20));
         } catch (IOException e) {
-            return Optional.of("it can't be looked at: " + e);
+            return Optional.of("it can't be inspected: " + e);
         }
     }
 
@@ -126,7 +126,7 @@ public final class DataDirectoryCheck {
         try {
             return Files.getFileStore(place).isReadOnly();
         } catch (IOException e) {
-            return false; // said by the look at its free space
+            return false; // the check of the free space reports this
         }
     }
 }

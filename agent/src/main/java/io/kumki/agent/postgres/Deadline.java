@@ -33,7 +33,7 @@ public final class Deadline {
         return Duration.ofNanos(Math.max(0, nanos - (System.nanoTime() - start)));
     }
 
-    /** What has gone by since this deadline was made. */
+    /** The time since this deadline was created. */
     public Duration elapsed() {
         return Duration.ofNanos(System.nanoTime() - start);
     }

@@ -7,14 +7,17 @@ import java.nio.file.attribute.BasicFileAttributes;
 import java.util.Optional;
 
 /**
- * A directory as the kernel knows it, by device and inode. Another container may have another
- * directory at the same path, and a copy has the same content; neither has the same identity.
+ * Identifies a directory by device and inode. Another container may have another directory at the
+ * same path, and a copy has the same content; neither has the same identity.
  *
  * @param key the file key of {@link BasicFileAttributes}
  */
 public record DirectoryIdentity(Object key) {
 
-    /** Of the directory that the path leads to; empty if there is none, or it can't be read. */
+    /**
+     * The identity of the directory that the path leads to; empty if there is none, or it can't be
+     * read.
+     */
     public static Optional<DirectoryIdentity> of(Path directory) {
         try {
             return Optional.ofNullable(
@@ -26,8 +29,8 @@ public record DirectoryIdentity(Object key) {
     }
 
     /**
-     * Of a process's working directory, which for each process of a server is its data directory;
-     * empty if the process has ended or is another user's.
+     * The identity of a process's working directory, which for each process of a server is its data
+     * directory; empty if the process has ended or is another user's.
      */
     static Optional<DirectoryIdentity> whereWorks(long pid) {
         return of(Path.of("/proc/" + pid + "/cwd"));
@@ -35,7 +38,7 @@ public record DirectoryIdentity(Object key) {
 
     /**
      * Whether the path means the same place to that process as to us. A place that doesn't exist
-     * yet is told by the nearest directory above it.
+     * yet is identified by the nearest directory above it.
      */
     public static boolean samePlace(long pid, Path path) {
         Path there = path.toAbsolutePath().normalize();

@@ -13,10 +13,10 @@ import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Whether the standby follows whom it should.
+ * Checks whether the standby follows the right upstream.
  *
- * <p>What counts is what is in force: the connection string of the WAL receiver if one runs, else
- * the parameter; and the files that a restart would use.
+ * <p>It compares the settings in force: the connection string of a running WAL receiver, or else
+ * the parameter. It also compares the files that a restart would use.
  */
 final class Following {
 

@@ -6,18 +6,18 @@ import java.util.Deque;
 import java.util.Optional;
 
 /**
- * When a volume is full if it goes on as in the last minutes: the straight line that fits the
- * measured free bytes best. Says nothing before {@link #LEAST}, so that one large file isn't taken
- * for a stream of them. Not thread-safe.
+ * Predicts when a volume will be full, by a linear fit of the recent free space. It predicts
+ * nothing before {@link #LEAST}, so that one large file isn't mistaken for a trend. Not
+ * thread-safe.
  */
 final class Forecast {
 
-    /** Long enough for a checkpoint at its usual distance to give log back. */
+    /** Long enough for a regular checkpoint to free WAL. */
     private static final Duration WINDOW = Duration.ofMinutes(10);
 
     private static final Duration LEAST = Duration.ofMinutes(1);
 
-    /** Farther ahead than this a line of ten minutes says nothing. */
+    /** Ten minutes of samples can't predict further ahead than this. */
     private static final Duration FARTHEST = Duration.ofDays(2);
 
     private static final int MOST = 256;
@@ -26,7 +26,7 @@ final class Forecast {
 
     private final Deque<Sample> samples = new ArrayDeque<>();
 
-    /** Takes in what is free at an instant; instants only grow. */
+    /** Records the free space at an instant. Instants must increase. */
     void add(long nanos, long freeBytes) {
         samples.addLast(new Sample(nanos, freeBytes));
         while (samples.size() > MOST || nanos - samples.getFirst().nanos() > WINDOW.toNanos()) {

@@ -12,10 +12,9 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 
 /**
- * Text of files that others write too: PostgreSQL takes them as bytes, whatever their encoding. A
- * byte that isn't UTF-8 becomes a character that no text has (a lone low surrogate, as PEP 383 does
- * it), and that byte again when the text is written by {@link AtomicFiles}: so nothing is lost and
- * nothing fails for a comment in LATIN1.
+ * Decodes files that other programs write too, and that PostgreSQL reads as bytes. A byte that
+ * isn't UTF-8 becomes a lone low surrogate, as in PEP 383. {@link AtomicFiles} writes it back as
+ * the same byte, so a comment in LATIN1 survives.
  */
 public final class ForeignText {
 

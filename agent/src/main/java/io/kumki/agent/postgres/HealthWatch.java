@@ -9,10 +9,10 @@ import java.util.OptionalLong;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.LongSupplier;
 
-/** Adds to an observation what the server lives on, and what it died of. Calls block. */
+/** Adds the state of the volumes and the cause of a crash to an observation. Calls block. */
 final class HealthWatch {
 
-    /** While a server is down what it died of is looked for anew, since it may be over. */
+    /** While a server is down, the cause is checked repeatedly, because it may have been fixed. */
     private static final Duration AGAIN = Duration.ofSeconds(5);
 
     private final Installation installation;
@@ -64,12 +64,15 @@ final class HealthWatch {
                         volumes.last().withArchiverStuck(archiver.stuckOn()), last.get().cause()));
     }
 
-    /** If that failed, why must be looked for at once: what was found is about the end before. */
+    /**
+     * After a failed start the cause is checked at once, because the known one belongs to the
+     * previous crash.
+     */
     void startedAnew() {
         last.set(Look.NONE);
     }
 
-    /** A start that failed leaves the same: the log of a primary isn't closed. */
+    /** A failed start leaves the same state: the primary's WAL doesn't end in a clean shutdown. */
     private Optional<Health.Cause> cause(LocalServer server) {
         boolean died =
                 server.postmaster() == LocalServer.Postmaster.STOPPED

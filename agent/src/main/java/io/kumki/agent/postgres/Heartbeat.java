@@ -30,11 +30,11 @@ final class Heartbeat {
     }
 
     /**
-     * Runs the query; a connection that turns out to be broken is opened anew once.
+     * Runs the query; a connection that turns out to be broken is opened again once.
      *
      * @param postmaster the server to be asked; a connection to an earlier one is closed first
-     * @throws SQLException if the server can't be asked, or somebody else asks it for longer than
-     *     {@code wait}
+     * @throws SQLException if the server can't be asked, or another caller uses the connection for
+     *     longer than {@code wait}
      */
     <T> T ask(ProcessIdentity postmaster, Duration wait, Query<T> query) throws SQLException {
         boolean locked = false;

@@ -6,7 +6,7 @@ import java.util.List;
 
 /**
  * Archives nothing of a new cluster until it is complete. If its bootstrap fails, the next try
- * would else restore what this one has archived, or find its names taken.
+ * would otherwise restore what this one has archived, or find its names taken.
  *
  * <p>Without a command PostgreSQL keeps what is due, so the archive has no gap afterwards.
  */
@@ -24,7 +24,7 @@ final class HeldArchive {
                 : List.of("--archive_command=");
     }
 
-    /** Whether the configured server archives, so that it has to be started anew at the end. */
+    /** Whether the configured server archives, so that it has to be started again at the end. */
     static boolean needed(PostgresConfig config) {
         String mode = config.parameters().getOrDefault("archive_mode", "off");
         return mode.equalsIgnoreCase("always") || LenientValues.bool(mode).orElse(false);

@@ -9,13 +9,13 @@ import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The lines of {@code pg_hba.conf} that are left while clients are held off: nobody but the
- * cluster's own roles gets in, each as before and from where it could before, and standbys.
+ * The lines of {@code pg_hba.conf} that remain while clients are blocked. They admit only standbys
+ * and the cluster's own roles, from the same addresses and by the same methods as before.
  *
- * <p>A line for {@code all} or for several roles becomes one for those of ours among them. Lines
- * that only reject, and those for physical replication, stay as they are. What can't be narrowed
- * (roles by membership, by regular expression, from a file; included files) is left out: that lets
- * nobody in who couldn't get in by a line of his own.
+ * <p>A line for {@code all} or for several roles is narrowed to the cluster's own roles. Lines that
+ * only reject, and those for physical replication, stay as they are. What can't be narrowed (roles
+ * by membership, by regular expression, from a file; included files) is left out. That admits no
+ * role that its own line wouldn't admit.
  */
 final class HeldOffAccess {
 
@@ -24,11 +24,11 @@ final class HeldOffAccess {
 
     private HeldOffAccess() {}
 
-    /** The parts of a record that say who and what; the rest says from where and how. */
+    /** The fields of a record that name database and role. The rest has address and method. */
     private record Line(String type, List<String> databases, List<String> roles, String rest) {}
 
     /**
-     * @param lines of the file as it is for everybody
+     * @param lines of the original file
      * @param ours the cluster's own roles
      */
     static List<String> of(List<String> lines, SortedSet<String> ours) {

@@ -12,7 +12,7 @@ import org.slf4j.LoggerFactory;
  *
  * <p>With archiving on PostgreSQL switches to a new WAL segment just for the shutdown checkpoint,
  * and standbys never get past the switch: then the switch record counts, not the checkpoint. A
- * switch fills its segment, so the checkpoint stands right behind the first page header of the next
+ * switch fills its segment, so the checkpoint directly follows the first page header of the next
  * one; only then is pg_waldump asked.
  */
 final class LastRecord {

@@ -19,38 +19,38 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Looks for what a server died of: first whether its directories still take a file, whose error is
- * the kernel's own, then PostgreSQL's last PANIC or FATAL line, where its log can be read (its own
- * collector's, or what it printed while it started). Blocking.
+ * Finds the cause of a server's crash. It first writes a test file to the server's directories, to
+ * get the kernel's error. Then it reads the last PANIC or FATAL line from the collector's log or
+ * the start-up output. Calls block.
  */
 final class LastWords {
 
     private static final Logger LOG = LoggerFactory.getLogger(LastWords.class);
 
-    /** Removed at once; also what a look that broke off has left is removed by the next. */
+    /** Removed at once. If a check is interrupted, the next one removes it. */
     static final String PROBE = "kumki-probe.tmp";
 
-    /** As much as a page cache or a reserve of the file system won't hide. */
+    /** Large enough that neither the page cache nor a file system's reserve hides a failure. */
     private static final int PROBE_BYTES = 1 << 20;
 
     private static final int TAIL_BYTES = 64 * 1024;
 
-    /** An older log tells of another death. */
+    /** An older log belongs to an earlier crash. */
     private static final Duration NEWS = Duration.ofMinutes(10);
 
     private static final int LONGEST = 300;
 
-    /** The message may be translated, the severity of a PANIC is so in few languages. */
+    /** The message may be translated, but few languages translate the word PANIC. */
     private static final Pattern SEVERE = Pattern.compile("\\b(PANIC|FATAL|PANIK):\\s+(.*)");
 
-    /** What the server says to clients while it starts or stops is no cause. */
+    /** Errors that clients get during a start or stop don't explain a crash. */
     private static final Pattern TO_CLIENTS =
             Pattern.compile(
                     "the database system is|terminating|password|authentication|role \"|database \""
                             + "|no pg_hba|too many (clients|connections)|remaining connection"
                             + "|postmaster exit|primary server|WAL stream");
 
-    /** What was said before the last start that went well is about another end. */
+    /** Lines before the last successful start belong to an earlier crash. */
     private static final String UP = "database system is ready to accept";
 
     private static final Pattern NO_ROOM =
@@ -64,16 +64,17 @@ final class LastWords {
     private LastWords() {}
 
     /**
-     * Whether its directories take a file: writes one, so only for data of the own cluster.
+     * Checks that the directories are writable. It writes a file, so use it only on this cluster's
+     * data.
      *
      * @param dataDir of a server that is down
-     * @param walDirectory where its log really lies
+     * @param walDirectory the real WAL directory
      */
     static Optional<Cause> refused(Path dataDir, Path walDirectory) {
         return probe(walDirectory).or(() -> probe(dataDir));
     }
 
-    /** What it said last; only reads. */
+    /** Reads the server's last error. Writes nothing. */
     static Optional<Cause> said(Path dataDir, Instant now) {
         return serverLog(dataDir)
                 .filter(log -> isNews(log, now))
@@ -117,7 +118,7 @@ final class LastWords {
         return STORAGE.matcher(text).find() ? Cause.Kind.STORAGE : Cause.Kind.OTHER;
     }
 
-    /** Whether a directory takes a file. */
+    /** Checks that a file can be written to the directory. */
     static Optional<Cause> probe(Path directory) {
         Path file = directory.resolve(PROBE);
         try {

@@ -12,8 +12,8 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
 /**
- * Where the local server answers: what it was started with counts, so that a changed {@code listen}
- * doesn't make us lose it before its restart.
+ * The address that the local server was started with. It stays valid after a change of {@code
+ * listen}, until the server restarts.
  *
  * @param host name, address, or the directory of its unix socket
  */

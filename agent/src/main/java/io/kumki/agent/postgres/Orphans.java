@@ -15,16 +15,16 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Server processes whose postmaster is gone. Those that wait for something end by themselves; one
- * that computes goes on, and its commit is acknowledged, so a server isn't stopped before they have
- * ended.
+ * Server processes whose postmaster is gone. Idle ones exit by themselves, but a busy one
+ * continues, and its commit is acknowledged. So a server counts as stopped only when all of them
+ * have exited.
  *
- * <p>A process counts if it works in the data directory (told by {@link DirectoryIdentity}, since
- * another container may have its own at that path), as every child of a postmaster does, and has
- * the server's shared memory, without which nothing can be written. So the logger, which ends with
- * the last of the others, doesn't count; neither does a single-user server, which is told by its
- * lock file. {@link VolumeLock} doesn't tell: whoever started the server may not have taken it.
- * Calls block for one look through {@code /proc}, some milliseconds.
+ * <p>A process counts if its working directory is the data directory and it has the server's shared
+ * memory, which every write needs. {@link DirectoryIdentity} compares the directories, because
+ * another container may use the same path. The logger doesn't count, and exits with the last of the
+ * others. Neither does a single-user server, which its lock file identifies. {@link VolumeLock} is
+ * no help here, because the server may have been started without it. Calls block for one scan of
+ * {@code /proc}, a few milliseconds.
  */
 final class Orphans {
 
@@ -49,15 +49,14 @@ final class Orphans {
         this.process = process;
     }
 
-    /** None while a postmaster runs: then they are its own. */
+    /** Empty while a postmaster runs, because the processes are its children. */
     List<ProcessIdentity> find() {
         Predicate<Long> worksHere = home();
         List<ProcessIdentity> found = new ArrayList<>();
         try (DirectoryStream<Path> all =
                 Files.newDirectoryStream(Path.of("/proc"), name -> number(name) > 1)) {
             for (Path entry : all) {
-                // where it works comes last: that asks its file system, and a foreign one may be
-                // dead
+                // check the working directory last: that accesses its file system, which may hang
                 if (hasSharedMemory(entry) && worksHere.test(number(entry))) {
                     ProcessIdentity.of(number(entry)).ifPresent(found::add);
                 }
@@ -68,7 +67,7 @@ final class Orphans {
         if (found.isEmpty()) {
             return List.of();
         }
-        // looked at last: a server has its lock file before it has shared memory
+        // checked last: a server has its lock file before it has shared memory
         long single = process.file().map(file -> -file.pid()).orElse(0L);
         found.removeIf(one -> one.pid() == single);
         return process.postmaster().isPresent() ? List.of() : List.copyOf(found);
@@ -115,14 +114,14 @@ final class Orphans {
                 throw new IllegalStateException(
                         "the postmaster is gone, and its processes "
                                 + find().stream().map(ProcessIdentity::pid).toList()
-                                + " cannot be killed: does their disk answer?");
+                                + " cannot be killed: check that their disk responds");
             }
             left = find();
         }
         return count;
     }
 
-    /** Another user's process can't be looked into, and isn't of a server of ours. */
+    /** Another user's process can't be inspected, and doesn't belong to this server. */
     private Predicate<Long> home() {
         Path named = installation.dataDir();
         Optional<DirectoryIdentity> now = DirectoryIdentity.of(named);
@@ -156,7 +155,7 @@ final class Orphans {
         return text.matches("\\d{1,18}") ? Long.parseLong(text) : 0;
     }
 
-    /** Each process of a server is attached to a segment of System V, also where most is mmap's. */
+    /** Each server process attaches a System V segment, even if most shared memory uses mmap. */
     private static boolean hasSharedMemory(Path entry) {
         try {
             return new String(
@@ -165,7 +164,7 @@ final class Orphans {
         } catch (NoSuchFileException e) {
             return false;
         } catch (IOException e) {
-            // not readable, or just ending: the next look tells
+            // unreadable or exiting; the next scan decides
             return true;
         }
     }

@@ -14,10 +14,10 @@ import java.util.function.Function;
 /** Which parameters of the running server take their configured value only with a restart. */
 final class PendingRestart {
 
-    /** Set per role or by ourselves: their difference is no reason to restart. */
+    /** The agent sets these itself or per role, so a difference needs no restart. */
     private static final Set<String> NOT_COMPARED = Set.of("hot_standby", "config_file");
 
-    /** What a value is called that can't be found out. */
+    /** The placeholder for an unknown value. */
     private static final String UNKNOWN = "?";
 
     private static final long PAGE = 8192;
@@ -33,13 +33,13 @@ final class PendingRestart {
     private PendingRestart() {}
 
     /**
-     * Compares what the server runs with, with what a restart would give it.
+     * Compares the running values with those that a restart would apply.
      *
-     * <p>What we pass on the command line is compared by us, as nothing in a file can change it.
-     * For all others the server itself knows whether its files say something else, also when a
-     * parameter was taken out of them or {@code ALTER SYSTEM} has the last word.
+     * <p>The agent compares command-line parameters itself, because no file can change them. The
+     * server reports differences in all others, including removed parameters and changes by {@code
+     * ALTER SYSTEM}.
      *
-     * @param next what a server that starts now would take of a name, in its base unit; empty if
+     * @param next the value that a parameter would have after a restart, in its base unit; empty if
      *     that can't be found out
      */
     static SortedMap<String, ParameterChange> compute(

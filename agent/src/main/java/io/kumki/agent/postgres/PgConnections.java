@@ -23,7 +23,7 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Opens JDBC connections with the settings that each of ours must have: short time-outs, an
+ * Opens JDBC connections with the settings that the agent always needs: short time-outs, an
  * unspoofable search path, no waiting for standbys. Calls block: use a virtual thread.
  *
  * <p>A host that is a path is the directory of a unix socket, as in libpq; TLS isn't used there.
@@ -40,7 +40,7 @@ public final class PgConnections {
     private PgConnections() {}
 
     /**
-     * Where and as whom.
+     * The address and role of a connection.
      *
      * @param hosts one host, or several with commas between
      */
@@ -162,7 +162,7 @@ public final class PgConnections {
     }
 
     private static Connection connect(Target target, Properties properties) throws SQLException {
-        // by a unix socket the name doesn't count, but a URL has one
+        // a unix socket ignores the host name, but the URL needs one
         String names = target.socket() ? "localhost" : target.hosts();
         String hosts =
                 Arrays.stream(names.split(",", -1))

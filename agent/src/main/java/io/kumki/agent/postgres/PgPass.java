@@ -54,10 +54,7 @@ public final class PgPass {
         AtomicFiles.replace(file, content, AtomicFiles.Access.OWNER);
     }
 
-    /**
-     * A file of its own for one run of a tool, beside {@code pgpass}: that one belongs to the
-     * running standby.
-     */
+    /** A separate file for one run of a tool, because the running standby uses {@code pgpass}. */
     public static Temporary temporary(Path pgpass, List<String> lines) throws IOException {
         Path directory = pgpass.toAbsolutePath().getParent();
         if (directory == null || !Files.isDirectory(directory)) {

@@ -16,7 +16,7 @@ public final class PgPrograms {
     private final Supplier<PostgresConfig.Files> files;
 
     /**
-     * @param files asked at each call, so that a new configuration counts at once
+     * @param files asked at each call, so that a new configuration applies at once
      */
     public PgPrograms(Supplier<PostgresConfig.Files> files) {
         this.files = files;

@@ -37,8 +37,8 @@ public interface PostgresServer {
     Future<LocalServer> observe();
 
     /**
-     * The cluster's system identifier, as the store says. Before it is told, and in data of another
-     * cluster, a look for what a server died of only reads.
+     * Sets the cluster's system identifier from etcd. Until then, and in another cluster's data,
+     * the search for a crash's cause writes nothing.
      */
     default void clusterIs(String systemIdentifier) {}
 
@@ -61,9 +61,9 @@ public interface PostgresServer {
     Future<OperationResult> discardFailedBootstrap();
 
     /**
-     * What must be so before anything is stopped or removed for a clone: there is room for the copy
-     * (done says so, or that it isn't known), and the slot of {@code follows} is reserved, so that
-     * the copy can stream when it is complete. A slot that can't be reserved is only logged.
+     * Prepares a clone before anything is stopped or removed. The result is done if there is room
+     * for the copy, or if that is unknown. It reserves the slot on {@code follows}, so that the
+     * finished copy can stream. A failed reservation is only logged.
      *
      * @param purpose refused if it is to fill a directory in which a cluster has appeared
      */
@@ -75,7 +75,7 @@ public interface PostgresServer {
 
     /**
      * Clones the data directory from {@code source} by the replica methods in order; removes what
-     * is in the data directory first. The marker of unfinished work stands in it meanwhile.
+     * is in the data directory first. The marker of unfinished work exists meanwhile.
      *
      * @param basebackupOnly ignore the configured methods
      */
@@ -84,20 +84,20 @@ public interface PostgresServer {
 
     /**
      * Starts the stopped server as a primary (crash recovery, same timeline). Refused if a marker
-     * of unfinished work stands.
+     * of unfinished work exists.
      */
     Future<OperationResult> startAsPrimary(Duration limit, Cancellation cancellation);
 
-    /** Starts the stopped server as a standby. Refused if a marker of unfinished work stands. */
+    /** Starts the stopped server as a standby. Refused if a marker of unfinished work exists. */
     Future<OperationResult> startAsStandby(
             StandbyTarget target, Duration limit, Cancellation cancellation);
 
     /**
      * As {@link #startAsStandby}, but the server doesn't look for a newer timeline if the archive
-     * has one: that would stop it, or it would replay a log that isn't the cluster's. A server
+     * has one: that would stop it, or it would replay WAL that isn't the cluster's. A server
      * started so follows no promotion before its next start.
      *
-     * @param timeline the one that its log is on
+     * @param timeline the timeline of its WAL
      */
     Future<OperationResult> startOnTimeline(
             int timeline, StandbyTarget target, Duration limit, Cancellation cancellation);
@@ -105,9 +105,9 @@ public interface PostgresServer {
     /**
      * Stops the server.
      *
-     * @param shutDown told once the control file says "shut down" while the postmaster may still
-     *     live: the position of the last record that standbys can have, from then on no commit can
-     *     follow. Not told in {@link StopMode#IMMEDIATE}
+     * @param shutDown called when the control file says "shut down", possibly before the postmaster
+     *     exits. It gets the position of the last record that standbys can have. No commit can
+     *     follow. Not called in {@link StopMode#IMMEDIATE}
      */
     Future<OperationResult> stop(
             StopMode mode, Optional<Duration> limit, ShutdownListener shutDown);
@@ -135,13 +135,13 @@ public interface PostgresServer {
     Future<OperationResult> follow(StandbyTarget target);
 
     /**
-     * Whether what is set on a standby, and in force, is {@code target}; true while that can't be
-     * told. Reads files, so never on the caller's thread.
+     * Whether the standby's written and active settings match {@code target}; true while that is
+     * unknown. Reads files on another thread.
      */
     Future<Boolean> follows(StandbyTarget target);
 
     /**
-     * Compares the local log with the leader's: system identifier, timelines and their switch
+     * Compares the local WAL with the leader's: system identifier, timelines and their switch
      * points.
      */
     Future<Divergence> assess(Upstream leader);
@@ -163,7 +163,7 @@ public interface PostgresServer {
     /** Whether pg_rewind can be used here: setting, binary, control file. */
     boolean canRewind();
 
-    /** Lets a standby replay on whose replay is paused. */
+    /** Resumes paused WAL replay on a standby. */
     Future<OperationResult> resumeReplay();
 
     /** Runs {@code CHECKPOINT} on the primary. */
@@ -192,40 +192,42 @@ public interface PostgresServer {
      */
     SortedMap<String, Boolean> slotsReady();
 
-    /** Creates, drops and advances slots; a failure is logged and left for the next turn. */
+    /**
+     * Creates, drops and advances slots; a failure is logged and left for the next loop iteration.
+     */
     Future<Void> reconcileSlots(List<SlotChange> changes);
 
     /** The finished timelines of a primary, from its history file. */
     Future<TimelineHistory> history(int timeline);
 
     /**
-     * Takes over a new configuration: writes files, reloads the server, computes what waits for a
+     * Applies a new configuration: writes files, reloads the server, computes what waits for a
      * restart.
      */
     Future<Void> applyConfiguration(PostgresConfig config);
 
     /**
-     * Configured parameters that the server would refuse and so doesn't get as they are, a sentence
-     * each; on any thread, doesn't block.
+     * Describes each configured parameter that was corrected or left out. Callable on any thread;
+     * doesn't block.
      */
     default List<String> parameterProblems() {
         return List.of();
     }
 
-    /** Writes the files anew and reloads the server, as on SIGHUP. */
+    /** Writes the files again and reloads the server, as on SIGHUP. */
     Future<Void> reload();
 
     /** Sets {@code synchronous_standby_names}; empty removes it. */
     Future<OperationResult> setSynchronousStandbyNames(Optional<String> value);
 
     /**
-     * From the server's next start on nobody gets in but the cluster's own roles and standbys,
-     * until {@link #admitClients}, or a start as a standby. What {@link #observe} says of it
-     * outlasts this process. Where it isn't possible that is logged, and done.
+     * From its next start, the server admits only standbys and the cluster's own roles. That lasts
+     * until {@link #admitClients} or a start as a standby, even if the agent restarts. If clients
+     * can't be blocked, this is logged and the result is done.
      */
     Future<OperationResult> holdClientsOff();
 
-    /** Lets everybody in again who may connect by the configuration. */
+    /** Admits all clients that the configuration allows again. */
     Future<OperationResult> admitClients();
 
     /**
@@ -237,7 +239,7 @@ public interface PostgresServer {
     /** Calls the configured callback ({@code on_start}, …) in the background. */
     void callback(String name, String role);
 
-    /** A leader is about to be stopped for good: {@code on_stop} is told the role demoted. */
+    /** A leader is about to be stopped for good: {@code on_stop} gets the role demoted. */
     void stepsDown();
 
     /**
@@ -246,7 +248,7 @@ public interface PostgresServer {
      */
     void demoted();
 
-    /** Ends own connections and helper processes, not the server. */
+    /** Ends the agent's connections and helper processes, not the server. */
     Future<Void> close();
 
     /** How a server is stopped. */
@@ -259,7 +261,7 @@ public interface PostgresServer {
         IMMEDIATE
     }
 
-    /** Told during a clean stop. */
+    /** Called during a clean stop. */
     @FunctionalInterface
     interface ShutdownListener {
         /** No position is of interest. */

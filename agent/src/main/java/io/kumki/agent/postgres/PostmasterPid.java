@@ -17,8 +17,8 @@ import java.util.Optional;
  * @param port 0 if not yet written
  * @param socketDirectory of its first unix socket; empty if it has none
  * @param status {@code starting}; {@code ready}, of a hot standby as well; {@code standby}, of a
- *     server that recovers without {@code hot_standby} and lets nobody in; {@code stopping}; empty
- *     if not yet written
+ *     server that recovers without {@code hot_standby} and accepts no connections; {@code
+ *     stopping}; empty if not yet written
  */
 record PostmasterPid(
         long pid, Instant startTime, int port, Optional<String> socketDirectory, String status) {
@@ -82,9 +82,9 @@ record PostmasterPid(
      * The postmaster that wrote the file, if it runs: not a single-user server, not a foreign
      * process that has the number now, not ourselves or our parent or child.
      *
-     * <p>It works in {@code dataDir}, as every postmaster does: a copy of the data directory brings
-     * the file along, which then names the server of the original. Only a process that can't be
-     * looked into is told by the start time in the file, which is by the wall clock.
+     * <p>Its working directory must be {@code dataDir}, because a copied data directory contains a
+     * file that names the original's server. Only a process that can't be inspected is identified
+     * by the wall-clock start time in the file.
      */
     Optional<ProcessIdentity> postmaster(Path dataDir) {
         ProcessHandle self = ProcessHandle.current();

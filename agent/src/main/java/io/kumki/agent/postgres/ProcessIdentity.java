@@ -54,7 +54,7 @@ record ProcessIdentity(long pid, long startTicks) {
             } catch (IOException e) {
                 return Optional.empty();
             }
-            // the name stands in parentheses and may hold anything, also blanks and parentheses
+            // the name is in parentheses and may hold anything, also blanks and parentheses
             String[] fields = text.substring(text.lastIndexOf(')') + 2).split(" ", -1);
             char state = fields[0].charAt(0);
             return state == 'Z' || state == 'X'

@@ -13,8 +13,8 @@ import java.util.TreeMap;
  * A program to be run.
  *
  * @param command the program and its arguments; never a password among them
- * @param environment added to (or replacing parts of) the agent's own, from which what belongs to
- *     the agent is taken out
+ * @param environment overrides the agent's environment, from which the agent's own variables are
+ *     removed
  * @param limit ended after this
  * @param cancellation ended when cancelled
  * @param grace between asking it to end (SIGTERM) and killing it
@@ -53,7 +53,7 @@ public record ProgramCall(
         return new ProgramCall(command, changed, limit, cancellation, workingDirectory, grace);
     }
 
-    /** Messages in English, so that they can be read by us. */
+    /** Requests messages in English, so that the agent can parse them. */
     public ProgramCall inEnglish() {
         return with("LANG", "C").with("LC_ALL", "C");
     }
@@ -63,13 +63,13 @@ public record ProgramCall(
                 command, environment, newLimit, cancellation, workingDirectory, grace);
     }
 
-    /** Killed as soon as it must end: time counts more than its farewell. */
+    /** Kills the program without a grace period. */
     public ProgramCall withoutGrace() {
         return new ProgramCall(
                 command, environment, limit, cancellation, workingDirectory, Duration.ZERO);
     }
 
-    /** Asked to end, it has so long before it is killed. */
+    /** Sets the time between SIGTERM and SIGKILL. */
     public ProgramCall withGrace(Duration newGrace) {
         return new ProgramCall(
                 command, environment, limit, cancellation, workingDirectory, newGrace);

@@ -15,11 +15,10 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The configuration of the last start that succeeded, for a server that doesn't start with what was
- * changed since: {@code postgres -C} accepts a library that isn't there, {@code ssl} without a
- * certificate, more memory than the machine has, fewer slots than exist, no {@code
- * wal_level=logical} for logical ones, a broken {@code pg_hba.conf}. A value in etcd must not keep
- * all servers of a cluster down.
+ * The configuration of the last successful start, as a fallback. A value in etcd must not keep all
+ * servers down, and {@code postgres -C} misses some mistakes. Examples are a missing library,
+ * {@code ssl} without a certificate, too much memory, too few slots, a {@code wal_level} too low
+ * for logical slots, and a broken {@code pg_hba.conf}.
  *
  * @param parameters to start with
  * @param accessRules content of {@code pg_hba.conf} to start with, if that was changed too
@@ -32,7 +31,7 @@ record ProvenConfiguration(
 
     private static final Logger LOG = LoggerFactory.getLogger(ProvenConfiguration.class);
 
-    /** Where the server is and what it is called is no matter of taste; names are set elsewhere. */
+    /** The server's address and name never fall back. Standby names are set elsewhere. */
     private static final Set<String> AS_WANTED =
             Set.of(
                     "listen_addresses",
@@ -46,8 +45,8 @@ record ProvenConfiguration(
 
     /**
      * @param failed the parameters of the start that failed
-     * @param standby then what the control file has a minimum for stays as wanted: a standby must
-     *     have as much as its primary
+     * @param standby keeps the new values of parameters that must be at least as high as on the
+     *     primary
      * @return empty if nothing was changed since the last start that succeeded
      */
     static Optional<ProvenConfiguration> insteadOf(
@@ -71,7 +70,7 @@ record ProvenConfiguration(
             boolean kept =
                     AS_WANTED.contains(name)
                             || standby && ServerParameters.mustNotShrink(name)
-                            // less than before is refused where logical slots are, never more
+                            // logical slots can forbid a lower level, but never a higher one
                             || name.equals("wal_level") && !"logical".equals(before);
             if (kept || before != null && before.equals(wanted)) {
                 continue;

@@ -24,7 +24,7 @@ import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Supplier;
 
-/** What brings the data directory to where it may follow, put together; blocking calls. */
+/** The operations that prepare a data directory to follow the leader. Calls block. */
 final class RejoinOperations {
 
     private final Installation installation;
@@ -37,7 +37,7 @@ final class RejoinOperations {
     private final AtomicReference<Optional<String>> cluster =
             new AtomicReference<>(Optional.empty());
 
-    /** Stops the server, and tells of it. */
+    /** Stops the server and reports the stop. */
     @FunctionalInterface
     interface FullStop {
         OperationResult stop(StopMode mode, Optional<Duration> limit, ShutdownListener shutDown)
@@ -79,7 +79,7 @@ final class RejoinOperations {
         return clone.progress();
     }
 
-    /** What the running server writes isn't needed any more, so it is stopped the short way. */
+    /** The running server's data isn't needed any more, so it gets the quickest stop. */
     OperationResult cloneFrom(
             Optional<Upstream> source, boolean basebackupOnly, Cancellation cancellation) {
         OperationResult stopped = stopped(StopMode.IMMEDIATE);
@@ -109,8 +109,8 @@ final class RejoinOperations {
     }
 
     /**
-     * Looks anew whether pg_rewind can be used, and finishes what a killed agent left; at each
-     * observation, as it reads files.
+     * Checks whether pg_rewind can be used, and finishes the work of a killed agent. It reads
+     * files, so it runs with each observation.
      */
     void look() {
         clone.settleIfFree();

@@ -13,8 +13,8 @@ import org.slf4j.LoggerFactory;
 
 /**
  * The timeline that a standby replays from an archive. The control file has it only after the next
- * restartpoint, and of SQL's functions none tells it, so the server is asked over the replication
- * protocol: once for each position at which replay stands.
+ * restartpoint, and no SQL function returns it. So the server is asked over the replication
+ * protocol, once per replay position.
  */
 final class ReplayedTimeline {
 
@@ -51,7 +51,7 @@ final class ReplayedTimeline {
         return now == null || now.timeline == 0 ? standby : standby.withTimeline(now.timeline);
     }
 
-    /** 0 if the server doesn't tell. */
+    /** 0 if the server doesn't report it. */
     private int ask() {
         PgConnections.Target target =
                 PgConnections.Target.localReplication(installation.config(), "timeline");

@@ -22,7 +22,7 @@ import java.util.concurrent.locks.ReentrantLock;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Brings a changed configuration to the server, and knows what waits for a restart. */
+/** Applies a changed configuration to the server, and tracks pending restarts. */
 final class ServerConfiguration {
 
     private static final Logger LOG = LoggerFactory.getLogger(ServerConfiguration.class);
@@ -53,7 +53,7 @@ final class ServerConfiguration {
     private String lookedAt = "";
 
     /**
-     * @param onReload told when the running server was told to reload
+     * @param onReload called after the running server was signalled to reload
      */
     ServerConfiguration(
             Installation installation,
@@ -69,8 +69,8 @@ final class ServerConfiguration {
     }
 
     /**
-     * Looks at what the server made of its files if it has read them since the last look, whoever
-     * told it to: {@code ALTER SYSTEM} and an edited file go past the agent.
+     * Checks the server's settings if it has reloaded since the last check. {@code ALTER SYSTEM}
+     * and edited files bypass the agent.
      */
     void lookIfReloaded() {
         Optional<ProcessIdentity> server = process.postmaster();
@@ -96,7 +96,7 @@ final class ServerConfiguration {
         pending.set(changes);
     }
 
-    /** Takes it over; files are written only where a data directory is. */
+    /** Applies the configuration. Files are written only if a data directory exists. */
     void apply(PostgresConfig config) throws IOException {
         installation.use(config);
         write(false);
@@ -115,7 +115,7 @@ final class ServerConfiguration {
         boolean changed = writeFiles();
         if (server.isPresent() && (changed || names.isPresent())) {
             if (!process.signal(server.get(), Signal.HUP)) {
-                return new OperationResult.Failed("the server can't be told to reload");
+                return new OperationResult.Failed("the server can't be signalled to reload");
             }
             if (changed) {
                 onReload.run();
@@ -145,7 +145,7 @@ final class ServerConfiguration {
                     .log(
                             "the agent doesn't manage this server's pg_hba.conf, so clients may see"
                                     + " commits that no standby has confirmed");
-            return new OperationResult.Done("not possible with a hba_file of its own");
+            return new OperationResult.Done("not possible with a custom hba_file");
         }
         LOG.atWarn()
                 .addKeyValue("operation", "hold-clients-off")
@@ -155,14 +155,14 @@ final class ServerConfiguration {
         return new OperationResult.Done("only the cluster's own roles get in");
     }
 
-    /** Done only if the running server was told. */
+    /** Done only if the running server was signalled. */
     OperationResult admitClients() throws IOException {
         Optional<ProcessIdentity> server = process.postmaster();
         boolean told =
                 files.admitClients(
                         () -> server.isEmpty() || process.signal(server.get(), Signal.HUP));
         if (!told) {
-            return new OperationResult.Failed("the server can't be told to reload");
+            return new OperationResult.Failed("the server can't be signalled to reload");
         }
         LOG.atInfo().addKeyValue("operation", "admit-clients").log("clients are let in");
         ConfigBackups.save(installation.config());
@@ -195,12 +195,12 @@ final class ServerConfiguration {
         return files.write(installation.parameters(), new Role.Unchanged());
     }
 
-    /** What came in while a bootstrap worked. */
+    /** Applies changes that arrived during a bootstrap. */
     void catchUp() throws IOException {
         write(false);
     }
 
-    /** Not into a directory in which a bootstrap or a clone works: its files aren't ours yet. */
+    /** Nothing is written to a directory while a bootstrap or a clone is filling it. */
     private void write(boolean always) throws IOException {
         Path dataDir = installation.dataDir();
         if (!ControlFile.exists(dataDir) || UnfinishedMarker.read(dataDir).isPresent()) {
@@ -227,7 +227,7 @@ final class ServerConfiguration {
         }
     }
 
-    /** A server that runs keeps the rules it has; only a starting one refuses to. */
+    /** A running server keeps its previous rules. Only a start fails on invalid ones. */
     private void lookAtAccessRules(ProcessIdentity server) {
         try {
             installation.accessProblems(
@@ -237,7 +237,9 @@ final class ServerConfiguration {
                             connection ->
                                     accessProblems(PgConnections.rows(connection, WRONG_RULES))));
         } catch (SQLException e) {
-            LOG.atDebug().addKeyValue("error", e.getMessage()).log("access rules aren't told");
+            LOG.atDebug()
+                    .addKeyValue("error", e.getMessage())
+                    .log("can't read the server's view of pg_hba.conf");
         }
     }
 
@@ -269,12 +271,12 @@ final class ServerConfiguration {
                                     .getFirst()
                                     .orElse(""));
         } catch (SQLException e) {
-            // it comes up, goes down or is slow: then there is nothing to compare either
+            // the server is starting, stopping or slow, so there is nothing to compare
             return "";
         }
     }
 
-    /** The signal takes its time through the postmaster to the session that is asked. */
+    /** The signal needs time to pass through the postmaster to the agent's session. */
     private void awaitReload(ProcessIdentity server, String before) {
         Deadline deadline = Deadline.in(WAIT);
         try {
@@ -303,7 +305,7 @@ final class ServerConfiguration {
         }
     }
 
-    /** What a server that starts now with these files would take; the running one isn't touched. */
+    /** The value that a start with these files would use. The running server isn't affected. */
     private Optional<String> next(String name) {
         ProgramRun run =
                 Programs.run(

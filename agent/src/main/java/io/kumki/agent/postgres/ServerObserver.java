@@ -25,9 +25,10 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Looks at data directory, process and server. Starts no program and keeps its connection, so that
- * a turn costs little.
+ * a loop iteration costs little.
  *
- * <p>"Not known" stays that: a server that doesn't answer in time is running without an answer.
+ * <p>An unknown state stays unknown. A server that doesn't answer in time is reported as running,
+ * without an answer.
  */
 final class ServerObserver {
 
@@ -36,7 +37,7 @@ final class ServerObserver {
     /** Sessions that wait for something end at once when their postmaster dies. */
     private static final Duration ORPHANS_END = Duration.ofMillis(100);
 
-    /** How long to wait for somebody else's query on the connection. */
+    /** How long to wait for another caller's query on the connection. */
     private static final Duration WAIT = Duration.ofSeconds(1);
 
     private final Installation installation;
@@ -74,7 +75,7 @@ final class ServerObserver {
         this.replayed = new ReplayedTimeline(installation);
     }
 
-    /** Tells which work broke off in a data directory. */
+    /** Finds interrupted work in a data directory. */
     @FunctionalInterface
     interface Marker {
         Optional<UnfinishedWork> read(Path dataDir) throws IOException;
@@ -114,10 +115,7 @@ final class ServerObserver {
         return refuses ? seen.refusing() : seen;
     }
 
-    /**
-     * An error of the server's own, or the kernel's word that nothing listens there: neither comes
-     * from a server that hangs.
-     */
+    /** An error from the server, or a refused connection. A hung server causes neither. */
     static boolean isRefusal(SQLException e) {
         return e instanceof PSQLException own && own.getServerErrorMessage() != null
                 || "08001".equals(e.getSQLState()) && e.getCause() instanceof SocketException;
@@ -143,7 +141,7 @@ final class ServerObserver {
         }
     }
 
-    /** For when the server keeps us waiting: it runs, and what it says isn't known. */
+    /** The observation of a server that runs but doesn't answer in time. */
     LocalServer observeWithoutQuery() {
         Postmaster state =
                 process.postmaster().isEmpty()
@@ -153,7 +151,7 @@ final class ServerObserver {
                 data(state != Postmaster.STOPPED), state, Optional.empty(), pendingRestart.get());
     }
 
-    /** Whether the server didn't let this agent in when it was asked last. */
+    /** Whether the server refused the agent's last connection. */
     boolean shutOut() {
         return shutOut.get();
     }
@@ -185,7 +183,7 @@ final class ServerObserver {
     }
 
     /**
-     * The control file learns of a timeline at the next restartpoint only: a standby whose stream
+     * The control file records a timeline at the next restartpoint only: a standby whose stream
      * ended is still on the one that it last received.
      */
     private int received(ProcessIdentity postmaster) {

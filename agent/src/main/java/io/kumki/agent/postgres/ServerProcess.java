@@ -57,16 +57,16 @@ final class ServerProcess {
     }
 
     /**
-     * Starts {@code postgres} in a session of its own and as nobody's child, so that it outlives
-     * the agent. Its output goes to {@link #START_LOG} if the server has its own logging, else to
-     * the agent's standard error, as container logs want it.
+     * Starts {@code postgres} detached, in its own session, so that it outlives the agent. Its
+     * output goes to {@link #START_LOG} if the server has its own logging, else to the agent's
+     * standard error, which suits container logs.
      *
      * @return the new process; it may have ended again at once
      * @throws IOException if it could not be started at all
      */
     ProcessIdentity launch(List<String> arguments, boolean ownLogging) throws IOException {
         Path log = installation.dataDir().resolve(START_LOG);
-        // the shell's number becomes the postmaster's, which inherits the lock
+        // the shell's process ID becomes the postmaster's, which inherits the lock
         String script =
                 "echo $$; log=$1; lock=$2; shift 2; exec </dev/null "
                         + (ownLogging ? ">\"$log\" 2>&1; " : ">&2; ")
@@ -89,7 +89,7 @@ final class ServerProcess {
         if (old.isPresent()
                 && old.get().postmaster(installation.dataDir()).isEmpty()
                 && old.get().pid() > 0) {
-            // the number may belong to a foreign process by now: PostgreSQL must not mistake it
+            // another process may have this ID by now, and PostgreSQL must not take it for a server
             call = call.with("PG_GRANDPARENT_PID", Long.toString(old.get().pid()));
         }
         Process starter =

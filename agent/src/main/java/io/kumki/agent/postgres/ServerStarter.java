@@ -23,7 +23,7 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Starts the server: writes its files, launches it detached, waits until it accepts connections. A
- * server that refuses a changed configuration is started with the one before.
+ * server that refuses a changed configuration is started with the previous one.
  *
  * <p>Waiting means looking at the status line of {@code postmaster.pid} and at the process every
  * few milliseconds: a crashed primary should be back within a second.
@@ -65,12 +65,12 @@ final class ServerStarter {
 
     /**
      * @param role not {@link Role.Unchanged} unless the files are as they must be
-     * @param more options of this start alone, which win over the files
+     * @param more options of this start alone, which override the files
      */
     Started start(Role role, List<String> more, Duration limit, Cancellation cancellation)
             throws IOException, InterruptedException {
         if (process.postmaster().isPresent()) {
-            return Started.of(new OperationResult.Done("a server runs already"));
+            return Started.of(new OperationResult.Done("a server is already running"));
         }
         Optional<String> refusal = refusal();
         if (refusal.isPresent()) {
@@ -120,7 +120,7 @@ final class ServerStarter {
                         cancellation,
                         proven.get().accessRules());
         if (second instanceof OperationResult.Failed) {
-            // then it isn't the configuration; the next start begins with the one that is wanted
+            // so the configuration isn't the cause, and the next start uses the new one again
             return new Started(first, pending);
         }
         if (second instanceof OperationResult.Cancelled) {
@@ -201,11 +201,11 @@ final class ServerStarter {
                     "PostgreSQL refuses to run as root: run the agent as the owner of " + dataDir);
         }
         if (!ControlFile.exists(dataDir)) {
-            return Optional.of(dataDir + " has no global/pg_control: it is no data directory");
+            return Optional.of(dataDir + " has no global/pg_control: it isn't a data directory");
         }
         try {
             return UnfinishedMarker.read(dataDir)
-                    // that one is started by the bootstrap itself, and by no rule
+                    // the bootstrap starts that server itself; no rule does
                     .filter(work -> work != UnfinishedWork.BOOTSTRAP)
                     .map(work ->
                             "a "
@@ -218,7 +218,7 @@ final class ServerStarter {
         }
     }
 
-    /** Its failure spoils no start that has succeeded. */
+    /** A failure here doesn't fail the start. */
     private void backUpConfiguration() {
         try {
             OutsidePlaces.note(installation.config());
@@ -256,7 +256,7 @@ final class ServerStarter {
                                         ? process.startOutput()
                                         : "its log is on the agent's standard error"));
             }
-            // before success: who cancelled a start must not find a server that serves
+            // checked before success, because a cancelled start must not leave a running server
             if (cancellation.cancelled()) {
                 stopper.end(started);
                 return new OperationResult.Cancelled();
@@ -291,7 +291,7 @@ final class ServerStarter {
             // looked up once, since the process moves to its data directory while it starts
             there = Path.of("/proc/" + started.pid() + "/cwd").toRealPath();
         } catch (IOException e) {
-            return Optional.empty(); // it has just ended, which the next look finds
+            return Optional.empty(); // it has just exited, which the next check detects
         }
         boolean named =
                 PostmasterPid.read(there).filter(file -> file.pid() == started.pid()).isPresent();

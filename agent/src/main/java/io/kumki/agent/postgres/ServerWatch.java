@@ -67,7 +67,7 @@ final class ServerWatch implements AutoCloseable {
             if (!postmaster.alive()) {
                 return;
             }
-            // the open file belongs to this process for good, also when its number is used again
+            // the open file stays bound to this process, even if its ID is reused
             while (lives(stat, buffer)) {
                 Thread.sleep(STEP_MILLIS);
             }

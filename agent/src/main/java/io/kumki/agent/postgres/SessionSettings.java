@@ -6,13 +6,13 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /**
- * Settings of the agent's own sessions, so that no default of the users (of the server, a database
- * or a role) decides whether high availability works: a hot standby refuses each query of a session
- * that begins serializable, and a read-only session can't create roles.
+ * Settings of the agent's own sessions, which override the defaults of server, database and role.
+ * Otherwise those could break high availability: a hot standby refuses serializable transactions,
+ * and a read-only session can't create roles.
  *
- * <p>What any role may set comes with the login, which outranks all defaults. An unknown name or
- * one that only a superuser may set would end that login, so these are set after it, where the
- * server has told its version and whether the role is a superuser.
+ * <p>Settings that any role may change are sent at login, which overrides all defaults. An unknown
+ * or superuser-only setting would fail the login. Those are set afterwards, when the version and
+ * the role's rights are known.
  */
 public final class SessionSettings {
 
@@ -53,8 +53,8 @@ public final class SessionSettings {
     }
 
     /**
-     * The query that sets the rest. Commits of ours wait for no standby; set only now, the session
-     * still knows the users' value, which the agent asks for.
+     * The query that sets the rest. The agent's commits wait for no standby. Because this is set
+     * after login, the agent can still read the users' value.
      *
      * <p>Only a superuser may keep out of the statistics.
      *

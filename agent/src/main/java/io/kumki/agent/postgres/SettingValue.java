@@ -12,7 +12,7 @@ import java.util.regex.Pattern;
 /** Compares and shows values of server parameters by PostgreSQL's type and base unit. */
 final class SettingValue {
 
-    /** No longer than what PostgreSQL could mean: arithmetic on 1e999999999 takes all memory. */
+    /** Limits the length of numbers, because arithmetic on 1e999999999 exhausts the memory. */
     private static final Pattern NUMBER =
             Pattern.compile(
                     "\\s*([-+]?(?:\\d{1,40}\\.?\\d{0,400}|\\.\\d{1,400})(?:[eE][-+]?\\d{1,3})?)"
@@ -68,7 +68,7 @@ final class SettingValue {
                 : one.equals(other);
     }
 
-    /** PostgreSQL's words for yes and no, and their unambiguous beginnings. */
+    /** PostgreSQL's words for yes and no, and their unambiguous prefixes. */
     static Optional<Boolean> truth(String text) {
         return switch (text.strip().toLowerCase(Locale.ROOT)) {
             case "on", "true", "tru", "tr", "t", "yes", "ye", "y", "1" -> Optional.of(true);
@@ -78,7 +78,7 @@ final class SettingValue {
         };
     }
 
-    /** The number in units of {@code unit}; without a unit of its own it is that already. */
+    /** Converts the number to {@code unit}. A number without a unit is unchanged. */
     private static Optional<BigDecimal> inBase(String text, String unit) {
         Matcher matcher = NUMBER.matcher(text);
         if (!matcher.matches()) {
@@ -108,9 +108,7 @@ final class SettingValue {
         return scale == null ? Optional.empty() : Optional.of(count * scale);
     }
 
-    /**
-     * As people read it: a number in base units becomes one of the largest unit that divides it.
-     */
+    /** Formats a number of base units in the largest unit that divides it. */
     static String shown(String value, String unit) {
         Optional<Long> factor = factor(unit);
         Optional<BigDecimal> number = inBase(value, unit);

@@ -36,10 +36,10 @@ import org.slf4j.LoggerFactory;
  * directory of another name, synced, then renamed, so that a crash leaves the whole slot or none
  * (PostgreSQL removes {@code NAME.tmp} when it starts).
  *
- * <p>With each comes the decoding snapshot of the position where its decoding begins, if the
- * primary has one. Without it the standby's decoder would begin blind, and be sure of what it sees
- * only some way after that position: what was committed between would never reach the consumer. The
- * snapshot follows from the log alone, so the primary's is the standby's.
+ * <p>Each slot is copied with the decoding snapshot of its start position, if the primary has one.
+ * Without it, decoding on the standby would become consistent only later, and the consumer would
+ * miss the commits in between. The snapshot depends only on the WAL, so the primary's is valid on
+ * the standby.
  */
 final class SlotCopier {
 
@@ -47,11 +47,12 @@ final class SlotCopier {
 
     private static final Duration STATEMENT_LIMIT = Duration.ofSeconds(10);
 
-    /** Far more than a snapshot of any server; one cut off here could not be read. */
+    /** Far larger than any real snapshot. A truncated one would be unreadable. */
     private static final int MAX_SNAPSHOT_BYTES = 64 << 20;
 
     /**
-     * From the number: PostgreSQL 19 prints positions with zeros that it leaves out of file names.
+     * Computed from the number, because PostgreSQL 19 prints positions with zeros that it leaves
+     * out of file names.
      */
     static final String SNAPSHOT_FILE =
             "concat(upper(to_hex(pg_wal_lsn_diff(restart_lsn, '0/0')::bigint >> 32)), '-',"
@@ -65,7 +66,7 @@ final class SlotCopier {
     /**
      * The content of a slot's {@code state}, and what decoding begins with.
      *
-     * @param begins where it begins; zero if the slot reserves no log
+     * @param begins where it begins; zero if the slot reserves no WAL
      */
     record Copy(ByteBuffer state, Optional<DecodingSnapshot> snapshot, Lsn begins) {}
 
@@ -75,7 +76,7 @@ final class SlotCopier {
     record DecodingSnapshot(String file, ByteBuffer content) {}
 
     /**
-     * @return copies by name; what the primary doesn't have, or has otherwise, is left out
+     * @return copies by name, without slots that are missing or defined differently on the primary
      */
     static SortedMap<String, Copy> read(
             Installation installation, Upstream primary, Map<String, PermanentSlot.Logical> wanted)
@@ -118,8 +119,8 @@ final class SlotCopier {
     }
 
     /**
-     * Takes out copies whose decoding would begin with log that isn't here any more: PostgreSQL
-     * would call such a slot lost, and the restart for it would be in vain.
+     * Removes copies whose first WAL is no longer on this server. PostgreSQL would mark such a slot
+     * as lost, so the restart would be useless.
      *
      * @return their names
      */
@@ -147,13 +148,13 @@ final class SlotCopier {
     }
 
     /**
-     * Places for more slots; PostgreSQL doesn't start with more directories than places.
+     * The number of free slots. PostgreSQL doesn't start with more slot directories than its limit.
      *
      * @param limit {@code max_replication_slots}
      */
     static int room(Path dataDir, int limit) throws IOException {
         try (Stream<Path> slots = Files.list(dataDir.resolve("pg_replslot"))) {
-            // it removes those of a broken creation
+            // PostgreSQL removes the directories of an interrupted creation
             long there =
                     slots.filter(Files::isDirectory)
                             .filter(slot -> !String.valueOf(slot.getFileName()).endsWith(".tmp"))
@@ -163,7 +164,7 @@ final class SlotCopier {
     }
 
     /**
-     * Takes out the last copies that there is no place for; one whose slot is there needs none.
+     * Removes the last copies that exceed the limit. A copy of an existing slot doesn't count.
      *
      * @return their names
      */
@@ -237,7 +238,9 @@ final class SlotCopier {
         }
     }
 
-    /** Before its slot: PostgreSQL removes a snapshot that no slot needs, at a checkpoint. */
+    /**
+     * Written before its slot. PostgreSQL removes a snapshot that no slot needs, at a checkpoint.
+     */
     private static void write(Path dataDir, DecodingSnapshot snapshot) throws IOException {
         Path snapshots = dataDir.resolve("pg_logical").resolve("snapshots");
         Path draft = snapshots.resolve(snapshot.file() + ".kumki.tmp");

@@ -14,8 +14,8 @@ import java.util.TreeMap;
 import java.util.TreeSet;
 
 /**
- * One copy of logical slots from the primary, of which only those are written that the server can
- * start with: their log is here, and {@code max_replication_slots} has a place for them.
+ * One run that copies logical slots from the primary. It writes only slots whose WAL is on this
+ * server and that fit into {@code max_replication_slots}.
  */
 final class SlotCopy {
 
@@ -79,13 +79,13 @@ final class SlotCopy {
      * @return what was copied and what wasn't
      */
     String write() throws IOException {
-        // the stop may have removed log, and somebody may have made slots before it
+        // the stop may have removed WAL, and slots may have been created before it
         sortOut();
         SlotCopier.write(installation.dataDir(), copies);
         StringBuilder said =
                 new StringBuilder("copied ").append(String.join(", ", copies.keySet()));
         if (!withoutLog.isEmpty()) {
-            said.append("; not ").append(withoutLog).append(", whose log isn't here any more");
+            said.append("; not ").append(withoutLog).append(", whose WAL isn't here any more");
         }
         if (!withoutRoom.isEmpty()) {
             said.append("; ").append(noRoomFor(withoutRoom));
@@ -99,8 +99,8 @@ final class SlotCopy {
     }
 
     /**
-     * The smaller of what the server runs with and what it is to start with: if that start fails it
-     * gets what it ran with.
+     * The smaller of the running and the configured value, because a failed start falls back to the
+     * running one.
      */
     private int places() throws SQLException {
         try (Connection connection =

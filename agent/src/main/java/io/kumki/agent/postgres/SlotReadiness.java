@@ -22,19 +22,17 @@ import org.slf4j.LoggerFactory;
 /**
  * Whether a logical slot on this standby could be used after a promotion.
  *
- * <p>The slot needs catalog rows that the primary may have vacuumed away already, as nothing held
- * them back there for this standby. So it waits: once the primary's physical slot for this server
- * holds a {@code catalog_xmin}, the primary's logical slot's is remembered. Until then that one
- * held the rows back, since then the physical one does, which follows the oldest of this standby's
- * slots: when the local slot has passed both, all that it may need is here and stays. And decoding
- * must be able to begin exactly where the slot stands: that takes the decoding snapshot of that
- * position on this server's disk, else it would begin somewhat later and pass over what was
- * committed before.
+ * <p>The slot needs catalog rows that the primary may already have vacuumed away. Once the
+ * primary's physical slot for this server has a {@code catalog_xmin}, that of the primary's logical
+ * slot is recorded. The logical slot protected the rows until then. From then on the physical slot
+ * does, because it follows this standby's oldest slot. When the local slot has passed both values,
+ * all rows that it needs are safe. Decoding must also be able to start exactly at the slot's
+ * position. That requires the decoding snapshot on this server's disk, or some commits would be
+ * skipped.
  *
- * <p>All of that is looked at in every turn, also of a slot that was ready: one that nothing holds
- * back for any more begins anew, as does everything when the local server was started anew or
- * another primary leads. While nobody leads, or the primary doesn't answer, the last finding
- * stands: that is when it is needed.
+ * <p>Every loop iteration checks this, also for slots that were ready. The check starts over if a
+ * slot loses its protection, the local server restarts, or another primary leads. While there is no
+ * leader, or the primary doesn't answer, the last result stays, because an election needs it.
  */
 final class SlotReadiness {
 
@@ -64,7 +62,7 @@ final class SlotReadiness {
         this.installation = installation;
     }
 
-    /** Logical slot of this standby to whether a promotion now would lose nothing of it. */
+    /** For each logical slot of this standby, whether it would survive a promotion without loss. */
     SortedMap<String, Boolean> ready() {
         return ready;
     }
@@ -76,12 +74,13 @@ final class SlotReadiness {
     }
 
     /**
-     * Looks at all of them, at least one; what isn't among them is forgotten. Blocks for a few
-     * seconds at most.
+     * Checks the given slots, at least one, and forgets all others. Blocks for a few seconds at
+     * most.
      */
     void verify(ProcessIdentity current, List<SlotChange.Verify> slots, Connection local)
             throws SQLException {
-        SlotChange.Verify any = slots.getFirst(); // all are of one turn: the primary is the same
+        SlotChange.Verify any =
+                slots.getFirst(); // all come from one loop iteration, so they have the same primary
         Holder now =
                 any.primary().map(primary -> new Holder(primary, any.physical())).orElse(holder);
         if (!current.equals(server) || now == null || !now.equals(holder)) {
@@ -167,7 +166,7 @@ final class SlotReadiness {
         }
     }
 
-    /** Transaction numbers go round in a circle of 2^32. */
+    /** Transaction IDs wrap around at 2^32. */
     static boolean notAfter(int one, int other) {
         return one - other <= 0;
     }

@@ -17,7 +17,7 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 import org.slf4j.event.Level;
 
-/** Creates, drops and advances slots; what fails is logged and left for the next turn. */
+/** Creates, drops and advances slots; what fails is logged and left for the next loop iteration. */
 final class SlotReconciler {
 
     private static final Logger LOG = LoggerFactory.getLogger(SlotReconciler.class);
@@ -39,7 +39,7 @@ final class SlotReconciler {
             "SELECT pg_create_logical_replication_slot(?, ?) WHERE NOT EXISTS"
                     + " (SELECT FROM pg_replication_slots WHERE slot_name = ?)";
 
-    /** Only in recovery: on a primary the consumer alone says how far it is. */
+    /** Only in recovery. On a primary, only the consumer advances the slot. */
     private static final String ADVANCE_LOGICAL =
             "SELECT pg_replication_slot_advance(slot_name, ?::pg_lsn) FROM pg_replication_slots"
                     + " WHERE slot_name = ? AND NOT active AND confirmed_flush_lsn < ?::pg_lsn"
@@ -48,7 +48,7 @@ final class SlotReconciler {
     /** WAL that the slot needs is gone, or the slot was invalidated. */
     private static final Set<String> USELESS = Set.of("58P01", "55000");
 
-    /** SQLSTATE {@code configuration_limit_exceeded}: all places are taken. */
+    /** SQLSTATE {@code configuration_limit_exceeded}: all slots are in use. */
     private static final String NO_PLACE = "53400";
 
     private static final Duration FULL_PAUSE = Duration.ofMinutes(1);
@@ -120,7 +120,10 @@ final class SlotReconciler {
         return change instanceof SlotChange.Create || change instanceof SlotChange.CreateLogical;
     }
 
-    /** PostgreSQL logs each refusal, too: a place gets free seldom, so it isn't asked each turn. */
+    /**
+     * PostgreSQL logs each refusal, and slots are rarely freed, so the agent doesn't retry in each
+     * loop iteration.
+     */
     private void isFull(List<SlotChange> changes) {
         fullUntilNanos = System.nanoTime() + FULL_PAUSE.toNanos();
         SortedSet<String> missing =
@@ -208,7 +211,7 @@ final class SlotReconciler {
         };
     }
 
-    /** Whoever misses the slot finds here that it wasn't an accident. */
+    /** Logs the reason, for an operator who misses the slot. */
     private static boolean drop(Connection jdbc, String name) throws SQLException {
         try (PreparedStatement statement = jdbc.prepareStatement(DROP)) {
             statement.setString(1, name);
@@ -226,7 +229,10 @@ final class SlotReconciler {
         return true;
     }
 
-    /** Waits for transactions that run, so it has the statement's limit of its own connection. */
+    /**
+     * Waits for running transactions, so it uses a separate connection with its own statement
+     * limit.
+     */
     private boolean createLogical(SlotChange.CreateLogical slot) throws SQLException {
         try (Connection jdbc =
                 PgConnections.open(
@@ -237,7 +243,7 @@ final class SlotReconciler {
         }
     }
 
-    /** Nobody waits, and no slot for another: decoding takes as long as it takes. */
+    /** Runs in the background, separately for each slot, because decoding can take long. */
     private void advance(List<SlotChange.AdvanceLogical> slots) {
         for (SlotChange.AdvanceLogical slot : slots) {
             if (advancing.size() >= ADVANCED_AT_ONCE || !advancing.add(slot.name())) {

@@ -18,30 +18,32 @@ import java.util.List;
 import java.util.stream.Stream;
 
 /**
- * One agent and one server a data directory, also where they can't see each other's processes: two
- * containers with one volume, two machines with one network file system. There PostgreSQL's own
- * checks fail, since process numbers and shared memory are each container's own.
+ * Allows one agent and one server per data directory, even across containers or machines that share
+ * a volume. PostgreSQL's own checks fail there, because process IDs and shared memory aren't
+ * shared.
  *
  * <ol>
  *   <li>The agent holds a lock on {@code NAME.kumki-agent} beside the data directory, and on the
  *       directory itself where it exists: the volume may be mounted at either.
  *   <li>Each server process holds one on {@code PG_VERSION}, inherited from the shell that starts
- *       the server. So a server that its agent's death left behind keeps others away by itself.
- *   <li>An agent that finds the server's lock taken goes on only if it can see a process that has
- *       that file: then it is its own server, or what is left of it, and process numbers tell the
- *       rest.
+ *       the server. So a server that outlives its agent still holds the lock.
+ *   <li>If the server's lock is taken, the agent continues only if it can see a process with that
+ *       file open. That process belongs to the local server, so process IDs can be trusted.
  * </ol>
  *
- * <p>All are locks of flock(2): the kernel ends them with the last process that has them.
+ * <p>All locks use flock(2). The kernel releases each when its last process exits.
  */
 public final class VolumeLock {
 
     private static final String BESIDE = ".kumki-agent";
 
-    /** Its exit code is no other program's. */
+    /** An exit code that no other program uses. */
     private static final int TAKEN = 75;
 
-    /** Of a shell: takes the server's lock on {@code $lock}, for what it becomes. */
+    /**
+     * Shell code that takes the server's lock on {@code $lock}. The program that the shell executes
+     * inherits it.
+     */
     static final String SERVER_SCRIPT =
             "if [ -r \"$lock\" ] && exec 9<\"$lock\"; then flock -s -w 5 -E "
                     + TAKEN
@@ -57,16 +59,19 @@ public final class VolumeLock {
         this.held = List.copyOf(held);
     }
 
-    /** What came of {@link #take}. */
+    /** The result of {@link #take}. */
     public sealed interface Outcome {
 
-        /** Ours until the process ends, or {@link #close}. */
+        /** Held until the process exits or {@link #close} is called. */
         record Held(VolumeLock lock) implements Outcome {}
 
-        /** Somebody else works there; a sentence without the directory's name, with the remedy. */
+        /**
+         * Another agent or server uses the directory. The reason is a sentence without the
+         * directory's name, with the remedy.
+         */
         record Refused(String reason) implements Outcome {}
 
-        /** This file system has no locks: why. */
+        /** The file system doesn't support locks. */
         record Impossible(String reason) implements Outcome {}
     }
 
@@ -111,12 +116,14 @@ public final class VolumeLock {
                 : new Outcome.Held(new VolumeLock(held));
     }
 
-    /** The server's lock is on this file: it is as old as the cluster, and goes where it goes. */
+    /**
+     * The file that carries the server's lock. It is created with the cluster and moves with it.
+     */
     static Path serverFile(Path dataDir) {
         return dataDir.resolve("PG_VERSION");
     }
 
-    /** The same program with the server's lock, for one that works on the data by itself. */
+    /** Wraps a program that accesses the data directly, so that it holds the server's lock. */
     public static ProgramCall locked(ProgramCall call, Path dataDir) {
         List<String> command =
                 new ArrayList<>(
@@ -136,7 +143,7 @@ public final class VolumeLock {
                 call.grace());
     }
 
-    /** Lets others take it; may be called once. */
+    /** Releases the lock. Call it at most once. */
     public void close() throws IOException {
         for (int fd : held) {
             SystemCalls.close(fd);
@@ -164,7 +171,7 @@ public final class VolumeLock {
         }
     }
 
-    /** What is locked: at least one of them, or the file system can't be written to. */
+    /** The paths to lock. There is at least one, unless the file system is read-only. */
     private static List<Path> places(Path dataDir) throws IOException {
         List<Path> places = new ArrayList<>();
         boolean there = Files.isDirectory(dataDir);
@@ -183,7 +190,7 @@ public final class VolumeLock {
                             PosixFilePermissions.asFileAttribute(
                                     PosixFilePermissions.fromString("rw-------")));
                 } catch (FileAlreadyExistsException e) {
-                    // left by an agent before, held by one that lives
+                    // left by an earlier agent, or held by a running one
                 }
                 places.add(beside);
             }
@@ -191,7 +198,7 @@ public final class VolumeLock {
         return places;
     }
 
-    /** A mount point's neighbours are elsewhere. */
+    /** Files beside a mount point are on another volume. */
     private static boolean sameVolume(Path one, Path other) throws IOException {
         return Files.getAttribute(one, "unix:dev").equals(Files.getAttribute(other, "unix:dev"));
     }

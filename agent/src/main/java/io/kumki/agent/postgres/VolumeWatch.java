@@ -11,19 +11,19 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Measures the room on the volumes of the data directory and of its log, and warns while one will
+ * Measures the room on the volumes of the data directory and of its WAL, and warns while one will
  * be full within the hour. Calls may block (a dead network volume); thread-safe.
  */
 final class VolumeWatch {
 
     private static final Logger LOG = LoggerFactory.getLogger(VolumeWatch.class);
 
-    /** Turns may follow each other at once; a volume doesn't change its mind so fast. */
+    /** Loop iterations may follow each other at once, but free space changes slowly. */
     private static final Duration STEP = Duration.ofSeconds(2);
 
     private static final Duration WARNS = Duration.ofMinutes(60);
 
-    /** A warning ends later than it begins, so that it doesn't come and go. */
+    /** The warning ends at a higher threshold than it starts, so that it doesn't flap. */
     private static final Duration WARNS_NO_MORE = Duration.ofMinutes(90);
 
     private final Installation installation;
@@ -57,10 +57,10 @@ final class VolumeWatch {
         return last;
     }
 
-    /** Measures, if the last time is some seconds ago. */
+    /** Measures again if the last measurement is a few seconds old. */
     Volumes look() {
         if (!lock.tryLock()) {
-            return last; // a measurement that hangs must not hold the turns up
+            return last; // a measurement that hangs must not delay the loop
         }
         try {
             long now = clock.getAsLong();
@@ -80,7 +80,7 @@ final class VolumeWatch {
     private static Optional<Volume> measure(Place place, Path path, long now) {
         long total = path.toFile().getTotalSpace();
         if (total <= 0) {
-            return Optional.empty(); // not there, or it has no answer
+            return Optional.empty(); // the volume is missing or doesn't respond
         }
         long free = path.toFile().getUsableSpace();
         place.forecast.add(now, free);

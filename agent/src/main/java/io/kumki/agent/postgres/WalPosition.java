@@ -13,10 +13,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Up to where the server's data can be read: what a standby has replayed, what a primary has
- * written. Asked many times a second while somebody waits for a position, so it has a connection of
- * its own, which is closed when nobody has asked for a while. Stopping the server doesn't wait for
- * that: the server ends it. Calls block.
+ * The position that a standby has replayed or a primary has written. It is read many times a second
+ * while a client waits, so it has its own connection, which closes when idle. That connection
+ * doesn't delay a stop of the server. Calls block.
  */
 final class WalPosition {
 
@@ -24,10 +23,10 @@ final class WalPosition {
 
     static final Duration STATEMENT_LIMIT = Duration.ofSeconds(1);
 
-    /** A look that is still under way answers for the next one too, so that one is soon over. */
+    /** A running query also serves the next caller, so that caller waits only briefly. */
     private static final Duration WAIT = Duration.ofSeconds(1);
 
-    /** Whoever reads his own writes does so again soon. */
+    /** A client that reads its own writes usually asks again soon. */
     static final Duration KEPT = Duration.ofSeconds(30);
 
     private static final String SQL =

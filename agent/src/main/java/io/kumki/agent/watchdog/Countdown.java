@@ -3,7 +3,7 @@ package io.kumki.agent.watchdog;
 import java.time.Duration;
 
 /**
- * What an armed device counts since its last keep-alive.
+ * The countdown of an armed device since its last keep-alive.
  *
  * @param asked the time-out that it should have, in seconds
  * @param seconds the one that it has
@@ -27,12 +27,15 @@ record Countdown(int asked, int seconds, long endNanos) {
         return shorter.endNanos - endNanos < 0 ? shorter : this;
     }
 
-    /** Whether the device can't count until the next proof of a healthy loop. */
+    /** Whether the time-out would expire before a healthy loop's next lease renewal. */
     boolean tooShort(WatchdogTiming timing) {
         return seconds < asked && seconds <= timing.loopWait();
     }
 
-    /** How often a device is kept alive that counts for less than the time between two proofs. */
+    /**
+     * The keep-alive interval for a device whose time-out is shorter than the time between
+     * renewals.
+     */
     Duration third() {
         return Duration.ofSeconds(seconds).dividedBy(3);
     }

@@ -28,7 +28,7 @@ public final class LinuxWatchdog implements WatchdogDevice {
     private static final int OPTION_MAGICCLOSE = 0x0100;
     private static final int OPTION_ALARMONLY = 0x0400;
 
-    /** As {@code ipmi_watchdog} names itself, and where its own switch is. */
+    /** The identity of {@code ipmi_watchdog}, and the path of its module parameter. */
     private static final String IPMI = "IPMI";
 
     private static final String IPMI_NOWAYOUT = "module/ipmi_watchdog/parameters/nowayout";
@@ -71,8 +71,8 @@ public final class LinuxWatchdog implements WatchdogDevice {
         }
         int type = (int) Files.getAttribute(path, "unix:mode") & FILE_TYPE;
         if (type != CHARACTER_DEVICE) {
-            // a keep-alive or magic close would be written into somebody's file
-            throw new IOException(path + " is not a watchdog: it is no character device");
+            // a keep-alive or magic close would be written into an ordinary file
+            throw new IOException(path + " is not a watchdog: it isn't a character device");
         }
         int fd = SystemCalls.open(path.toString(), SystemCalls.O_WRONLY | SystemCalls.O_CLOEXEC);
         return new Descriptor(fd);
@@ -84,9 +84,10 @@ public final class LinuxWatchdog implements WatchdogDevice {
     }
 
     /**
-     * What follows from a driver's answer. The kernel's watchdog core stops a device without magic
-     * close at any close, also when a killed process leaves it open. Drivers beside the core don't,
-     * and {@code ipmi_watchdog}, the common one of servers, has a magic close without saying so.
+     * Derives the capabilities from a driver's answer. The kernel's watchdog core stops a device
+     * without magic close at any close, also when a killed process leaves it open. Drivers outside
+     * the core don't, and {@code ipmi_watchdog}, which is common on servers, supports magic close
+     * without reporting it.
      */
     WatchdogDevice.Support support(String identity, int options) {
         Optional<Path> core = core(identity);
@@ -129,7 +130,10 @@ public final class LinuxWatchdog implements WatchdogDevice {
                 : Optional.empty();
     }
 
-    /** Whether the kernel was told never to stop a watchdog: the driver's options don't say so. */
+    /**
+     * Whether the kernel is configured never to stop a watchdog. The driver's options don't show
+     * this.
+     */
     private static boolean switchedOn(Path file) {
         return read(file).filter(value -> value.equals("1") || value.equals("Y")).isPresent();
     }

@@ -17,13 +17,12 @@ import org.slf4j.LoggerFactory;
  * work any more is reset before its lease can end.
  *
  * <ol>
- *   <li>Armed with the proof of the lead, so before any promotion.
- *   <li>A keep-alive follows each later proof and nothing else: an agent that turns, but can't
- *       renew, gives none.
+ *   <li>It is armed as soon as the lease is confirmed, so before any promotion.
+ *   <li>Only a confirmed renewal causes a keep-alive. A running agent that can't renew sends none.
  *   <li>The time-out never reaches beyond the lease, counted from before its renewal was sent.
- *   <li>Disarmed when the server can't take writes, and in pause.
- *   <li>A device that can't be disarmed and counts for less than the time between two proofs is
- *       kept alive between them, as long as it fires within the proven lease.
+ *   <li>Disarmed when the server can't take writes, and in maintenance mode.
+ *   <li>A device that can't be disarmed and whose time-out is too short gets extra keep-alives
+ *       between renewals. It still fires within the confirmed lease.
  * </ol>
  *
  * <p>Used on the loop's context; the calls of the driver run there as well, so that the loop can't
@@ -96,8 +95,8 @@ public final class Watchdog {
     }
 
     /**
-     * Takes over new settings: at once where nothing is armed or it is switched off, else with the
-     * next proof, when the lease is as long as it can be.
+     * Applies new settings at once if nothing is armed or the mode is off. Otherwise they apply at
+     * the next renewal, when the lease is longest.
      */
     public void configure(WatchdogSettings fresh) {
         if (fresh.equals(settings)) {
@@ -112,7 +111,7 @@ public final class Watchdog {
     }
 
     /**
-     * The lead is proven up to here: arms, or keeps alive if this is news.
+     * Reports a confirmed lease. Arms the device, or sends a keep-alive if the lease was extended.
      *
      * @param untilNanos when the lease ends, on this clock; counted from before its renewal was
      *     sent
@@ -144,7 +143,7 @@ public final class Watchdog {
         }
     }
 
-    /** Times may change while this member doesn't lead, and it must know whether it could. */
+    /** The timing can change while this member is a standby, and decides whether it may lead. */
     public void timesAre(Duration ttl, Duration loopWait) {
         timing(ttl, loopWait);
     }
@@ -188,7 +187,7 @@ public final class Watchdog {
         try {
             WatchdogDevice.Support support = opened.support();
             if (timing.within(left(untilNanos)) < 1) {
-                // the calls took so long that the proof is worth nothing: the next one counts
+                // the calls used up this renewal, so wait for the next one
                 close(opened, support.disarms());
                 return;
             }
@@ -225,8 +224,8 @@ public final class Watchdog {
     }
 
     /**
-     * Sets the time-out if another is due, and begins the countdown anew. Some drivers can set it
-     * and don't say so, so it is tried, and what the device counts then is what it says.
+     * Sets the time-out if it has changed, and restarts the countdown. Some drivers can set it
+     * without reporting that, so the agent always tries and then reads the value back.
      */
     private Armed feed(Armed now, WatchdogTiming timing, long untilNanos) throws IOException {
         long before = clock.getAsLong();
@@ -252,7 +251,7 @@ public final class Watchdog {
                 Countdown.begun(wanted, seconds, before));
     }
 
-    /** Goes on with a fed device, unless its time-out is worse than none. */
+    /** Keeps using the device after a keep-alive, unless its time-out is unsafe. */
     private void take(Armed fed, WatchdogTiming timing) {
         int seconds = fed.countdown().seconds();
         Optional<String> unsafe = Optional.empty();
@@ -283,7 +282,7 @@ public final class Watchdog {
         }
     }
 
-    /** Until the next proof, if the device doesn't count that long. */
+    /** Sends keep-alives until the next renewal, if the time-out is too short to last. */
     private void feedBetween() {
         if (feedsBetween || armed.filter(Armed::tooShort).isEmpty()) {
             return;
@@ -373,7 +372,7 @@ public final class Watchdog {
         }
     }
 
-    /** The server takes no writes, or a person looks after it. */
+    /** The server takes no writes, or maintenance mode is on. */
     public void idle() {
         provenUntil = OptionalLong.empty();
         disarm();
@@ -454,7 +453,7 @@ public final class Watchdog {
         return settings.mode() == Mode.OFF;
     }
 
-    /** Whether a device counts. */
+    /** Whether a device is armed. */
     public boolean armed() {
         return armed.isPresent();
     }
@@ -468,7 +467,8 @@ public final class Watchdog {
         if (!armed.get().tooShort() || provenUntil.isEmpty()) {
             return OptionalLong.of(counted);
         }
-        // kept alive until the lease ends before it could fire, at worst a third before that
+        // extra keep-alives delay the reset until the lease ends, or at worst a third of the
+        // time-out earlier
         long kept = provenUntil.getAsLong() - armed.get().countdown().third().toNanos();
         return OptionalLong.of(kept - counted > 0 ? kept : counted);
     }

@@ -4,15 +4,15 @@ import java.io.IOException;
 import java.util.Optional;
 
 /**
- * The border to the kernel's driver: one method for each call. Each blocks, as a rule for
+ * The interface to the kernel's driver: one method for each call. Each blocks, usually for
  * microseconds; a failure is an {@link IOException} whose message names call and reason.
  */
 public interface WatchdogDevice {
 
-    /** Whether this process may open it; doesn't open it, so nothing begins to count. */
+    /** Whether this process may open it; doesn't open it, so no countdown starts. */
     boolean writable();
 
-    /** Opens it: from here the driver counts, with the time-out that it has. */
+    /** Opens the device, which starts the countdown with its current time-out. */
     Opened open() throws IOException;
 
     /**
@@ -41,7 +41,7 @@ public interface WatchdogDevice {
         }
     }
 
-    /** Against what a countdown protects that nobody begins anew. */
+    /** The failures that the device protects against. */
     enum Protection {
         /** An agent that hangs, and one that was killed. */
         FULL,
@@ -62,10 +62,10 @@ public interface WatchdogDevice {
         /** The time-out in force, in seconds. */
         int timeout() throws IOException;
 
-        /** Begins the countdown anew. */
+        /** Restarts the countdown. */
         void keepAlive() throws IOException;
 
-        /** Announces that the next close is meant: without it the countdown goes on. */
+        /** Marks the next close as intentional. Otherwise the countdown continues. */
         void announceClose() throws IOException;
 
         void close() throws IOException;

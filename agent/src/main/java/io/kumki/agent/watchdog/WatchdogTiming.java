@@ -4,17 +4,17 @@ import java.time.Duration;
 import java.util.Optional;
 
 /**
- * How long a watchdog counts, in whole seconds.
+ * The time-out of a watchdog, in whole seconds.
  *
  * @param wanted from a keep-alive to the reset, while renewals come as they should
  * @param loopWait a keep-alive comes this often
  */
 record WatchdogTiming(int wanted, int loopWait) {
 
-    /** Of a {@code ttl} that isn't set off by a margin, half is used: see docs/watchdog.md. */
+    /** The margin that selects half of {@code ttl}; see docs/watchdog.md. */
     private static final int HALF = -1;
 
-    /** The driver takes no more. */
+    /** The largest value that the driver accepts. */
     static final int LONGEST = 65_534;
 
     /**
@@ -42,7 +42,7 @@ record WatchdogTiming(int wanted, int loopWait) {
         return wanted > loopWait
                 ? Optional.empty()
                 : Optional.of(
-                        "ttl less watchdog.safety_margin leaves a time-out of "
+                        "ttl minus watchdog.safety_margin leaves a time-out of "
                                 + wanted
                                 + " s, and keep-alives come every "
                                 + loopWait
@@ -68,7 +68,7 @@ record WatchdogTiming(int wanted, int loopWait) {
                 + seconds
                 + " s, and "
                 + wanted
-                + " s (ttl less watchdog.safety_margin) are allowed, or the reset could come after"
+                + " s (ttl minus watchdog.safety_margin) are allowed, or the reset could come after"
                 + " the lease; raise ttl, or use a device whose time-out can be set";
     }
 

@@ -59,7 +59,7 @@ class StrandedIT {
                         Duration.ofSeconds(130),
                         () -> gone.logText().contains("rule=rejoin.clones"),
                         cluster::describe);
-                assertThat(gone.logText()).contains("the leader doesn't have the log from");
+                assertThat(gone.logText()).contains("the leader doesn't have the WAL from");
                 assertThat(blocked.json("/patroni").path("rejoin").path("rule").asText())
                         .startsWith("rejoin.");
                 Await.until(
@@ -74,7 +74,7 @@ class StrandedIT {
                         () ->
                                 blocked.json("/decisions")
                                         .toString()
-                                        .contains("the leader has the log"),
+                                        .contains("the leader has the WAL"),
                         cluster::describe);
                 assertThat(blocked.status("/replica")).as("it stands still").isEqualTo(503);
                 assertThat(blocked.json("/patroni").path("standstill").path("reason").asText())

@@ -440,7 +440,7 @@ class ScriptsIT {
 
         assertThat(await(another.observe()).primary()).isTrue();
         assertThat(expectDone(another.startAsPrimary(LIMIT, new Cancellation())))
-                .contains("runs already");
+                .contains("already running");
         await(another.close());
     }
 }

@@ -95,7 +95,7 @@ class LinuxWatchdogTest {
         Path file = Files.writeString(directory.resolve("pg_control"), "precious");
 
         assertThatThrownBy(() -> new LinuxWatchdog(file).open())
-                .hasMessageContaining("no character device");
+                .hasMessageContaining("isn't a character device");
         assertThat(file).hasContent("precious");
     }
 

@@ -7,7 +7,7 @@ import java.util.Locale;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
-/** What the server has against a parameter. */
+/** The server's reason for rejecting a parameter. */
 public sealed interface Complaint {
 
     /** The parameter, in lower case. */
@@ -26,10 +26,10 @@ public sealed interface Complaint {
      */
     record OutOfRange(String name, String said, String nearest) implements Complaint {}
 
-    /** Lines that tell of other things than values end in these. */
+    /** Endings of lines that aren't about values. */
     Pattern MESSAGE = Pattern.compile("(?:LOG|FATAL|ERROR|WARNING):\\s+(.*)");
 
-    /** Where in the file that was made for the question: of no interest, and always another. */
+    /** The position in the temporary file, which is irrelevant and differs each time. */
     Pattern PLACE = Pattern.compile(" in file \"[^\"]*\" line \\d+");
 
     Pattern NAMED = Pattern.compile("parameter (?:name )?\"([^\"]+)\"");
@@ -40,7 +40,9 @@ public sealed interface Complaint {
                     "(\\S+)(?: \\S+)? is outside the valid range for parameter \"([^\"]+)\""
                             + " \\((\\S+)(?: \\S+)? \\.\\. (\\S+?)(?: \\S+)?\\).*");
 
-    /** The complaints in what {@code postgres} wrote in English, in its order, one a parameter. */
+    /**
+     * Parses the English output of {@code postgres}, in order, with one complaint per parameter.
+     */
     static List<Complaint> in(String output) {
         List<Complaint> complaints = new ArrayList<>();
         for (String line : output.split("\n", -1)) {

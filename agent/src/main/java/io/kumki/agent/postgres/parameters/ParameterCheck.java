@@ -19,12 +19,12 @@ import java.util.stream.Collectors;
  * and words differ by version, and one wrong value keeps a server from starting and from reloading.
  *
  * <p>The program reads a file with the parameters, says all that is wrong with it, and ends without
- * touching a data directory ({@code postgres -C}). Its complaints are answered and it is asked
- * again, until it has none. Blocks for some 20 ms a round.
+ * touching a data directory ({@code postgres -C}). The parameters are corrected and checked again
+ * until no error remains. Blocks for some 20 ms a round.
  */
 public final class ParameterCheck {
 
-    /** Unknown names are told first, then values, then values that don't go together. */
+    /** Unknown names are reported first, then values, then values that don't go together. */
     private static final int MAX_ROUNDS = 5;
 
     private final PgPrograms programs;
@@ -89,7 +89,8 @@ public final class ParameterCheck {
                                     "hba_file=/dev/null",
                                     "-c",
                                     "ident_file=/dev/null")
-                            // of the agent's surroundings: the program would end if it isn't there
+                            // inherited from the agent; the program would fail if it points to
+                            // something missing
                             .with("PGDATA", file.resolveSibling("").toString());
             return Programs.run(call);
         } finally {

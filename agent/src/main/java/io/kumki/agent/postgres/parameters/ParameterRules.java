@@ -77,7 +77,8 @@ public final class ParameterRules {
     }
 
     /**
-     * Answers the server's complaints; a complaint about a parameter that isn't there is ignored.
+     * Corrects the parameters that the server rejects. A complaint about a parameter that isn't
+     * there is ignored.
      */
     public static Adapted answer(SortedMap<String, String> parameters, List<Complaint> complaints) {
         SortedMap<String, String> kept = new TreeMap<>(parameters);

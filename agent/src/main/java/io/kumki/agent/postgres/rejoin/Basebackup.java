@@ -30,10 +30,10 @@ final class Basebackup {
 
     private static final Duration BETWEEN_ATTEMPTS = Duration.ofSeconds(5);
 
-    /** From it on the server can read a copy out and throw it away by itself. */
+    /** From this version on, the server can read a base backup and discard it itself. */
     private static final int HAS_BLACKHOLE = 15;
 
-    /** Of the configured options those that matter to reading. */
+    /** The configured options that affect reading the source. */
     private static final Set<String> READING =
             Set.of("--checkpoint", "--max-rate", "--no-verify-checksums");
 
@@ -64,7 +64,7 @@ final class Basebackup {
     }
 
     /**
-     * @param oldGoesFirst there is no room for both; whole data is removed only after the source
+     * @param oldGoesFirst there is no room for both; intact data is removed only after the source
      *     was read to its end once
      * @param cluster the identifier that the copy must have
      */
@@ -117,7 +117,7 @@ final class Basebackup {
                 .cancelledBy(cancellation);
     }
 
-    /** A page that can't be read there is no reason to give up the one that is here. */
+    /** Local data must not be removed if the source has an unreadable page. */
     private ProgramRun rehearse(PgPass.Temporary passwords, List<String> options) {
         LOG.atInfo()
                 .addKeyValue("source", source)

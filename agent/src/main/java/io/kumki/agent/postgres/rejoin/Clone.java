@@ -65,7 +65,7 @@ public final class Clone {
     /**
      * Looks for room and reserves the slot, before the server is stopped and anything changed.
      *
-     * @param follows whom the copy will stream from
+     * @param follows the copy's upstream
      */
     public OperationResult prepare(
             Optional<Upstream> source, Optional<Upstream> follows, ClonePurpose purpose) {
@@ -80,7 +80,7 @@ public final class Clone {
         return new OperationResult.Done("prepared");
     }
 
-    /** What the last copy made, for somebody who wants to be rid of it. */
+    /** The data that the last copy created, for a caller that needs to discard it. */
     public Optional<WorkPlace> copied() {
         return copied;
     }
@@ -91,8 +91,8 @@ public final class Clone {
     }
 
     /**
-     * Finishes what an agent that was killed had begun, unless a copy runs: a complete copy takes
-     * its place, and old data that was kept comes back.
+     * Finishes the work of a killed agent, unless a copy is running. It installs a complete copy,
+     * or restores the old data.
      */
     public void settleIfFree() {
         if (directory.tryLock()) {

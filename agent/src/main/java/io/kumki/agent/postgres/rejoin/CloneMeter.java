@@ -14,8 +14,8 @@ import org.slf4j.LoggerFactory;
 import org.slf4j.spi.LoggingEventBuilder;
 
 /**
- * Measures how far a copy has come by what lies in its directories, whatever method makes it: on a
- * thread of its own, with pauses long enough to cost the disk nothing.
+ * Measures a copy's progress by the size of its directories, for any method. It runs on its own
+ * thread, with pauses that keep the disk load low.
  */
 final class CloneMeter {
 
@@ -23,12 +23,15 @@ final class CloneMeter {
 
     private static final Duration PAUSE = Duration.ofSeconds(1);
 
-    /** The pause is so many times what a look takes: at most a twentieth of the time is spent. */
+    /**
+     * The pause is this multiple of a scan's duration, so scans take at most a twentieth of the
+     * time.
+     */
     private static final int REST = 20;
 
     private static final Duration BETWEEN_LINES = Duration.ofSeconds(30);
 
-    /** A copy that doesn't grow for so long hangs, or works elsewhere. */
+    /** A copy that doesn't grow for this long hangs, or works elsewhere. */
     private static final Duration STANDSTILL = Duration.ofMinutes(10);
 
     private final AtomicReference<Optional<CloneProgress>> progress =

@@ -22,18 +22,17 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Whether a copy has room, looked at before anything is changed for it: each volume must hold what
- * the source's tablespaces take that will lie there, and best the old data too until the copy is
- * complete.
+ * Checks that a copy has room, before anything is changed. Each volume must hold its share of the
+ * source's tablespaces, and preferably also the old data until the copy is complete.
  */
 final class CloneSpace {
 
-    /** The log that streams in while the copy is made: at least two segments. */
+    /** The WAL that streams in while the copy is made: at least two segments. */
     private static final long LOG_BYTES = 32L << 20;
 
     private static final int UNIT = 1024;
 
-    /** What a file says it holds isn't what it takes there: too little room is only a warning. */
+    /** Files take less space there than their size, so too little room is only a warning. */
     private static final Set<String> COMPRESSING = Set.of("zfs", "btrfs", "bcachefs", "f2fs");
 
     private static final Logger LOG = LoggerFactory.getLogger(CloneSpace.class);
@@ -44,7 +43,7 @@ final class CloneSpace {
      * What a volume holds.
      *
      * @param old what the copy replaces
-     * @param leftovers of copies that broke off
+     * @param leftovers of copies that were interrupted
      */
     private record Volume(Path example, long needed, long old, long leftovers) {
 
@@ -60,7 +59,7 @@ final class CloneSpace {
      */
     record Room(boolean beside, Optional<String> lacking) {}
 
-    /** What the old data takes: a copy of the same cluster is about as large. */
+    /** The size of the old data. A copy of the same cluster is about as large. */
     static Sizes estimate(Path dataDir) throws IOException {
         SortedMap<String, Long> sizes = new TreeMap<>(Map.of("", old(dataDir, dataDir)));
         for (Path location : ClusterLinks.of(dataDir).tablespaces().values()) {
@@ -148,7 +147,9 @@ final class CloneSpace {
         return found;
     }
 
-    /** What lies in a directory, links not followed; what vanishes meanwhile doesn't count. */
+    /**
+     * The size of a directory, without following links. Files that vanish meanwhile don't count.
+     */
     static long bytes(Path root) throws IOException {
         if (!Files.exists(root, LinkOption.NOFOLLOW_LINKS)) {
             return 0;

@@ -15,8 +15,8 @@ import java.util.regex.Pattern;
 import java.util.stream.Stream;
 
 /**
- * The links by which a data directory reaches out, and which entries behind them are the cluster's.
- * The rest is somebody else's: another major version's tablespace, a WAL archive, {@code
+ * The links that lead out of a data directory, and the entries behind them that belong to the
+ * cluster. Other entries don't, such as another major version's tablespace, a WAL archive or {@code
  * lost+found}.
  *
  * @param wal where {@code pg_wal} leads to; empty if it is a directory
@@ -67,7 +67,7 @@ record ClusterLinks(Optional<Path> wal, SortedMap<Path, Path> tablespaces) {
                 .toList();
     }
 
-    /** Of a directory; none if it doesn't exist. */
+    /** The entries of a directory; none if it doesn't exist. */
     static List<Path> entries(Path directory) throws IOException {
         try (Stream<Path> listed = Files.list(directory)) {
             return new ArrayList<>(listed.sorted().toList());

@@ -15,8 +15,8 @@ import org.slf4j.LoggerFactory;
 
 /**
  * The configuration files' copies {@code NAME.backup} in the data directory. They travel with a
- * clone, so a configuration that lies outside the data directory can be made from them on a fresh
- * machine. What a member has of its own there is never replaced.
+ * clone, so a configuration that is outside the data directory can be made from them on a fresh
+ * machine. A member's existing files there are never replaced.
  */
 public final class ConfigBackups {
 
@@ -50,7 +50,7 @@ public final class ConfigBackups {
         return Files.isRegularFile(main) && !GeneratedConf.isGenerated(main);
     }
 
-    /** Without what the source has beside its configuration and this member doesn't. */
+    /** Leaves out includes of files that only the source has. */
     private static String usable(String content, Path configDir) {
         List<String> lines = new ArrayList<>(content.lines().toList());
         lines.replaceAll(line -> {

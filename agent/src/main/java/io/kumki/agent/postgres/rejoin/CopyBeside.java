@@ -21,14 +21,14 @@ import org.slf4j.LoggerFactory;
  *
  * <ol>
  *   <li>The copy fills {@code .kumki-clone} in the data directory and at each place outside. The
- *       old data can be used again if it breaks off.
+ *       old data can be used again if it is interrupted.
  *   <li>What it is to replace is renamed into {@code .kumki-old}, then the copy is renamed into its
  *       place. An agent that finds this half done finishes it ({@link #finishLeftOver}).
  *   <li>{@code .kumki-old} is removed.
  * </ol>
  *
  * <p>All of it happens within one file system for each place, so that a rename is enough, and
- * within the data directory, which may be a mount point. The marker in the data directory tells of
+ * within the data directory, which may be a mount point. The marker in the data directory records
  * each step ({@link CopyLog}).
  */
 final class CopyBeside {
@@ -97,7 +97,7 @@ final class CopyBeside {
         return copy;
     }
 
-    /** An earlier version copied the log to its final place, and noted only tablespaces. */
+    /** An earlier version copied the WAL to its final place, and noted only tablespaces. */
     private static void removeFormerLog(Path dataDir, CopyLog before) throws IOException {
         Optional<Path> wal = ClusterLinks.of(dataDir.resolve(CopyLog.STAGING)).wal();
         if (!before.whole() && before.leftovers().isEmpty() && wal.isPresent()) {
@@ -114,7 +114,8 @@ final class CopyBeside {
         } catch (IOException full) {
             LOG.atWarn()
                     .addKeyValue("error", full.toString())
-                    .log("the marker of unfinished work can't be written whole; making room first");
+                    .log(
+                            "the marker of unfinished work can't be written completely; making room first");
             Path marker = UnfinishedMarker.inside(dataDir);
             if (!Files.exists(marker)) {
                 Files.createFile(marker);
@@ -153,8 +154,8 @@ final class CopyBeside {
     }
 
     /**
-     * @throws IOException if a copy is only half in its place. The old data and the copy lie beside
-     *     it then, and one of them may be the last that is whole.
+     * @throws IOException if a copy is only half installed. Either the old data or the copy may
+     *     then be the last intact version.
      */
     static void mustBeSettled(Path dataDir) throws IOException {
         Path marker = UnfinishedMarker.inside(dataDir);
@@ -167,7 +168,7 @@ final class CopyBeside {
         }
     }
 
-    /** The copy isn't made: what was there before is there again. */
+    /** Abandons the copy and restores the previous state. */
     void abandon() throws IOException {
         again();
         if (log.whole() || replaced(dataDir).isEmpty()) {
@@ -190,7 +191,7 @@ final class CopyBeside {
         }
         if (cluster.isPresent() && !cluster.equals(found)) {
             throw new IOException(
-                    "the copy is of another cluster: its system identifier is "
+                    "the copy belongs to another cluster: its system identifier is "
                             + found.get()
                             + ", not "
                             + cluster.get());
@@ -198,7 +199,7 @@ final class CopyBeside {
         finish(config, renaming());
     }
 
-    /** Writes down how the copy takes its place; from here on another agent can do it. */
+    /** Records the renames that install the copy, so that another agent can finish them. */
     CopyLog renaming() throws IOException {
         standby(staging());
         List<Rename> renames = new ArrayList<>();
@@ -209,7 +210,9 @@ final class CopyBeside {
         return log;
     }
 
-    /** A copy is a standby whatever happens next: else it would be started as a second primary. */
+    /**
+     * A copy is a standby whatever happens next. Otherwise it would be started as a second primary.
+     */
     private static void standby(Path copy) throws IOException {
         for (String name : List.of("promote", "recovery.signal", UnfinishedMarker.NAME)) {
             Files.deleteIfExists(copy.resolve(name));
@@ -274,7 +277,9 @@ final class CopyBeside {
         }
     }
 
-    /** The control file goes first and comes last: without it no server starts. */
+    /**
+     * The control file is removed first and installed last, because no server starts without it.
+     */
     private static boolean isControl(Path entry) {
         return ClusterLinks.name(entry).equals(CONTROL);
     }
@@ -290,7 +295,7 @@ final class CopyBeside {
 
     /**
      * Finishes the work of an agent that was killed: puts a complete copy in its place, and removes
-     * what is left of one that broke off. Does nothing if the data directory is half made.
+     * what is left of one that was interrupted. Does nothing if the data directory is half made.
      *
      * @return whether there was anything to do
      */
@@ -333,7 +338,7 @@ final class CopyBeside {
         end(dataDir, log);
     }
 
-    /** The data directory is whole; what can't be removed beside it does no harm to it. */
+    /** The data directory is intact, so leftovers that can't be removed are harmless. */
     private static void end(Path dataDir, CopyLog log) throws IOException {
         try {
             log.removeLeftovers();

@@ -14,8 +14,8 @@ import java.util.Optional;
 import java.util.Set;
 
 /**
- * What a marker of unfinished work says of a copy that is made there. Each step is written before
- * it is done, so whoever finds the marker can finish it or take it back.
+ * The journal of a copy, stored in the marker of unfinished work. Each step is recorded before it
+ * runs, so a later agent can finish or undo it.
  *
  * @param whole whether the data directory can be used as long as nothing was renamed
  * @param leftovers directories of ours that are to be removed in the end
@@ -74,7 +74,7 @@ record CopyLog(
         }
     }
 
-    /** Lines of others are overlooked. */
+    /** Ignores unrelated lines. */
     static CopyLog parse(String text) throws IOException {
         List<String> lines = text.lines().toList();
         List<Path> leftovers = new ArrayList<>();
@@ -119,7 +119,7 @@ record CopyLog(
         return text.toString();
     }
 
-    /** To the marker in a data directory. */
+    /** Writes to the marker in a data directory. */
     void write(Path dataDir) throws IOException {
         AtomicFiles.replace(
                 UnfinishedMarker.inside(dataDir), text(), AtomicFiles.Access.in(dataDir));
@@ -166,7 +166,7 @@ record CopyLog(
         }
     }
 
-    /** What was moved away stays away, though another file has its name by now. */
+    /** A file that was already moved isn't moved again, even if another file now has its name. */
     private static void move(Path from, Path to) throws IOException {
         if (Files.exists(from, LinkOption.NOFOLLOW_LINKS)
                 && !Files.exists(to, LinkOption.NOFOLLOW_LINKS)) {

@@ -13,12 +13,12 @@ import java.util.SortedMap;
 import java.util.TreeMap;
 
 /**
- * Where pg_basebackup is to put what doesn't lie in the data directory. At each of these places the
- * copy gets a directory of its own, since pg_basebackup wants an empty one, and the place may be
- * the top of a volume or hold what the copy is to replace.
+ * The targets of pg_basebackup outside the data directory. The copy gets its own subdirectory in
+ * each, because pg_basebackup requires an empty one. The target itself may be a mount point, or
+ * hold the old data.
  *
  * @param tablespaces the place here by the location at the source
- * @param wal empty if the log is to lie in the data directory
+ * @param wal empty if the WAL is to be in the data directory
  * @param others what the operator configured for pg_basebackup besides
  */
 record CopyTargets(SortedMap<String, Path> tablespaces, Optional<Path> wal, List<String> others) {
@@ -32,9 +32,9 @@ record CopyTargets(SortedMap<String, Path> tablespaces, Optional<Path> wal, List
     }
 
     /**
-     * @param old the links of the data directory that the copy replaces: a log on a volume of its
-     *     own stays there
-     * @param locations of the tablespaces at the source; empty if it doesn't tell
+     * @param old the links of the data directory that the copy replaces. WAL on a separate volume
+     *     stays there
+     * @param locations of the tablespaces at the source; empty if they are unknown
      * @param options of pg_basebackup, as configured
      */
     static CopyTargets of(
@@ -109,7 +109,7 @@ record CopyTargets(SortedMap<String, Path> tablespaces, Optional<Path> wal, List
     }
 
     /**
-     * What lies where the copy is to go and isn't reached from the old data directory: a left-over
+     * Entries at the copy's target that the old data directory doesn't link to. They are leftovers
      * of this member, which the copy replaces.
      *
      * @throws IOException if it may be another cluster's

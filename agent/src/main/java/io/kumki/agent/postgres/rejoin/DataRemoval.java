@@ -18,15 +18,15 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Removes a data directory together with what the cluster has behind its links: its log and its
- * tablespaces, and nothing else that lies there. Never call it while a server runs there.
+ * Removes a data directory together with what the cluster has behind its links: its WAL and its
+ * tablespaces, and nothing else that is there. Never call it while a server runs there.
  *
  * <p>A directory that can't be removed itself, since it is a mount point or its parent isn't ours,
- * is left behind empty: that serves as well.
+ * is left behind empty, which is sufficient.
  */
 public final class DataRemoval {
 
-    /** Made by mkfs at the top of a volume; not ours, and PostgreSQL's programs overlook it. */
+    /** Created by mkfs at the top of a volume. The agent and PostgreSQL's programs ignore it. */
     private static final String LOST_AND_FOUND = "lost+found";
 
     private static final Logger LOG = LoggerFactory.getLogger(DataRemoval.class);
@@ -60,7 +60,10 @@ public final class DataRemoval {
         }
         if (links.wal().isPresent()) {
             outside.addAll(ClusterLinks.walEntries(links.wal().get()));
-            outside.add(links.wal().get().resolve(OutsidePlaces.NOTE)); // initdb wants it empty
+            outside.add(
+                    links.wal()
+                            .get()
+                            .resolve(OutsidePlaces.NOTE)); // initdb requires an empty directory
         }
         for (Path entry : outside) {
             deleteTree(entry);

@@ -23,7 +23,7 @@ import java.util.Optional;
 import java.util.function.Supplier;
 
 /**
- * Compares the local log with the leader's. Steps: where the local log ends; the leader is a
+ * Compares the local WAL with the leader's. Steps: where the local WAL ends; the leader is a
  * primary; same cluster; its timeline and history; {@link LogComparison}; on a running standby
  * {@link NextLog}. Whatever can't be found out makes the answer {@link Divergence.Unknown}. Calls
  * block for at most about ten seconds, with a slow {@code restore_command} twenty: use a virtual
@@ -36,7 +36,7 @@ public final class DivergenceCheck {
 
     private static final Duration STATEMENT_LIMIT = Duration.ofSeconds(2);
 
-    /** A standby passes one timeline at a time, and hardly ever two within a look. */
+    /** A standby passes one timeline at a time, and hardly ever two during one check. */
     private static final int LOOKS = 2;
 
     private final Supplier<PostgresConfig> config;
@@ -60,7 +60,7 @@ public final class DivergenceCheck {
             Optional<LocalLog> mine = localLog(current);
             if (mine.isEmpty()) {
                 return new Divergence.Unknown(
-                        "the end of the own log isn't known: the server neither answers nor was shut"
+                        "the end of the local WAL isn't known: the server neither answers nor was shut"
                                 + " down");
             }
             Optional<String> notPrimary = source.notPrimary();
@@ -116,7 +116,7 @@ public final class DivergenceCheck {
 
     /**
      * Two members that were promoted at the same position to the same number have the same history.
-     * The first record that a promotion writes holds its time, so the logs differ right there.
+     * The first record that a promotion writes holds its time, so the WAL differs right there.
      */
     private Divergence sameTimeline(
             Path dataDir,
@@ -140,21 +140,22 @@ public final class DivergenceCheck {
             boolean differs = there.isPresent() && !there.get().equals(bytes(file, offset, length));
             return differs
                     ? new Divergence.Diverged(
-                            "own timeline "
+                            "local timeline "
                                     + mine.timeline()
-                                    + " has a number that the leader's log has too, but other content from "
+                                    + " has a number that the leader's WAL has too, but other content from "
                                     + switched
                                     + " on: two members were promoted to it",
                             true)
                     : byNumbers;
         } catch (SQLException e) {
-            // of the leader's own number the numbers say nothing: the rules know who wrote the log
+            // an equal timeline number proves nothing here; the rules track which member wrote the
+            // WAL
             if (!Source.refused(e) || mine.timeline() == leaderTimeline) {
                 throw e;
             }
             return new Divergence.None(
                     byNumbers.reason()
-                            + "; whether the numbers mean the same log isn't known: "
+                            + "; whether the numbers mean the same WAL isn't known: "
                             + e.getMessage());
         } catch (IOException e) {
             return new Divergence.Unknown(String.valueOf(e.getMessage()));
@@ -163,7 +164,7 @@ public final class DivergenceCheck {
 
     /**
      * A copy of a server's disk that was started by itself writes the same timeline, so a wrong
-     * address may name one. Its log differs from ours, or ends before it.
+     * address may name one. Its WAL differs from ours, or ends before it.
      */
     private Divergence sameEnd(
             Path dataDir, LocalLog mine, Source source, Divergence.None byNumbers)
@@ -187,7 +188,7 @@ public final class DivergenceCheck {
                     ? new Divergence.Diverged(
                             "the remote writes timeline "
                                     + mine.timeline()
-                                    + ", too, but its log "
+                                    + ", too, but its WAL "
                                     + (ahead ? "ends at " + there.flushed() : "has other content")
                                     + " before "
                                     + mine.end()
@@ -261,12 +262,12 @@ public final class DivergenceCheck {
         T ask() throws SQLException;
     }
 
-    /** Whether it is a standby, and the end of its log. */
+    /** Whether it is a standby, and the end of its WAL. */
     record End(boolean standby, Lsn position) {}
 
     /**
-     * Position and timeline come from two questions, and a standby may go on to another timeline
-     * between them: its new position on the old timeline would look like a log that left the
+     * Position and timeline come from two queries, and a standby may go on to another timeline
+     * between them: its new position on the old timeline would look like WAL that diverged from the
      * leader's.
      */
     static LocalLog whole(Asked<Source.Identity> identity, Asked<End> end) throws SQLException {
@@ -284,7 +285,7 @@ public final class DivergenceCheck {
             }
             before = after;
         }
-        throw new SQLException("the own server goes from one timeline to the next just now");
+        throw new SQLException("the local server is switching timelines");
     }
 
     private static End end(Connection connection) throws SQLException {
@@ -300,7 +301,7 @@ public final class DivergenceCheck {
                 row.get(0).filter("t"::equals).isPresent(),
                 row.get(1)
                         .map(Lsn::parse)
-                        .orElseThrow(
-                                () -> new SQLException("the own server has replayed nothing yet")));
+                        .orElseThrow(() ->
+                                new SQLException("the local server has replayed nothing yet")));
     }
 }

@@ -20,7 +20,7 @@ import org.slf4j.LoggerFactory;
 /** PostgreSQL's timeline history files: lines of timeline, switch position and reason. */
 public final class HistoryFile {
 
-    /** Microseconds and numeric offset, as the wire has it. */
+    /** Microseconds and numeric offset, as in Patroni's format. */
     private static final DateTimeFormatter TIME =
             DateTimeFormatter.ofPattern("uuuu-MM-dd'T'HH:mm:ss.SSSSSSxxx", Locale.ROOT);
 
@@ -30,7 +30,7 @@ public final class HistoryFile {
 
     /**
      * Reads the history of {@code timeline} from the WAL directory. The newest line gets the file's
-     * modification time and the own name.
+     * modification time and this member's name.
      *
      * @param zone of the time in the result
      * @return empty on timeline 1, which has no file
@@ -74,7 +74,7 @@ public final class HistoryFile {
             LOG.atDebug()
                     .addKeyValue("timeline", timeline)
                     .addKeyValue("error", e.toString())
-                    .log("own timeline history can't be read");
+                    .log("the local timeline history can't be read");
             return Optional.empty();
         }
     }

@@ -12,9 +12,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The old data while an operator's replica method fills the data directory, which it wants empty:
- * renamed to {@code DATADIR.kumki-old} until the copy is complete, and put back if it isn't made.
- * The marker beside the data directory tells of it, so that another agent can put it back.
+ * Keeps the old data while an operator's replica method fills the empty data directory. The data is
+ * renamed to {@code DATADIR.kumki-old}, and restored if the copy fails. The marker beside the data
+ * directory records this, so that another agent can restore it.
  */
 final class KeptData {
 
@@ -30,7 +30,7 @@ final class KeptData {
 
     /**
      * @param room whether there is room for both
-     * @param mayGoFirst whether the old data may be removed now if it can't be kept: for want of
+     * @param mayGoFirst whether the old data may be removed now if it can't be kept: for lack of
      *     room, or since a mount point can't be renamed
      */
     static KeptData begin(Path dataDir, boolean room, boolean mayGoFirst) throws IOException {
@@ -79,7 +79,9 @@ final class KeptData {
         return new KeptData(dataDir, log);
     }
 
-    /** What is outside first: once the data directory itself is renamed, all of it is. */
+    /**
+     * Renames outside locations first, so a renamed data directory means that all renames are done.
+     */
     private static List<Rename> renames(Path real, List<Path> holders) throws IOException {
         List<Rename> renames = new ArrayList<>();
         ClusterLinks links = ClusterLinks.of(real);
@@ -112,7 +114,7 @@ final class KeptData {
         end(dataDir, log);
     }
 
-    /** The copy isn't made: what the method left goes, and what was there before comes back. */
+    /** Abandons the copy. Removes what the method left, and restores the old data. */
     void putBack() throws IOException {
         putBack(dataDir, log);
     }

@@ -15,7 +15,7 @@ import java.time.Duration;
 import java.util.Optional;
 
 /**
- * Archives the end of a log: with archiving on, a clean shutdown writes its last record into a
+ * Archives the end of the WAL: with archiving on, a clean shutdown writes its last record into a
  * segment of its own, which PostgreSQL itself never archives. A remote that reads only the archive
  * needs it to have everything.
  */

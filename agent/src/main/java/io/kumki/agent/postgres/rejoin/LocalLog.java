@@ -6,7 +6,7 @@ import io.kumki.dcs.cluster.Lsn;
 import java.util.Optional;
 
 /**
- * Where the local log ends.
+ * Where the local WAL ends.
  *
  * @param end last replayed position of a standby, else the last checkpoint's position
  * @param standby whether that much was replayed; a primary wrote it itself
@@ -19,9 +19,7 @@ record LocalLog(
         boolean standby,
         boolean shutdownCheckpoint) {
 
-    /**
-     * What the control file of a server that doesn't run tells; empty if its log has no known end.
-     */
+    /** Reads a stopped server's control file; empty if its WAL has no known end. */
     static Optional<LocalLog> of(ControlFile control) {
         ClusterState state = control.state();
         boolean recovered =

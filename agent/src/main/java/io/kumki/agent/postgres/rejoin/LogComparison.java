@@ -8,8 +8,7 @@ import java.util.Optional;
 import java.util.function.Supplier;
 
 /**
- * Decides whether the local log is a prefix of the leader's. Pure; the table of the wire contract's
- * section "Divergence check".
+ * Decides whether the local WAL is a prefix of the leader's. It is a pure function.
  *
  * <p>A former primary that was shut down cleanly wrote a shutdown checkpoint last. A standby that
  * received that record was promoted right behind it, so it is the one record that may reach up to
@@ -23,17 +22,17 @@ final class LogComparison {
     sealed interface RecordEnd {
         record At(Lsn lsn) implements RecordEnd {}
 
-        /** The log doesn't end in a shutdown checkpoint that can be read. */
+        /** The WAL doesn't end in a shutdown checkpoint that can be read. */
         record NotThere(String why) implements RecordEnd {}
 
-        /** It couldn't be looked at now. */
+        /** It couldn't be read this time. */
         record Unknown(String why) implements RecordEnd {}
     }
 
     /**
      * @param leaderTimeline the timeline that the leader writes
      * @param history of the leader's timeline, oldest first
-     * @param ownHistory of the own timeline; empty if it isn't known
+     * @param ownHistory of the local timeline; empty if it isn't known
      * @param checkpointEnd asked only if it matters
      */
     static Divergence compare(
@@ -44,7 +43,7 @@ final class LogComparison {
             Supplier<RecordEnd> checkpointEnd) {
         if (mine.timeline() > leaderTimeline) {
             return new Divergence.Diverged(
-                    "own timeline "
+                    "local timeline "
                             + mine.timeline()
                             + " is newer than the leader's "
                             + leaderTimeline);
@@ -57,16 +56,16 @@ final class LogComparison {
                 history.stream().filter(entry -> entry.timeline() >= mine.timeline()).findFirst();
         if (first.isEmpty() || first.get().timeline() != mine.timeline()) {
             return new Divergence.Diverged(
-                    "own timeline "
+                    "local timeline "
                             + mine.timeline()
-                            + " is no ancestor of the leader's "
+                            + " isn't an ancestor of the leader's "
                             + leaderTimeline);
         }
         List<Entry> before =
                 history.stream().filter(entry -> entry.timeline() < mine.timeline()).toList();
         if (ownHistory.filter(own -> !way(own).equals(way(before))).isPresent()) {
             return new Divergence.Diverged(
-                    "own timeline "
+                    "local timeline "
                             + mine.timeline()
                             + " has the number of an ancestor of the leader's, but another history:"
                             + " two members were promoted to it",
@@ -76,8 +75,8 @@ final class LogComparison {
     }
 
     /**
-     * A member that missed a promotion takes the same number when it is promoted itself: the two
-     * timelines are one only if they came the same way.
+     * A member that missed a promotion takes the same number when it is promoted itself. Two
+     * timelines are the same only if their histories are.
      */
     private static Divergence sameNumber(
             int timeline, List<Entry> history, Optional<List<Entry>> ownHistory) {
@@ -85,7 +84,7 @@ final class LogComparison {
         return sameWay
                 ? new Divergence.None("same timeline " + timeline)
                 : new Divergence.Diverged(
-                        "own timeline "
+                        "local timeline "
                                 + timeline
                                 + " has the leader's number, but another history: two members were"
                                 + " promoted to it",
@@ -108,7 +107,7 @@ final class LogComparison {
     private static Divergence against(
             LocalLog mine, Lsn switched, int leaderTimeline, Supplier<RecordEnd> checkpointEnd) {
         String facts =
-                "own timeline "
+                "local timeline "
                         + mine.timeline()
                         + " at "
                         + mine.end()
@@ -124,14 +123,14 @@ final class LogComparison {
             return new Divergence.Diverged(facts);
         }
         if (!mine.shutdownCheckpoint()) {
-            return new Divergence.Unknown(facts + "; the own server still runs as a primary");
+            return new Divergence.Unknown(facts + "; the local server still runs as a primary");
         }
         return switch (checkpointEnd.get()) {
             case RecordEnd.At(Lsn end) when end.equals(switched) ->
-                    new Divergence.None(facts + ", right behind the own shutdown checkpoint");
+                    new Divergence.None(facts + ", right behind the local shutdown checkpoint");
             case RecordEnd.At(Lsn end) ->
                     new Divergence.Diverged(
-                            facts + "; the own shutdown checkpoint ends at " + end,
+                            facts + "; the local shutdown checkpoint ends at " + end,
                             end.compareTo(switched) < 0);
             case RecordEnd.NotThere(String why) ->
                     new Divergence.Diverged(facts + "; " + why, true);

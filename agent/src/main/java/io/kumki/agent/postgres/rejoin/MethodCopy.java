@@ -88,7 +88,9 @@ final class MethodCopy {
         return run;
     }
 
-    /** A copy is a standby whatever happens next: else it would be started as a second primary. */
+    /**
+     * A copy is a standby whatever happens next. Otherwise it would be started as a second primary.
+     */
     private void complete() throws IOException {
         Path dataDir = config.files().dataDir();
         ConfigBackups.restore(config);

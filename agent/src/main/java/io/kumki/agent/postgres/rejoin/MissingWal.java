@@ -14,14 +14,14 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Fetches segments that pg_rewind misses in the local log by {@code restore_command}, for the
+ * Fetches segments that pg_rewind misses in the local WAL by {@code restore_command}, for the
  * versions in which pg_rewind can't do that itself.
  */
 final class MissingWal {
 
     private static final Duration ONE = Duration.ofMinutes(5);
 
-    /** Each run names one missing segment: 16 GB of log with the usual size. */
+    /** Each run names one missing segment: 16 GB of WAL with the usual size. */
     private static final int MOST = 1000;
 
     private static final Pattern NAMED =

@@ -28,13 +28,12 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Whether a running standby whose log fits can still get what comes next: from the leader's WAL
+ * Whether a running standby whose WAL fits can still get what comes next: from the leader's WAL
  * directory, from which alone a WAL sender reads, or by {@code restore_command}.
  *
- * <p>The next segment is the one behind which the own WAL directory has nothing valid: what was
- * received and not replayed yet counts as there. Whether the server needs the rest of that segment
- * or the next one can't be told from outside, so only the absence of both is a proof. Whatever
- * isn't known is no proof.
+ * <p>The next segment is the last valid one in the local WAL directory, including WAL that isn't
+ * replayed yet. The server may need the rest of that segment or the following one, so only the
+ * absence of both proves a gap. An unknown result proves nothing.
  */
 final class NextLog {
 
@@ -45,7 +44,7 @@ final class NextLog {
     /** For each segment; a command that takes longer proves nothing. */
     private static final Duration RESTORE_LIMIT = Duration.ofSeconds(10);
 
-    /** Beyond it a shell says that the command couldn't run or was ended by a signal. */
+    /** Higher exit codes mean that the command couldn't run or was ended by a signal. */
     private static final int LAST_PLAIN_EXIT_CODE = 125;
 
     /**
@@ -66,8 +65,8 @@ final class NextLog {
     }
 
     /**
-     * @param fits the answer of the comparison of the logs
-     * @return that answer with what was found, or that the log can't go on
+     * @param fits the answer of the comparison of the WAL
+     * @return that answer with what was found, or that the WAL can't go on
      */
     Divergence look(Divergence.None fits, LocalLog mine, Source.Identity leader) {
         try {
@@ -75,7 +74,7 @@ final class NextLog {
         } catch (SQLException | IOException e) {
             return new Divergence.None(
                     fits.reason()
-                            + "; whether the leader still has the log that comes next isn't known: "
+                            + "; whether the leader still has the next WAL isn't known: "
                             + e.getMessage());
         }
     }
@@ -90,12 +89,12 @@ final class NextLog {
                         .boxed()
                         .flatMap(at -> names(timelines, new Lsn(at), size))
                         .toList();
-        // asked after the own position, so a log that is a prefix of the leader's is never ahead
+        // asked after the local position, so WAL that is a prefix of the leader's is never ahead
         Source.WalThere there = source.walThere(names);
         boolean sameTimeline = mine.timeline() == leader.timeline();
         if (sameTimeline && mine.end().compareTo(there.flushed()) > 0) {
             return new Divergence.Diverged(
-                    "own log goes to "
+                    "local WAL goes to "
                             + mine.end()
                             + " on timeline "
                             + mine.timeline()
@@ -107,11 +106,11 @@ final class NextLog {
         if (there.present().isPresent() || next.bytes() / size + 1 >= current) {
             return new Divergence.None(
                     fits
-                            + "; the leader has the log from "
+                            + "; the leader has the WAL from "
                             + next
                             + " on: network, authentication or replication settings stop the stream");
         }
-        String gone = "the leader doesn't have the log from " + next + " on any more";
+        String gone = "the leader doesn't have the WAL from " + next + " on any more";
         Optional<String> command = restoreCommand();
         if (command.isEmpty()) {
             return new Divergence.Stranded(gone + ", and there is no restore_command");
@@ -180,9 +179,7 @@ final class NextLog {
         return new Lsn(at);
     }
 
-    /**
-     * A segment that is kept for later use has the address of its former life in its first page.
-     */
+    /** A recycled segment still has its previous address in its first page. */
     private boolean begun(List<Integer> timelines, long at, long size) throws IOException {
         for (String name : names(timelines, new Lsn(at), size).toList()) {
             Path file = dataDir.resolve("pg_wal").resolve(name);

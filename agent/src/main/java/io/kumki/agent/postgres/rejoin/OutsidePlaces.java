@@ -14,9 +14,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Notes at each place outside of a data directory which entries are this member's: a WAL directory
- * and tablespaces stay when somebody empties the data directory, and nothing leads to them any
- * more. Without a note they may as well be another cluster's, which runs there.
+ * Records which entries outside a data directory belong to this member. A WAL directory and
+ * tablespaces remain when an operator empties the data directory, and nothing links to them any
+ * more. Without the record, they could belong to another running cluster.
  *
  * <p>The note names the member and the inode of what is noted, so a directory that was made later
  * isn't taken for it.
@@ -33,8 +33,8 @@ public final class OutsidePlaces {
     private OutsidePlaces() {}
 
     /**
-     * Which of these places isn't there, such as that of a volume that is mounted later than the
-     * others. A server started without it fails, or goes on with less than it had.
+     * Finds a missing location, such as a volume that isn't mounted yet. A server that starts
+     * without it fails, or runs with incomplete data.
      *
      * @return what is missing and what to do; empty if all is there
      */
@@ -59,7 +59,9 @@ public final class OutsidePlaces {
         return what + " isn't in " + place + ": is its volume mounted?";
     }
 
-    /** For a data directory that this member uses. Without it a later copy asks for help. */
+    /**
+     * Writes the records for a data directory in use. Without them, a later copy needs an operator.
+     */
     public static void note(PostgresConfig config) {
         try {
             noteAll(config);
@@ -96,7 +98,7 @@ public final class OutsidePlaces {
     /**
      * What another cluster may have at a place to which a copy is about to go.
      *
-     * @param entries what is there of PostgreSQL's
+     * @param entries PostgreSQL's entries at that location
      */
     static List<Path> foreign(PostgresConfig config, Path place, List<Path> entries)
             throws IOException {

@@ -27,10 +27,10 @@ import org.slf4j.LoggerFactory;
  */
 final class ReadySegments {
 
-    /** An archive that needs longer for 16 MB is as good as away. */
+    /** An archive that needs longer for 16 MB counts as unreachable. */
     private static final Duration ONE = Duration.ofMinutes(1);
 
-    /** All of them: the member is out of service meanwhile. */
+    /** The limit for all segments together, because the member is out of service meanwhile. */
     private static final Duration ALL = Duration.ofMinutes(10);
 
     private static final String READY = ".ready";

@@ -17,7 +17,7 @@ import java.util.Optional;
 import java.util.function.Supplier;
 
 /**
- * Compares the log of the running local server with that of a remote, before this cluster is made
+ * Compares the WAL of the running local server with that of a remote, before this cluster is made
  * to follow it. Calls block for a few seconds at most: use a virtual thread.
  */
 public final class RemoteProspect {
@@ -74,17 +74,17 @@ public final class RemoteProspect {
         Lsn parted = parted(own, theirs);
         long lost = mine.end().bytes() - parted.bytes();
         if (lost <= 0) {
-            return new Prospect.Fits("the remote has all up to " + mine.end());
+            return new Prospect.Fits("the remote has all WAL up to " + mine.end());
         }
         return walIsHere(own, parted)
                 ? new Prospect.Loses(parted, lost)
                 : new Prospect.Impossible(
-                        "the logs part at "
+                        "the WAL diverges at "
                                 + parted
                                 + ", and the WAL from there on isn't here any more, so pg_rewind can't be used");
     }
 
-    /** What pg_rewind reads: at least the segment in which the logs part. */
+    /** What pg_rewind reads: at least the segment in which the WAL diverges. */
     private boolean walIsHere(Source.Identity own, Lsn parted) {
         PostgresConfig current = config.get();
         int timeline =
@@ -105,7 +105,7 @@ public final class RemoteProspect {
         }
     }
 
-    /** Up to where both logs came the same way. */
+    /** The position up to which both histories are the same. */
     static Lsn parted(Source.Identity one, Source.Identity other) {
         List<Entry> ours = one.history();
         List<Entry> theirs = other.history();

@@ -13,10 +13,10 @@ import org.jspecify.annotations.Nullable;
 /**
  * An operator's own way of creating a replica, such as the restore of a backup.
  *
- * @param options as configured, as text, without what this record says otherwise
+ * @param options as configured, as text, without the keys that have their own components here
  * @param keepData leave the data directory alone before and after
  * @param noLeader works without a source
- * @param noParams the command wants none of our arguments
+ * @param noParams the command takes none of our arguments
  */
 record ReplicaMethod(
         String name,

@@ -28,11 +28,10 @@ import org.slf4j.LoggerFactory;
  * Makes a diverged data directory a standby's again by pg_rewind. Calls block: use a virtual
  * thread.
  *
- * <p>Steps: stop the server; archive what waits for it; the source must be a primary that has
- * completed a checkpoint on its timeline; a dry run, which finds everything that can be wrong and
- * changes nothing; the marker; pg_rewind; the marker goes. So a rewind that fails before it changed
- * anything leaves a usable directory, and one that broke off later is known by its marker and never
- * started.
+ * <p>It stops the server and archives pending segments. It checks that the source is a primary with
+ * a checkpoint on its timeline, and does a dry run. Then it sets the marker, runs pg_rewind, and
+ * removes the marker. So an early failure leaves a usable directory, and a directory with an
+ * interrupted rewind is never started.
  *
  * <p>The former local slots don't come back: pg_rewind empties {@code pg_replslot}.
  */
@@ -40,7 +39,7 @@ public final class Rewind {
 
     private static final Duration HELP = Duration.ofSeconds(5);
 
-    /** After it a standby more counts more than a hole in the archive. */
+    /** After this time, getting the standby back matters more than a gap in the archive. */
     private static final Duration ARCHIVE_DOWN = Duration.ofMinutes(10);
 
     /** What pg_rewind says (all majors, in English) when it compares no more than the numbers. */
@@ -105,7 +104,7 @@ public final class Rewind {
             }
             if (lacksSegments(current, cancellation)) {
                 return new OperationResult.Postponed(
-                        "the archive takes no WAL that only this member has, and pg_rewind would remove"
+                        "the archive doesn't accept WAL that only this member has, and pg_rewind would remove"
                                 + " it: see archive_command");
             }
             Source source = Source.ofPrimary(current, leader);
@@ -126,8 +125,8 @@ public final class Rewind {
     }
 
     /**
-     * Archives what waits for it. Whether the archive really lacks the rest can be told only with a
-     * {@code restore_command}; and a member isn't kept away for long by an archive that is down.
+     * Archives pending segments. Only a {@code restore_command} can show whether the archive lacks
+     * the rest. An unreachable archive delays the member for a limited time only.
      */
     private boolean lacksSegments(PostgresConfig current, Cancellation cancellation)
             throws IOException {
@@ -203,7 +202,7 @@ public final class Rewind {
             return new OperationResult.Failed(
                     "pg_rewind from "
                             + leader
-                            + ": both logs have one timeline number, so it sees no difference;"
+                            + ": both servers have the same timeline number, so it sees no difference;"
                             + " nothing was changed");
         }
         UnfinishedMarker.beginRewind(dataDir);

@@ -14,18 +14,18 @@ import java.util.Optional;
 import java.util.Set;
 
 /**
- * What a creation that broke off left in a data directory: it is renamed to {@code DATADIR.failed},
- * or removed where that is impossible and it is certain that nothing else lies there. Never call it
+ * Sets aside the data of an interrupted creation. It is renamed to {@code DATADIR.failed}, or
+ * removed where that is impossible and it is certain that nothing else is there. Never call it
  * while a server runs there.
  */
 public final class SetAside {
 
     private static final String SUFFIX = ".failed";
 
-    /** In a directory that this class set aside: only such a one gives way to the next. */
+    /** Marks a directory that this class set aside. Only such a directory may be replaced. */
     private static final String NOTE = "kumki.set-aside";
 
-    /** More than anybody keeps. */
+    /** More directories than an operator would keep. */
     private static final int NAMES = 1000;
 
     private SetAside() {}
@@ -40,7 +40,7 @@ public final class SetAside {
             return "nothing was left";
         }
         if (place.isPresent() && place.get().now(dataDir) == WorkPlace.Now.OTHER) {
-            return dataDir + " stays as it is: another volume is there than when the work began";
+            return dataDir + " stays as it is: the volume has changed since the work began";
         }
         boolean ours =
                 place.isPresent()
@@ -70,7 +70,7 @@ public final class SetAside {
         }
     }
 
-    /** With what its links lead to, so that it stays whole. */
+    /** Includes the targets of its links, so that the data stays complete. */
     private static Path move(Path dataDir, boolean ours) throws IOException {
         Path real = dataDir.toRealPath();
         ClusterLinks links = ClusterLinks.of(real);

@@ -66,7 +66,7 @@ final class ShutdownRecord {
             return new RecordEnd.NotThere(
                     "the record at "
                             + checkpoint
-                            + " is no shutdown checkpoint: "
+                            + " isn't a shutdown checkpoint: "
                             + first.group(3));
         }
         if (records.size() > 1) {

@@ -26,11 +26,11 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
 /**
- * Crash recovery without opening a port, so that the local log ends in a shutdown checkpoint and
+ * Crash recovery without opening a port, so that the local WAL ends in a shutdown checkpoint and
  * can be compared and rewound. Calls block: use a virtual thread.
  *
  * <p>Never with a {@code backup_label}: the recovery would begin at the wrong checkpoint and break
- * the log's chain.
+ * the WAL's chain.
  */
 public final class SingleUserRecovery {
 

@@ -23,7 +23,7 @@ import java.util.TreeMap;
 /** The server that is compared with or copied from, and how to reach it. */
 final class Source {
 
-    /** The same as for every query of ours: who doesn't answer by then counts as silent. */
+    /** The limit of all the agent's queries. A server that misses it counts as unreachable. */
     private static final Duration STATEMENT_LIMIT = Duration.ofSeconds(2);
 
     /** Writes all of shared buffers at worst. */
@@ -58,7 +58,7 @@ final class Source {
     }
 
     /**
-     * The primary among the hosts of a remote, so that all questions and pg_rewind's own search end
+     * The primary among the hosts of a remote, so that all queries and pg_rewind's own search end
      * at one server; the source itself if it has one host or if none of them says that it is one.
      */
     static Source ofPrimary(PostgresConfig config, Upstream upstream) {
@@ -86,7 +86,7 @@ final class Source {
     record Identity(String systemIdentifier, int timeline, List<Entry> history) {}
 
     /**
-     * Makes sure that a primary answers there; a standby's log says nothing about where the cluster
+     * Makes sure that a primary answers there; a standby's WAL says nothing about where the cluster
      * goes.
      *
      * @return what is wrong; empty if it is a primary
@@ -159,8 +159,8 @@ final class Source {
     /**
      * Makes sure that the control file there has the timeline that is written. A promotion returns
      * before its checkpoint, and pg_rewind compares control files: before that it finds nothing to
-     * do. A member's leader tells by its key when it is done; of a remote, or where the key was
-     * taken over, only the server itself knows. The superuser may hurry it.
+     * do. A leader publishes the checkpoint in its member key. For a remote, or an adopted key, the
+     * server must be queried. The superuser may request the checkpoint.
      *
      * @return why to wait; empty if it is done, or if this role can never find that out
      */
@@ -230,7 +230,7 @@ final class Source {
     }
 
     /**
-     * @param flushed how far its log goes
+     * @param flushed how far its WAL goes
      * @param present one of the files asked for that its WAL directory has
      */
     record WalThere(Lsn flushed, Optional<String> present) {}
@@ -258,7 +258,7 @@ final class Source {
     }
 
     /**
-     * What it hands to its archive.
+     * The state of the source's archiver.
      *
      * @param archives whether it does so at all
      * @param last the last file that its archive took
@@ -310,10 +310,10 @@ final class Source {
     }
 
     /**
-     * How much a copy of it will take, without its log. The superuser may ask that everywhere; the
+     * How much a copy of it will take, without its WAL. The superuser may ask that everywhere; the
      * rewind role only where it was allowed to.
      *
-     * @throws SQLException if neither is let in and answered
+     * @throws SQLException if the query fails for both roles
      */
     Sizes sizes() throws SQLException {
         SQLException refused = null;
@@ -340,7 +340,7 @@ final class Source {
     }
 
     /**
-     * Reserves the log that this member needs from now on, so that a copy which takes hours can
+     * Reserves the WAL that this member needs from now on, so that a copy which takes hours can
      * stream when it is complete. A slot that is there stays as it is.
      */
     void reserveSlot(String name) throws SQLException {

@@ -11,13 +11,13 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Ends programs that still write a copy nobody wants any more: those of an agent that was killed,
- * or a child that left its script's process group. Two writers in one directory would make a copy
- * that looks whole and isn't.
+ * Ends programs that still write an abandoned copy: those of an agent that was killed, or a child
+ * that left its script's process group. Two writers in one directory would make a copy that looks
+ * complete and isn't.
  *
- * <p>Whatever a method starts inherits a variable of its environment that names the data directory;
- * by that it is found in {@code /proc}. A program of another container may have a directory of its
- * own by that name: {@link DirectoryIdentity} tells.
+ * <p>Every process of a method inherits an environment variable that names the data directory, so
+ * it can be found in {@code /proc}. {@link DirectoryIdentity} rules out programs of another
+ * container that use the same path.
  */
 final class StrayCopies {
 

@@ -17,8 +17,8 @@ import org.jspecify.annotations.Nullable;
 record ToolOptions(List<String> arguments, List<String> problems) {
 
     /**
-     * All others decide where the copy comes from and goes to, or make none that can be started, as
-     * {@code incremental} and {@code target} of newer versions do.
+     * Other options change the copy's source or target, or produce a copy that can't be started,
+     * such as {@code incremental} and {@code target}.
      */
     private static final Set<String> ALLOWED =
             Set.of(
@@ -45,7 +45,7 @@ record ToolOptions(List<String> arguments, List<String> problems) {
                     "waldir",
                     "write-recovery-conf");
 
-    /** Where the version doesn't matter: no option is left out for its sake. */
+    /** For callers that don't depend on the version. No option is left out because of it. */
     static final int NEWEST = Integer.MAX_VALUE;
 
     private static final int SERVER_SIDE_COMPRESSION = 15;

@@ -15,25 +15,26 @@ import java.util.List;
 import java.util.Optional;
 
 /**
- * The marker that stands while a clone, a rewind or a bootstrap works in a data directory. It is on
+ * The marker that exists while a clone, a rewind or a bootstrap works in a data directory. It is on
  * disk before the first change and goes away after the last one, so a directory in which the work
- * broke off is never started.
+ * was interrupted is never started.
  *
  * <p>Three places, each for a reason:
  *
  * <ul>
  *   <li>pg_basebackup: a file inside. It stays with a volume that is mounted at the data directory,
- *       whatever happens to the machine. pg_basebackup wants an empty directory, so it gets one
+ *       whatever happens to the machine. pg_basebackup requires an empty directory, so it gets one
  *       below (see {@link Clone}).
  *   <li>pg_rewind: a named pipe inside, since pg_rewind deletes what the source doesn't have, but
  *       sees only files, directories and links.
  *   <li>An operator's replica method: a file beside the data directory, {@code
- *       NAME.kumki-unfinished}. Such a method works in the data directory itself, and may want it
- *       empty or clean it. The same place for a bootstrap, since initdb wants an empty directory.
+ *       NAME.kumki-unfinished}. Such a method works in the data directory itself, and may need it
+ *       empty or clean it. The same place for a bootstrap, since initdb requires an empty
+ *       directory.
  * </ul>
  *
- * <p>One beside the directory isn't on a volume that is mounted there, so it also says in which
- * directory the work began ({@link WorkPlace}); of another one it says nothing.
+ * <p>A marker beside the directory isn't on the volume that is mounted there. So it records the
+ * directory in which the work began ({@link WorkPlace}), and applies to no other.
  */
 public final class UnfinishedMarker {
 
@@ -45,7 +46,7 @@ public final class UnfinishedMarker {
     private UnfinishedMarker() {}
 
     /**
-     * Which work broke off in (or is going on in) {@code dataDir}.
+     * The interrupted or running work in {@code dataDir}.
      *
      * @throws IOException if it can't be found out: that is never "none"
      */
@@ -74,8 +75,8 @@ public final class UnfinishedMarker {
     }
 
     /**
-     * @throws IOException if the directory holds a cluster of which nobody can tell whether the
-     *     work made it: it is neither started nor removed
+     * @throws IOException if the directory holds a cluster that the work may not have created. It
+     *     is neither started nor removed
      */
     private static boolean speaksOf(Path dataDir, WorkPlace place, Path marker) throws IOException {
         Optional<String> found = WorkPlace.systemIdentifier(dataDir);
@@ -86,7 +87,7 @@ public final class UnfinishedMarker {
                 now == WorkPlace.Now.UNCLEAR && found.isPresent() && place.system().isEmpty();
         if (now != WorkPlace.Now.OTHER && (another || unclear)) {
             throw new IOException(
-                    "a cluster lies there (system identifier "
+                    "a cluster is there (system identifier "
                             + found.get()
                             + ") that may not be the one on which work was interrupted, according to "
                             + marker
@@ -96,7 +97,9 @@ public final class UnfinishedMarker {
         return now != WorkPlace.Now.OTHER;
     }
 
-    /** Where the work of the marker beside the data directory began; empty if nobody noted it. */
+    /**
+     * Where the work of the marker beside the data directory began; empty if that wasn't recorded.
+     */
     public static Optional<WorkPlace> place(Path dataDir) throws IOException {
         Path beside = beside(dataDir);
         return attributes(beside).isPresent()
@@ -125,7 +128,7 @@ public final class UnfinishedMarker {
             throw new IOException(
                     "cannot write "
                             + marker
-                            + ", which must stand while "
+                            + ", which must exist while "
                             + why
                             + "; let this user write to "
                             + marker.getParent()

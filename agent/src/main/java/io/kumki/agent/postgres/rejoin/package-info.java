@@ -1,4 +1,4 @@
-/** What brings a member's data directory to where it may follow: compare, rewind, clone. */
+/** Prepares a member's data directory to follow the leader: compare, rewind, clone. */
 @NullMarked
 package io.kumki.agent.postgres.rejoin;
 

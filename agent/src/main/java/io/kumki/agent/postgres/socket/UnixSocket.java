@@ -19,9 +19,9 @@ import java.time.Duration;
 import java.util.Optional;
 
 /**
- * A connection to a unix socket in the form that pgjdbc wants. The JDK has such channels, but gives
- * no {@link Socket} for them; this one has the streams with their time-out, and takes the options
- * of TCP without effect. One thread reads and writes; any may close.
+ * A connection to a unix socket in the form that pgjdbc requires. The JDK has such channels, but
+ * gives no {@link Socket} for them; this one has the streams with their time-out, and ignores TCP
+ * options. One thread reads and writes; any may close.
  */
 final class UnixSocket extends Socket {
 

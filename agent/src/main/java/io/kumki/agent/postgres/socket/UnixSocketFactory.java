@@ -5,7 +5,7 @@ import java.net.InetAddress;
 import java.net.Socket;
 import javax.net.SocketFactory;
 
-/** Gives pgjdbc connections to one unix socket; the host and port of the URL don't count. */
+/** Gives pgjdbc connections to one unix socket; the host and port of the URL are ignored. */
 public final class UnixSocketFactory extends SocketFactory {
 
     private final String path;

@@ -134,7 +134,7 @@ class CopyBesideTest {
         copy(copy);
 
         assertThatThrownBy(() -> copy.takePlace(Optional.of("1")))
-                .hasMessageContaining("of another cluster");
+                .hasMessageContaining("belongs to another cluster");
 
         copy.abandon();
         isWhole("old");

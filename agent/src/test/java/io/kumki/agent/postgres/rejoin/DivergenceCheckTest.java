@@ -23,7 +23,7 @@ class DivergenceCheckTest {
         assertThat(look(List.of(1, 1), BEFORE)).isEqualTo(log(1, BEFORE));
     }
 
-    /** Once a chaos run found "own timeline 1 at 0/40B4FC8, the leader's timeline 2 left it". */
+    /** Once a chaos run found "local timeline 1 at 0/40B4FC8, the leader's timeline 2 left it". */
     @Test
     void aStandbyThatPassesTheSwitchBetweenTheQuestionsIsAskedAgain() throws SQLException {
         assertThat(look(List.of(1, 2, 2), BEYOND, BEYOND)).isEqualTo(log(2, BEYOND));
@@ -33,7 +33,7 @@ class DivergenceCheckTest {
     void oneThatPassesSwitchAfterSwitchGivesNoAnswer() {
         assertThatThrownBy(() -> look(List.of(1, 2, 3), BEFORE, BEYOND))
                 .isInstanceOf(SQLException.class)
-                .hasMessageContaining("from one timeline to the next");
+                .hasMessageContaining("switching timelines");
     }
 
     private static LocalLog look(List<Integer> timelines, Lsn... positions) throws SQLException {

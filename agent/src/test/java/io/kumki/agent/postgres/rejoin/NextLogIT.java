@@ -94,7 +94,7 @@ class NextLogIT {
             reads(
                     b.check().assess(a.asUpstream()),
                     Divergence.None.class,
-                    "the leader has the log");
+                    "the leader has the WAL");
 
             // what was received and isn't replayed yet isn't missed
             Path archive = Files.createDirectory(base.resolve("archive"));
@@ -103,7 +103,7 @@ class NextLogIT {
             reads(
                     b.check().assess(a.asUpstream()),
                     Divergence.None.class,
-                    "the leader has the log");
+                    "the leader has the WAL");
 
             b.append("recovery_min_apply_delay = 0\n");
             b.sql("SELECT pg_reload_conf()");
@@ -117,7 +117,7 @@ class NextLogIT {
             reads(
                     b.check().assess(a.asUpstream()),
                     Divergence.Stranded.class,
-                    "doesn't have the log from",
+                    "doesn't have the WAL from",
                     "no restore_command");
 
             restoreBy(b, "exit 1");

@@ -137,7 +137,9 @@ class RejoinIT {
             assertThat(c.rewind().run(b.asUpstream(), NEVER))
                     .isInstanceOfSatisfying(
                             OperationResult.Failed.class,
-                            failed -> assertThat(failed.reason()).contains("one timeline number"));
+                            failed ->
+                                    assertThat(failed.reason())
+                                            .contains("the same timeline number"));
 
             c.rewindAs("nobody_that_is_let_in");
             assertThat(c.check().assess(member(b.asUpstream())))
