@@ -19,7 +19,7 @@ import org.jspecify.annotations.Nullable;
 final class KnownKeys {
 
     /** Sections by path with the keys they may hold; a section that isn't listed holds anything. */
-    private static final Map<String, Set<String>> SECTIONS = sections();
+    static final Map<String, Set<String>> SECTIONS = sections();
 
     private KnownKeys() {}
 
