@@ -155,8 +155,7 @@ class ImageIT {
 
     @Test
     void dryRunTellsWhereEachValueComesFromButNoSecret() {
-        try (GenericContainer<?> node =
-                node("dry").withCommand("kumki", "--dry-run", "/etc/kumki/kumki.yml")) {
+        try (GenericContainer<?> node = node("dry").withCommand("--dry-run")) {
             node.withStartupCheckStrategy(new Ended()).start();
             assertThat(node.getLogs())
                     .contains("scope: dry  # KUMKI_SCOPE")
@@ -179,6 +178,10 @@ class ImageIT {
                                                 1)
                                         .withStartupTimeout(Duration.ofSeconds(60)))) {
             node.start();
+            assertThat(
+                            Docker.tryDocker("exec", node.getContainerId(), "kumki", "healthcheck")
+                                    .output())
+                    .contains("waiting for etcd");
             long begin = System.nanoTime();
             DockerClientFactory.instance()
                     .client()

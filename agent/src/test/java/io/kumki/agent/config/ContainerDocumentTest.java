@@ -73,7 +73,8 @@ class ContainerDocumentTest {
         assertThat(exposed).isEqualTo("5432 and 8008");
         assertThat(Files.readString(DOCUMENT)).contains("| ports | 5432 PostgreSQL, 8008 REST |");
         String readme = Files.readString(TOP.resolve("compose/README.md"));
-        for (String file : new String[] {"compose/ha.yml", "compose/single.yml"}) {
+        for (String file :
+                new String[] {"compose/ha.yml", "compose/single.yml", "compose/citus.yml"}) {
             assertThat(readme)
                     .contains(
                             found(file, "\\$\\{(\\w+):-").stream()
@@ -106,7 +107,7 @@ class ContainerDocumentTest {
                         .collect(Collectors.joining(" "));
         StringBuilder text = new StringBuilder();
         text.append("| section | form | variables, without `KUMKI_` |\n|---|---|---|\n");
-        text.append("| the whole configuration, if there is no file | YAML | `CONFIGURATION` |\n");
+        text.append("| any, merged over the file | YAML | `CONFIGURATION` |\n");
         lines.forEach((place, names) -> text.append("| " + place + " | " + names + " |\n"));
         text.append("| `etcd3` | text | `ETCD3_USERNAME` `ETCD3_PASSWORD` |\n");
         text.append("| `STORE`, such as `etcd3` | as the key needs | `STORE_` and one of ")

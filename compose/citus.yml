@@ -1,0 +1,80 @@
+# Citus: a coordinator group and two worker groups of two nodes each. The image must have Citus; see compose/README.md.
+x-node: &node
+  image: ${KUMKI_IMAGE:-kumki-citus}
+  restart: unless-stopped
+  stop_grace_period: 60s
+  shm_size: 128m
+  secrets: [superuser_password, replication_password]
+  depends_on: [etcd]
+
+x-environment: &environment
+  KUMKI_SCOPE: citus
+  KUMKI_ETCD3_HOSTS: etcd:2379
+  KUMKI_SUPERUSER_PASSWORD_FILE: /run/secrets/superuser_password
+  KUMKI_REPLICATION_PASSWORD_FILE: /run/secrets/replication_password
+  CITUS_ENABLE: "true"
+  CITUS_DATABASE: app
+
+services:
+  etcd:
+    image: ${KUMKI_TOOLS_IMAGE:-kumki-tools}
+    user: etcd
+    hostname: etcd
+    restart: unless-stopped
+    environment:
+      ETCD_NAME: etcd
+      ETCD_DATA_DIR: /var/lib/etcd/data
+      ETCD_LISTEN_CLIENT_URLS: http://0.0.0.0:2379
+      ETCD_ADVERTISE_CLIENT_URLS: http://etcd:2379
+    command: [etcd]
+    healthcheck:
+      test: [CMD, etcdctl, --endpoints=127.0.0.1:2379, endpoint, health]
+      interval: 3s
+      timeout: 3s
+      retries: 20
+    volumes: ["etcd:/var/lib/etcd"]
+  coordinator1:
+    <<: *node
+    hostname: coordinator1
+    environment: {<<: *environment, CITUS_ROLE: coordinator}
+    volumes: ["coordinator1:/var/lib/postgresql"]
+    ports: ["127.0.0.1:${KUMKI_COORDINATOR1_PORT:-5000}:5432"]
+  coordinator2:
+    <<: *node
+    hostname: coordinator2
+    environment: {<<: *environment, CITUS_ROLE: coordinator}
+    volumes: ["coordinator2:/var/lib/postgresql"]
+    ports: ["127.0.0.1:${KUMKI_COORDINATOR2_PORT:-5001}:5432"]
+  worker1a:
+    <<: *node
+    hostname: worker1a
+    environment: {<<: *environment, CITUS_ROLE: worker, CITUS_GROUP: 1}
+    volumes: ["worker1a:/var/lib/postgresql"]
+  worker1b:
+    <<: *node
+    hostname: worker1b
+    environment: {<<: *environment, CITUS_ROLE: worker, CITUS_GROUP: 1}
+    volumes: ["worker1b:/var/lib/postgresql"]
+  worker2a:
+    <<: *node
+    hostname: worker2a
+    environment: {<<: *environment, CITUS_ROLE: worker, CITUS_GROUP: 2}
+    volumes: ["worker2a:/var/lib/postgresql"]
+  worker2b:
+    <<: *node
+    hostname: worker2b
+    environment: {<<: *environment, CITUS_ROLE: worker, CITUS_GROUP: 2}
+    volumes: ["worker2b:/var/lib/postgresql"]
+
+volumes:
+  etcd:
+  coordinator1:
+  coordinator2:
+  worker1a:
+  worker1b:
+  worker2a:
+  worker2b:
+
+secrets:
+  superuser_password: {file: "${KUMKI_SECRETS:-./secrets}/superuser_password"}
+  replication_password: {file: "${KUMKI_SECRETS:-./secrets}/replication_password"}
