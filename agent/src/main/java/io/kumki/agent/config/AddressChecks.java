@@ -8,7 +8,7 @@ import java.util.Optional;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
-/** The strict checks of addresses: can we listen there, can others reach us, does etcd answer. */
+/** Checks that the agent can listen on an address, members can reach it, and etcd answers. */
 public final class AddressChecks {
 
     private static final Set<String> NOT_REACHABLE_BY_OTHERS =
@@ -70,7 +70,7 @@ public final class AddressChecks {
         }
     }
 
-    /** What is wrong with telling others this address. */
+    /** Why this address can't be published to other members. */
     static List<String> connect(String text) {
         HostPort.Split split = HostPort.split(text.strip());
         if (split.host().isEmpty()

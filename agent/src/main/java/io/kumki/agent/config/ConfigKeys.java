@@ -49,7 +49,7 @@ final class ConfigKeys {
                                     value instanceof String || value instanceof Iterable,
                                     "is not a list"));
 
-    /** One that can't be read would let everybody in, or nobody. */
+    /** An invalid list would admit all clients or none. */
     private static final Form ALLOWLIST =
             new Form(
                     "a list of networks such as 10.0.0.0/8, addresses and host names",
@@ -181,7 +181,7 @@ final class ConfigKeys {
                     "server_tokens");
         }
 
-        /** {@code ttl} from 5 on: as members take it, though their peers raise it to 20. */
+        /** Kumki accepts a {@code ttl} from 5 seconds; Patroni raises it to 20. */
         private void bootstrap() {
             maybe(Form.MAPPING, "", "bootstrap");
             strictly("bootstrap.dcs", Form.MAPPING);

@@ -60,7 +60,8 @@ public final class DynamicConfigCache {
             return Optional.empty();
         } catch (JsonProcessingException e) {
             throw new IOException(
-                    file + " is ignored: no JSON object: " + e.getOriginalMessage(), e);
+                    file + " is ignored because it isn't a JSON object: " + e.getOriginalMessage(),
+                    e);
         }
     }
 

@@ -59,8 +59,9 @@ public record EffectiveConfig(
 
     /**
      * @param dynamic nested maps, lists and scalars; empty before there is any
-     * @throws RefusedConfigException if one of the three times is no integer, or {@code postgresql}
-     *     or its parameters no mapping: then nothing of {@code dynamic} may be used
+     * @throws RefusedConfigException if one of the three times isn't an integer, or {@code
+     *     postgresql} or its parameters aren't a mapping. Then nothing of {@code dynamic} may be
+     *     used
      */
     public static EffectiveConfig merge(NodeConfig local, Map<String, ?> dynamic)
             throws RefusedConfigException {
@@ -91,9 +92,10 @@ public record EffectiveConfig(
     }
 
     /**
-     * A copied slot needs the rows that its reader hasn't had. And in strict mode a server that
-     * recovers by itself from the crash of a session would show commits that no standby has
-     * confirmed: it ends, and is started with clients held off. In pause nobody would start it.
+     * A copied slot needs the catalog rows that its consumer hasn't read yet. In strict mode,
+     * automatic crash recovery would show commits that no standby has confirmed. So the server
+     * exits, and the agent starts it with clients held off. In maintenance mode the agent wouldn't
+     * start it.
      */
     private static SortedMap<String, String> forced(
             NodeConfig local, Map<String, ?> dynamic, ClusterSettings settings) {

@@ -52,7 +52,7 @@ record EnvironmentConfig(
                 List.copyOf(reader.warnings));
     }
 
-    /** What keeps others out is never left out because it can't be read. */
+    /** These restrict access, so an invalid value is an error instead of a warning. */
     private static final Set<String> GUARDS =
             Set.of("RESTAPI_ALLOWLIST", "RESTAPI_ALLOWLIST_INCLUDE_MEMBERS");
 
@@ -113,8 +113,8 @@ record EnvironmentConfig(
         }
 
         /**
-         * Upstream reads these only beside another variable of the same store; for etcd3 we take
-         * them always, so that the endpoints may stand in a file.
+         * Patroni reads these only together with another variable of the same store. Kumki always
+         * reads those of etcd3, so that the endpoints can be in a file.
          */
         private void etcdCredentials() {
             for (String store : List.of("etcd", "etcd3")) {
@@ -181,7 +181,7 @@ record EnvironmentConfig(
 
         private Optional<Object> dropped(String name, String why) {
             if (GUARDS.contains(name)) {
-                // without it everybody could come in
+                // ignoring it would admit all clients
                 String text = variables.getOrDefault(name, "");
                 problems.add(new Problem(origin(name), text, "its value " + why + ": correct it"));
                 return Optional.empty();

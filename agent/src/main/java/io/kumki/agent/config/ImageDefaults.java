@@ -117,8 +117,8 @@ final class ImageDefaults {
     }
 
     /**
-     * Elsewhere roles may come in by peer, trust or certificate. Here the access rules are known: a
-     * password that is forgotten shows when the first standby is refused, if at all.
+     * In the image the access rules are known. Without this check, a forgotten password would show
+     * only when the first standby is refused.
      */
     private static Optional<Problem> missingPassword(
             Map<String, @Nullable Object> tree, String role) {

@@ -11,7 +11,7 @@ import org.jspecify.annotations.Nullable;
  * objects of one pair ({@code encoding: UTF8}), or one object, whose empty values are skipped.
  *
  * @param arguments for the command line
- * @param problems each names the key, what stands there, and what is wanted
+ * @param problems each names the key, its value, and the expected form
  */
 record InitdbOptions(List<String> arguments, List<String> problems) {
 

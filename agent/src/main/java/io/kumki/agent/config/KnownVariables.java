@@ -9,13 +9,13 @@ import java.util.Set;
 import java.util.TreeSet;
 import java.util.regex.Pattern;
 
-/** Finds variables of ours without meaning: typing errors would pass in silence. */
+/** Finds unknown variables with Kumki's prefixes, so that typing errors are reported. */
 final class KnownVariables {
 
     static final List<String> STORES =
             List.of("CONSUL", "ETCD", "ETCD3", "EXHIBITOR", "KUBERNETES", "ZOOKEEPER");
 
-    /** Read by others than the configuration: the start script. */
+    /** Known, but not mapped to a single key. */
     private static final List<String> OTHERS = List.of("CONFIGURATION", "JAVA_OPTS");
 
     /** What Kubernetes sets in each container for a service named kumki or patroni. */
@@ -25,7 +25,7 @@ final class KnownVariables {
 
     private static final Set<String> NAMES = names();
 
-    /** So many letters wrong, and it is still the same word. */
+    /** The largest edit distance at which a name is still suggested. */
     private static final int MOST_CHANGES = 4;
 
     private KnownVariables() {}
@@ -43,7 +43,7 @@ final class KnownVariables {
         return names;
     }
 
-    /** One sentence for each variable that means nothing. */
+    /** One sentence for each unknown variable. */
     static List<String> warnings(OwnVariables own) {
         List<String> warnings = new ArrayList<>();
         own.origins()

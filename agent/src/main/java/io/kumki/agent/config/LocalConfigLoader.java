@@ -23,7 +23,7 @@ import org.jspecify.annotations.Nullable;
 /**
  * Reads the local configuration: a YAML file or all of a directory, with the environment merged
  * over it; without a file the variable {@code PATRONI_CONFIGURATION} alone; else the environment
- * alone. In the container image its {@link ImageDefaults} lie below.
+ * alone. In the container image {@link ImageDefaults} fill in missing keys.
  *
  * <p>Merging is by key: mapping into mapping, anything else replaces, a null removes. Each {@link
  * #load()} reads the files again, those that hold the value of a variable too.
@@ -47,7 +47,7 @@ public final class LocalConfigLoader {
 
     /**
      * @param path file or directory; one that doesn't exist is as if none was given
-     * @param environment all variables of the process; others than ours are ignored
+     * @param environment all variables of the process; unrelated ones are ignored
      */
     public LocalConfigLoader(Optional<Path> path, Map<String, String> environment) {
         this(path, environment, (written, _) -> written);
@@ -63,7 +63,7 @@ public final class LocalConfigLoader {
     }
 
     /**
-     * @throws InvalidConfigException if a file can't be read or is no mapping, or nothing is
+     * @throws InvalidConfigException if a file can't be read or isn't a mapping, or nothing is
      *     configured at all; nothing else is checked here
      */
     public LocalConfig load() throws InvalidConfigException {

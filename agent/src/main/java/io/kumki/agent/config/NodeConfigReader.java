@@ -63,7 +63,8 @@ public final class NodeConfigReader {
         for (String store :
                 List.of("consul", "etcd", "exhibitor", "kubernetes", "raft", "zookeeper")) {
             if (tree.containsKey(store)) {
-                warnings.add("the section " + store + " is ignored: the store is that of etcd3");
+                warnings.add(
+                        "the section " + store + " is ignored: Kumki uses only the section etcd3");
             }
         }
         Section postgresql = root.section("postgresql");
@@ -218,7 +219,7 @@ public final class NodeConfigReader {
                 section.integer("file_size").orElse(25_000_000));
     }
 
-    /** Tags as published: false ones of the known flags say nothing and are left out. */
+    /** The tags to publish. Known flags that are false are omitted. */
     private Tags tags(Section section) {
         Map<String, Object> published = new LinkedHashMap<>();
         section.values()

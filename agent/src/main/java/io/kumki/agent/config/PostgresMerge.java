@@ -198,8 +198,8 @@ final class PostgresMerge {
     }
 
     /**
-     * These files named where they are anyway: not a sign that somebody else writes them. Relative
-     * paths begin in the data directory.
+     * Removes {@code hba_file} and {@code ident_file} if they name the default files, so that the
+     * agent still writes these. Relative paths begin in the data directory.
      */
     private static void leaveOutDefaultPlaces(
             SortedMap<String, String> parameters, PostgresConfig.Files files) {
@@ -222,8 +222,8 @@ final class PostgresMerge {
     }
 
     /**
-     * Also a server that was a primary finds the archive here, before it is a standby. Settings
-     * among the parameters replace {@code recovery_conf} as a whole, as the wire contract has it.
+     * A former primary also reads the archive with these settings, before it is a standby. As in
+     * Patroni, recovery settings among the parameters replace all of {@code recovery_conf}.
      */
     private SortedMap<String, String> recovery(SortedMap<String, String> parameters) {
         SortedMap<String, String> recovery = texts("recovery_conf");

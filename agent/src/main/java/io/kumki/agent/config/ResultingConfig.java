@@ -158,7 +158,7 @@ public final class ResultingConfig {
     }
 
     private static Map<String, Object> dynamic(NodeConfig node, EffectiveConfig effective) {
-        // those of the node stand in its own section
+        // local parameters are printed in the local section
         SortedMap<String, Object> parameters = new TreeMap<>(effective.postgres().parameters());
         node.image().ifPresent(image -> parameters.putAll(image.baseParameters()));
         parameters

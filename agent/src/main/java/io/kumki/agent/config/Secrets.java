@@ -9,12 +9,12 @@ import java.util.Set;
 import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
-/** Hides passwords in what people and logs get to see. */
+/** Masks passwords in output and logs. */
 final class Secrets {
 
     private static final int MAX_SHOWN = 200;
 
-    /** They hold user and password; somebody may have written the password alone. */
+    /** These hold a user and a password. A plain value in their place may be the password. */
     private static final Set<String> SECTIONS =
             Set.of("authentication", "superuser", "replication", "rewind");
 

@@ -48,7 +48,7 @@ public final class StrictValidator {
         problems.addAll(local.mistakes());
         problems.addAll(validate(local.tree(), ignoreListenPort, Surroundings.real(searchPath)));
         problems.addAll(ofStart(OldLayouts.renewed(local.tree()), problems));
-        return problems;
+        return ImageDefaults.adapt(problems, local);
     }
 
     /** What the start refuses or ignores besides. */

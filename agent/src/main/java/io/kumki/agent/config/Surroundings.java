@@ -35,7 +35,7 @@ interface Surroundings {
                             (int) CONNECT.toMillis());
                     return true;
                 } catch (IOException e) {
-                    return false; // the answer itself: nobody there, or no such host
+                    return false; // nothing listens there, or the host doesn't exist
                 }
             }
 

@@ -6,7 +6,7 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Tags that don't say what they seem to say. A node runs with them, as its peers do, and they count
+ * Tags that don't say what they seem to say. A node runs with them, as Patroni does, and they count
  * as the wire contract has it: any text is true, {@code "false"} too.
  */
 final class TagChecks {

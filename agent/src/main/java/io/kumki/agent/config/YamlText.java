@@ -50,7 +50,7 @@ final class YamlText {
     private static final int MAX_ALIASES = 50;
 
     static final String TOO_MANY_NODES =
-            "has more than %,d keys and values: an agent can't hold so many".formatted(MAX_NODES);
+            "has more than %,d keys and values, which is the agent's limit".formatted(MAX_NODES);
 
     private int nodes;
 

@@ -157,7 +157,7 @@ class NodeConfigReaderTest {
                         "unknown keys are ignored: bootstrap.dcs.tll (bootstrap.dcs.ttl?),"
                                 + " postgresql.datadir (postgresql.data_dir?), scopes (scope?);"
                                 + " check their spelling and place",
-                        "the section consul is ignored: the store is that of etcd3");
+                        "the section consul is ignored: Kumki uses only the section etcd3");
     }
 
     @ParameterizedTest
