@@ -1,5 +1,8 @@
 package io.kumki.agent.node;
 
+import io.kumki.agent.citus.CitusNode;
+import io.kumki.agent.citus.GroupCheck;
+import io.kumki.agent.config.CitusSettings;
 import io.kumki.agent.config.InvalidConfigException;
 import io.kumki.agent.config.LocalConfigLoader;
 import io.kumki.agent.config.NodeConfig;
@@ -8,15 +11,13 @@ import io.kumki.agent.config.RefusedConfigException;
 import io.kumki.agent.config.WatchdogSettings;
 import io.kumki.agent.ha.Action;
 import io.kumki.agent.ha.Rules;
-import io.kumki.agent.postgres.DataDirectoryCheck;
 import io.kumki.agent.postgres.LocalPostgres;
-import io.kumki.agent.postgres.PgPrograms;
+import io.kumki.agent.postgres.ServerHooks;
 import io.kumki.agent.postgres.VolumeLock;
 import io.kumki.agent.watchdog.Watchdog;
 import io.kumki.dcs.cluster.ClusterView;
 import io.kumki.dcs.cluster.Member;
 import io.kumki.dcs.cluster.MemberName;
-import io.kumki.dcs.environment.OwnVariables;
 import io.kumki.dcs.etcd.EtcdClusterStore;
 import io.kumki.restapi.NodeSnapshot;
 import io.kumki.restapi.RestConfig;
@@ -54,6 +55,7 @@ public final class Agent {
     private final EtcdClusterStore store;
     private final LocalPostgres server;
     private final HttpPeers peers;
+    private final Optional<CitusNode> citus;
     private final HaLoop loop;
     private final LoopParts parts;
     private final Optional<DataDirectoryLock> lock;
@@ -80,19 +82,26 @@ public final class Agent {
         this.clock = new VertxClock(vertx, context);
         this.configuration =
                 new AgentConfiguration(node, Mapping.rest(node.rest()).advertisedUrl());
-        this.lock = lock(configuration.postgres().files().dataDir());
-        refuseUnfit(configuration);
-        this.volume = lockVolume(configuration.postgres().files().dataDir());
+        this.lock = StartChecks.lock(configuration.postgres().files().dataDir());
+        StartChecks.refuseUnfit(configuration);
+        if (node.citus().isPresent()) {
+            StartChecks.requireCitus(configuration.postgres());
+        }
+        this.volume = StartChecks.lockVolume(configuration.postgres().files().dataDir());
         this.store =
                 EtcdClusterStore.open(
                         vertx, Mapping.etcd(node.etcd()), Mapping.path(node), clock::nanos);
         store.refuseTooLargeConfig(configuration.ownDynamicConfig());
-        this.server = new LocalPostgres(configuration.postgres());
-        configuration.onPostgresChange(this::applyPostgres);
         this.peerTls = peerTls(node);
         this.peers =
                 new HttpPeers(
                         vertx, clock, () -> Mapping.authorization(this.node), () -> this.peerTls);
+        this.citus = node.citus().map(this::citus);
+        this.server =
+                new LocalPostgres(
+                        configuration.postgres(),
+                        citus.isPresent() ? citus.get() : ServerHooks.NONE);
+        configuration.onPostgresChange(this::applyPostgres);
         this.watchdog = watchdog(node.watchdog());
         this.parts =
                 new LoopParts(
@@ -108,7 +117,13 @@ public final class Agent {
         this.loop = new HaLoop(parts);
         keepCrashes();
         keepLeases();
+        citus.ifPresent(loop::accompany);
         loop.accompany(_ -> manager.turned(loop.snapshot(), ending));
+    }
+
+    private CitusNode citus(CitusSettings settings) {
+        return CitusNode.of(
+                settings, configuration::postgres, store, peers::notifyCoordinator, clock);
     }
 
     private static ClientSSLOptions peerTls(NodeConfig node) throws RefusedConfigException {
@@ -119,77 +134,13 @@ public final class Agent {
         }
     }
 
-    private static Path runtimeBase() {
-        return Path.of(System.getProperty("kumki.runtime-directory", "/dev/shm"));
-    }
-
-    /** Before anything is asked or touched. */
-    private static Optional<DataDirectoryLock> lock(Path dataDir) throws RefusedConfigException {
-        try {
-            Optional<DataDirectoryLock> lock =
-                    DataDirectoryLock.take(RuntimeDirectory.of(runtimeBase(), dataDir));
-            if (lock.isEmpty()) {
-                throw new RefusedConfigException(
-                        "postgresql.data_dir = "
-                                + dataDir
-                                + ": another kumki agent of this machine works there; stop it, or give"
-                                + " this one a directory of its own");
-            }
-            return lock;
-        } catch (IOException e) {
-            LOG.atWarn()
-                    .addKeyValue("error", e.getMessage())
-                    .log("the data directory can't be locked against a second agent");
-            return Optional.empty();
-        }
-    }
-
-    /** Against an agent or a server that can't be seen from here; see {@link VolumeLock}. */
-    private static Optional<VolumeLock> lockVolume(Path dataDir) throws RefusedConfigException {
-        return switch (VolumeLock.take(dataDir)) {
-            case VolumeLock.Outcome.Held(VolumeLock held) -> Optional.of(held);
-            case VolumeLock.Outcome.Refused(String reason) ->
-                    throw new RefusedConfigException(
-                            "postgresql.data_dir = " + dataDir + ": " + reason);
-            case VolumeLock.Outcome.Impossible(String reason) -> {
-                LOG.atWarn()
-                        .addKeyValue("error", reason)
-                        .log(
-                                "can't lock the data directory's volume: the agent won't notice a"
-                                        + " second container or machine that uses it");
-                yield Optional.empty();
-            }
-        };
-    }
-
-    private static void refuseUnfit(AgentConfiguration configuration)
-            throws RefusedConfigException {
-        Path dataDir = configuration.postgres().files().dataDir();
-        try {
-            int major = new PgPrograms(() -> configuration.postgres().files()).binaryMajor();
-            Optional<String> problem = DataDirectoryCheck.problem(dataDir, major, place());
-            if (problem.isPresent()) {
-                throw new RefusedConfigException(
-                        "postgresql.data_dir = " + dataDir + ": " + problem.get());
-            }
-        } catch (IOException e) {
-            throw new RefusedConfigException(
-                    "postgresql.data_dir = " + dataDir + " can't be looked at: " + e);
-        }
-    }
-
-    private static DataDirectoryCheck.Place place() {
-        return System.getenv().containsKey(OwnVariables.IMAGE)
-                ? DataDirectoryCheck.Place.IMAGE
-                : DataDirectoryCheck.Place.MACHINE;
-    }
-
     private void keepCrashes() {
         try {
             loop.keepCrashes(
                     new CrashFile(
                             RuntimeDirectory.of(
-                                    runtimeBase(), configuration.postgres().files().dataDir())));
+                                    StartChecks.runtimeBase(),
+                                    configuration.postgres().files().dataDir())));
         } catch (IOException e) {
             LOG.atWarn()
                     .addKeyValue("error", e.getMessage())
@@ -203,7 +154,8 @@ public final class Agent {
             loop.keepLeases(
                     new LeaseFile(
                             RuntimeDirectory.of(
-                                    runtimeBase(), configuration.postgres().files().dataDir())));
+                                    StartChecks.runtimeBase(),
+                                    configuration.postgres().files().dataDir())));
         } catch (IOException e) {
             LOG.atWarn()
                     .addKeyValue("error", e.getMessage())
@@ -232,7 +184,7 @@ public final class Agent {
                     Optional.ofNullable(System.getProperty("kumki.lease-guard"))
                             .filter(path -> !path.isEmpty())
                             .map(Path::of),
-                    runtimeBase(),
+                    StartChecks.runtimeBase(),
                     configuration.postgres().files().dataDir(),
                     clock);
         } catch (IOException e) {
@@ -269,7 +221,10 @@ public final class Agent {
 
     private void reachStore(int attempt) {
         store.read()
-                .onSuccess(this::checkName)
+                .compose(view ->
+                        wrongGroup(view)
+                                .onSuccess(refusal ->
+                                        refusal.ifPresentOrElse(this::fail, () -> checkName(view))))
                 .onFailure(failure -> {
                     LOG.atError()
                             .addKeyValue("attempt", attempt)
@@ -283,6 +238,18 @@ public final class Agent {
                                     clock.schedule(
                                             STORE_RETRY, () -> reachStoreAgain(attempt + 1)));
                 });
+    }
+
+    private Future<Optional<String>> wrongGroup(ClusterView view) {
+        if (view.systemIdentifier().isPresent()) {
+            return Future.succeededFuture(Optional.empty());
+        }
+        return vertx.executeBlocking(
+                        () -> StartChecks.systemIdentifier(configuration.postgres()).orElse(null))
+                .compose(identifier ->
+                        identifier != null
+                                ? GroupCheck.refusal(store, node.citus(), identifier)
+                                : Future.succeededFuture(Optional.empty()));
     }
 
     private void reachStoreAgain(int attempt) {
@@ -344,8 +311,8 @@ public final class Agent {
         RestServer.start(
                         vertx,
                         Mapping.rest(node.rest()),
-                        new AgentView(loop.publisher(), clock, server::walPosition),
-                        new AgentControl(loop, parts, this::reload))
+                        new AgentView(loop.publisher(), clock, server::walPosition, citus),
+                        new AgentControl(loop, parts, this::reload, citus))
                 .onSuccess(opened -> {
                     if (ending) {
                         opened.close();
@@ -376,7 +343,8 @@ public final class Agent {
     private void tellHealthcheck(RestConfig restConfig, RestServer opened) {
         try {
             HealthcheckFile.write(
-                    RuntimeDirectory.of(runtimeBase(), configuration.postgres().files().dataDir()),
+                    RuntimeDirectory.of(
+                            StartChecks.runtimeBase(), configuration.postgres().files().dataDir()),
                     restConfig,
                     node,
                     opened.port());
@@ -492,6 +460,7 @@ public final class Agent {
             manager.stopping();
         }
         loop.stop();
+        citus.ifPresent(CitusNode::close);
         if (lag != null) {
             lag.end();
         }

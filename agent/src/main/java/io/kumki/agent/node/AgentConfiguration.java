@@ -32,7 +32,7 @@ final class AgentConfiguration implements ConfigurationSource {
     private final DynamicConfigCache cache;
     private String apiUrl;
     private NodeConfig node;
-    private EffectiveConfig effective;
+    private volatile EffectiveConfig effective;
     private Map<String, ? extends @Nullable Object> dynamic;
     private boolean cacheIsDue;
     private boolean confirmed;

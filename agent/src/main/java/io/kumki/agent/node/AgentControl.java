@@ -1,5 +1,6 @@
 package io.kumki.agent.node;
 
+import io.kumki.agent.citus.CitusNode;
 import io.kumki.agent.ha.Candidates;
 import io.kumki.agent.ha.OperatorCommand;
 import io.kumki.agent.ha.PeerAnswer;
@@ -12,6 +13,7 @@ import io.kumki.dcs.cluster.FailoverRequest;
 import io.kumki.dcs.cluster.Member;
 import io.kumki.dcs.cluster.MemberName;
 import io.kumki.dcs.cluster.ScheduledRestart;
+import io.kumki.restapi.CitusEvent;
 import io.kumki.restapi.Lease;
 import io.kumki.restapi.NodeControl;
 import io.vertx.core.Future;
@@ -39,11 +41,12 @@ final class AgentControl implements NodeControl {
     private final ConfigurationSource config;
     private final PostgresServer server;
     private final Runnable reload;
+    private final Optional<CitusNode> citus;
 
     /**
      * @param reload reads the local configuration again
      */
-    AgentControl(HaLoop loop, LoopParts parts, Runnable reload) {
+    AgentControl(HaLoop loop, LoopParts parts, Runnable reload, Optional<CitusNode> citus) {
         this.loop = loop;
         this.store = parts.store();
         this.peers = parts.peers();
@@ -51,6 +54,12 @@ final class AgentControl implements NodeControl {
         this.config = parts.config();
         this.server = parts.server();
         this.reload = reload;
+        this.citus = citus;
+    }
+
+    @Override
+    public Future<Void> citusEvent(CitusEvent event) {
+        return citus.map(node -> node.receive(event)).orElseGet(Future::succeededFuture);
     }
 
     @Override

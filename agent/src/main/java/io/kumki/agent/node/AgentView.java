@@ -1,6 +1,8 @@
 package io.kumki.agent.node;
 
+import io.kumki.agent.citus.CitusNode;
 import io.kumki.dcs.cluster.Lsn;
+import io.kumki.restapi.CitusStatus;
 import io.kumki.restapi.DecisionEntry;
 import io.kumki.restapi.EventJournal;
 import io.kumki.restapi.LoopMetrics;
@@ -19,15 +21,25 @@ final class AgentView implements NodeView {
     private final NodePublisher publisher;
     private final LoopClock clock;
     private final Supplier<Future<Optional<Lsn>>> walPosition;
+    private final Optional<CitusNode> citus;
 
     /**
      * @param walPosition asks the server, on threads of its own
      */
     AgentView(
-            NodePublisher publisher, LoopClock clock, Supplier<Future<Optional<Lsn>>> walPosition) {
+            NodePublisher publisher,
+            LoopClock clock,
+            Supplier<Future<Optional<Lsn>>> walPosition,
+            Optional<CitusNode> citus) {
         this.publisher = publisher;
         this.clock = clock;
         this.walPosition = walPosition;
+        this.citus = citus;
+    }
+
+    @Override
+    public Optional<CitusStatus> citus() {
+        return citus.map(CitusNode::status);
     }
 
     @Override

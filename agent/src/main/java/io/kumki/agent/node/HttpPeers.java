@@ -3,10 +3,12 @@ package io.kumki.agent.node;
 import io.kumki.agent.ha.PeerAnswer;
 import io.kumki.dcs.cluster.Member;
 import io.kumki.dcs.cluster.MemberName;
+import io.kumki.restapi.CitusEvent;
 import io.kumki.restapi.Lease;
 import io.kumki.restapi.NodeControl.FailsafeCall;
 import io.kumki.restapi.Versions;
 import io.vertx.core.Future;
+import io.vertx.core.MultiMap;
 import io.vertx.core.Vertx;
 import io.vertx.core.VertxException;
 import io.vertx.core.buffer.Buffer;
@@ -105,11 +107,7 @@ final class HttpPeers implements Peers {
         identify(request);
         Future<Buffer> body =
                 opened(request).compose(open -> open.send()).compose(response -> response.body());
-        return Within.limit(
-                body,
-                limit,
-                clock,
-                () -> new IllegalStateException("no answer in " + limit.toMillis() + " ms"));
+        return within(limit, body);
     }
 
     @Override
@@ -127,36 +125,62 @@ final class HttpPeers implements Peers {
     }
 
     private Future<FailsafeReply> askFailsafe(String url, FailsafeCall call, Duration limit) {
+        return post(url, "/failsafe", FailsafeDocument.write(call), limit)
+                .map(reply ->
+                        FailsafeDocument.reply(reply.status(), reply.body(), reply.headers()::get))
+                .otherwise(failure -> new FailsafeReply.Refused(message(failure)));
+    }
+
+    /** Sends a worker's event to the Citus coordinator; fails unless it answers 200 in time. */
+    Future<Void> notifyCoordinator(String url, CitusEvent event, Duration limit) {
+        return post(url, "/citus", event.toJson(), limit)
+                .compose(reply ->
+                        reply.status() == 200
+                                ? Future.succeededFuture()
+                                : Future.failedFuture(
+                                        url
+                                                + " answered "
+                                                + reply.status()
+                                                + "; check that its restapi.authentication and restapi.allowlist admit this node"));
+    }
+
+    private record Reply(int status, MultiMap headers, String body) {}
+
+    private Future<Reply> post(String url, String path, String json, Duration limit) {
         RequestOptions request;
         try {
             request =
                     new RequestOptions()
                             .setSslOptions(tls.get())
                             .setMethod(HttpMethod.POST)
-                            .setAbsoluteURI(URI.create(url).resolve("/failsafe").toString())
+                            .setAbsoluteURI(URI.create(url).resolve(path).toString())
                             .setTimeout(limit.toMillis());
-        } catch (VertxException | IllegalArgumentException nonsense) {
-            return Future.succeededFuture(
-                    new FailsafeReply.Refused("its address \"" + url + "\" is no URL"));
+        } catch (VertxException | IllegalArgumentException invalid) {
+            return Future.failedFuture(
+                    new IllegalArgumentException(
+                            "its address \"" + url + "\" isn't a URL", invalid));
         }
         identify(request);
         request.putHeader("Content-Type", "application/json");
-        Future<FailsafeReply> reply =
+        return within(
+                limit,
                 opened(request)
-                        .compose(open -> open.send(Buffer.buffer(FailsafeDocument.write(call))))
+                        .compose(open -> open.send(Buffer.buffer(json)))
                         .compose(response ->
                                 response.body()
                                         .map(body ->
-                                                FailsafeDocument.reply(
+                                                new Reply(
                                                         response.statusCode(),
-                                                        body.toString(),
-                                                        response::getHeader)));
+                                                        response.headers(),
+                                                        body.toString()))));
+    }
+
+    private <T> Future<T> within(Duration limit, Future<T> answer) {
         return Within.limit(
-                        reply,
-                        limit,
-                        clock,
-                        () -> new IllegalStateException("no answer in " + limit.toMillis() + " ms"))
-                .otherwise(failure -> new FailsafeReply.Refused(message(failure)));
+                answer,
+                limit,
+                clock,
+                () -> new IllegalStateException("no answer in " + limit.toMillis() + " ms"));
     }
 
     private void identify(RequestOptions request) {

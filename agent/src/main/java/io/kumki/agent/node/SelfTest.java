@@ -128,8 +128,9 @@ final class SelfTest {
             RestServer.start(
                             vertx,
                             RestConfig.of("127.0.0.1", 0),
-                            new AgentView(loop.publisher(), clock, server::walPosition),
-                            new AgentControl(loop, parts, () -> {}))
+                            new AgentView(
+                                    loop.publisher(), clock, server::walPosition, Optional.empty()),
+                            new AgentControl(loop, parts, () -> {}, Optional.empty()))
                     .compose(rest -> {
                         loop.start();
                         return askAll(vertx, rest.port());

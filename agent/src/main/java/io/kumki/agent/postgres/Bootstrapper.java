@@ -33,12 +33,18 @@ final class Bootstrapper {
     private final Installation installation;
     private final ServerStarter starter;
     private final CustomBootstrap custom;
+    private final ServerHooks hooks;
     private volatile Optional<WorkPlace> begun = Optional.empty();
 
-    Bootstrapper(Installation installation, ServerStarter starter, CustomBootstrap custom) {
+    Bootstrapper(
+            Installation installation,
+            ServerStarter starter,
+            CustomBootstrap custom,
+            ServerHooks hooks) {
         this.installation = installation;
         this.starter = starter;
         this.custom = custom;
+        this.hooks = hooks;
     }
 
     OperationResult bootstrap(BootstrapConfig bootstrap, Cancellation cancellation)
@@ -146,7 +152,10 @@ final class Bootstrapper {
             if (config.superuser().password().isPresent()) {
                 RoleSql.ensure(connection, config.superuser(), "SUPERUSER");
             }
-            Optional<OperationResult> failure = postBootstrap(bootstrap, cancellation);
+            Optional<OperationResult> failure = setUpExtensions(bootstrap);
+            if (failure.isEmpty()) {
+                failure = postBootstrap(bootstrap, cancellation);
+            }
             if (failure.isPresent()) {
                 return failure.get();
             }
@@ -166,6 +175,20 @@ final class Bootstrapper {
             UnfinishedMarker.end(installation.dataDir());
         }
         return finished;
+    }
+
+    /** Data from a custom method brings its own extensions. */
+    private Optional<OperationResult> setUpExtensions(BootstrapConfig bootstrap) {
+        try {
+            if (bootstrap.method().equals("initdb")) {
+                hooks.created();
+            }
+            return Optional.empty();
+        } catch (SQLException e) {
+            return Optional.of(
+                    new OperationResult.Failed(
+                            "the new cluster's extension can't be set up: " + e.getMessage()));
+        }
     }
 
     /**

@@ -50,7 +50,11 @@ public final class LocalPostgres implements PostgresServer {
 
     /** Touches nothing yet: a running server is adopted by the first {@link #observe}. */
     public LocalPostgres(PostgresConfig config) {
-        this.operations = new ServerOperations(config);
+        this(config, ServerHooks.NONE);
+    }
+
+    public LocalPostgres(PostgresConfig config, ServerHooks hooks) {
+        this.operations = new ServerOperations(config, hooks);
     }
 
     private <T> Future<T> call(Callable<T> work) {

@@ -12,7 +12,7 @@ import java.util.List;
  * Creates the roles of a new cluster. The statements hold passwords, so logging, statistics and
  * auditing are silenced in the session, and no commit waits for a standby.
  */
-final class RoleSql {
+public final class RoleSql {
 
     private static final List<String> SILENT =
             List.of(
@@ -34,7 +34,7 @@ final class RoleSql {
 
     private RoleSql() {}
 
-    static void silence(Connection connection) throws SQLException {
+    public static void silence(Connection connection) throws SQLException {
         try (Statement statement = connection.createStatement()) {
             for (String setting : SILENT) {
                 statement.execute(setting);
@@ -85,11 +85,11 @@ final class RoleSql {
         }
     }
 
-    static String identifier(String name) {
+    public static String identifier(String name) {
         return '"' + name.replace("\"", "\"\"") + '"';
     }
 
-    static String literal(String text) {
+    public static String literal(String text) {
         String quoted = "'" + text.replace("'", "''").replace("\\", "\\\\") + "'";
         return text.contains("\\") ? " E" + quoted : quoted;
     }

@@ -59,7 +59,7 @@ final class ServerOperations {
     private final Callbacks callbacks;
     private final RejoinOperations rejoin;
 
-    ServerOperations(PostgresConfig config) {
+    ServerOperations(PostgresConfig config, ServerHooks hooks) {
         installation = new Installation(config);
         process = new ServerProcess(installation);
         files = new ConfigFiles(installation);
@@ -73,7 +73,7 @@ final class ServerOperations {
         health = new HealthWatch(installation, System::nanoTime, InstantSource.system());
         watch = new ServerWatch(process);
         Orphans orphans = new Orphans(installation, process);
-        stopper = new ServerStopper(installation, process, orphans);
+        stopper = new ServerStopper(installation, process, orphans, hooks);
         starter = new ServerStarter(installation, process, files, stopper);
         promoter = new ServerPromoter(installation, process, heartbeat, stopper);
         following = new Following(installation, files);
@@ -91,7 +91,10 @@ final class ServerOperations {
                         configuration::pendingRestart);
         bootstrapper =
                 new Bootstrapper(
-                        installation, starter, new CustomBootstrap(installation, starter, stopper));
+                        installation,
+                        starter,
+                        new CustomBootstrap(installation, starter, stopper),
+                        hooks);
         rejoin =
                 new RejoinOperations(
                         installation,

@@ -52,11 +52,14 @@ final class ServerStopper {
     private final ServerProcess process;
     private final Orphans orphans;
     private final LastRecord lastRecord;
+    private final ServerHooks hooks;
 
-    ServerStopper(Installation installation, ServerProcess process, Orphans orphans) {
+    ServerStopper(
+            Installation installation, ServerProcess process, Orphans orphans, ServerHooks hooks) {
         this.installation = installation;
         this.process = process;
         this.orphans = orphans;
+        this.hooks = hooks;
         this.lastRecord = new LastRecord(installation);
     }
 
@@ -73,6 +76,9 @@ final class ServerStopper {
         }
         Deadline deadline = Deadline.in(limit.orElse(Duration.ofDays(365)));
         beforeStop(mode, deadline.left());
+        if (mode == StopMode.FAST) {
+            hooks.beforePlannedStop(deadline.left().dividedBy(2));
+        }
         Signal signal = mode == StopMode.IMMEDIATE ? Signal.QUIT : Signal.INT;
         if (!process.signal(server, signal) && server.alive()) {
             return new OperationResult.Failed(

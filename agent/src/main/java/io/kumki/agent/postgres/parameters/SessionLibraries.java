@@ -21,7 +21,7 @@ import java.util.stream.Stream;
  * <p>Not {@code shared_preload_libraries}: those are read by a starting server, which had better
  * not run than run without an extension that guards its data.
  */
-final class SessionLibraries {
+public final class SessionLibraries {
 
     /** The directory of each one's libraries without a directory, below {@code $libdir}. */
     private static final Map<String, String> PARAMETERS =
@@ -35,7 +35,7 @@ final class SessionLibraries {
     private SessionLibraries() {}
 
     /**
-     * @param program how {@code postgres} is called; without a directory nothing is looked for
+     * @param program how {@code postgres} is called; a bare name is looked up in the PATH
      */
     static Adapted existing(SortedMap<String, String> parameters, String program) {
         if (PARAMETERS.keySet().stream().noneMatch(name -> parameters.containsKey(name))) {
@@ -64,6 +64,17 @@ final class SessionLibraries {
             }
         });
         return new Adapted(kept, warnings);
+    }
+
+    /**
+     * The server's library directory, if that is known and the server wouldn't find {@code
+     * library}.
+     */
+    public static Optional<Path> lacking(
+            String library, SortedMap<String, String> parameters, String program) {
+        return libdir(program)
+                .filter(libdir ->
+                        places(library, "", libdir, parameters).noneMatch(Files::isRegularFile));
     }
 
     private static List<String> libraries(String value) {
@@ -104,7 +115,12 @@ final class SessionLibraries {
 
     /** As the server itself finds it: beside its program. */
     private static Optional<Path> libdir(String program) {
-        Path file = Path.of(program);
+        Path file =
+                Arrays.stream(System.getenv().getOrDefault("PATH", "").split(":", -1))
+                        .map(directory -> Path.of(directory).resolve(program))
+                        .filter(Files::isExecutable)
+                        .findFirst()
+                        .orElse(Path.of(program));
         if (!file.isAbsolute()) {
             return Optional.empty();
         }

@@ -1,0 +1,28 @@
+package io.kumki.agent.citus;
+
+import java.util.List;
+import java.util.Optional;
+
+/** A row of {@code pg_dist_node}. */
+record NodeRow(int id, int group, NodeAddress address, Role role, Metadata metadata) {
+
+    enum Role {
+        PRIMARY,
+        SECONDARY
+    }
+
+    /** The node's copy of the Citus metadata. */
+    enum Metadata {
+        /** It gets none: it is a secondary, or an operator disabled it. */
+        NONE,
+        /** Citus has yet to send it the last change. */
+        BEHIND,
+        CURRENT
+    }
+
+    static Optional<NodeRow> primaryOf(int group, List<NodeRow> rows) {
+        return rows.stream()
+                .filter(row -> row.group == group && row.role == Role.PRIMARY)
+                .findFirst();
+    }
+}

@@ -1,0 +1,156 @@
+package io.kumki.agent.citus;
+
+import io.kumki.agent.ha.Durations;
+import io.kumki.agent.ha.Operation;
+import io.kumki.agent.ha.Situation;
+import io.kumki.agent.node.LoopClock;
+import io.kumki.dcs.GroupStore;
+import io.kumki.dcs.cluster.ClusterView;
+import io.kumki.restapi.CitusEvent;
+import io.kumki.restapi.CitusStatus;
+import io.vertx.core.Future;
+import java.sql.SQLException;
+import java.time.Duration;
+import java.util.List;
+import java.util.Optional;
+import java.util.SortedMap;
+import java.util.TreeMap;
+import java.util.concurrent.CountDownLatch;
+import java.util.concurrent.TimeUnit;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * A node of a worker group. Its leader reports changes of the primary to the coordinator.
+ *
+ * <p>Only a planned stop waits for the coordinator's answer. A lost event is never repeated,
+ * because the coordinator also follows etcd.
+ */
+final class WorkerNode implements CitusNode {
+
+    private static final Logger LOG = LoggerFactory.getLogger(WorkerNode.class);
+
+    /** For the events that the coordinator answers at once. */
+    private static final Duration QUICK_LIMIT = Duration.ofSeconds(2);
+
+    private final int group;
+    private final CitusDatabase database;
+    private final GroupStore store;
+    private final Messenger messenger;
+    private final LoopClock clock;
+
+    private volatile Optional<Situation> last = Optional.empty();
+
+    /**
+     * The last event since this member began to lead. On the loop's context, like {@link #sent}.
+     */
+    private Optional<CitusEvent.Type> reported = Optional.empty();
+
+    /** Events are chained, so that none overtakes another. */
+    private Future<Void> sent = Future.succeededFuture();
+
+    WorkerNode(
+            int group,
+            CitusDatabase database,
+            GroupStore store,
+            Messenger messenger,
+            LoopClock clock) {
+        this.group = group;
+        this.database = database;
+        this.store = store;
+        this.messenger = messenger;
+        this.clock = clock;
+    }
+
+    @Override
+    public void created() throws SQLException {
+        database.create(group);
+    }
+
+    @Override
+    public void afterTurn(Situation s) {
+        last = Optional.of(s);
+        if (!s.iHoldKey()) {
+            reported = Optional.empty();
+        } else if (s.ongoing()
+                .filter(work -> work.operation() instanceof Operation.Promote)
+                .isPresent()) {
+            report(CitusEvent.Type.BEFORE_PROMOTE, s, QUICK_LIMIT);
+        } else if (s.ongoing().isEmpty() && s.server().primary() && !s.server().clientsHeldOff()) {
+            report(CitusEvent.Type.AFTER_PROMOTE, s, QUICK_LIMIT);
+        }
+    }
+
+    @Override
+    public void beforePlannedStop(Duration limit) throws InterruptedException {
+        Optional<Situation> leading = last.filter(s -> s.iHoldKey() && s.couldWrite());
+        if (leading.isEmpty()) {
+            return;
+        }
+        Duration wait = Durations.shorter(limit, leading.get().settings().timing().ttl());
+        CountDownLatch answered = new CountDownLatch(1);
+        clock.execute(() -> {
+            report(CitusEvent.Type.BEFORE_DEMOTE, leading.get(), wait);
+            sent.onComplete(_ -> answered.countDown());
+        });
+        if (!answered.await(wait.toMillis(), TimeUnit.MILLISECONDS)) {
+            LOG.atWarn()
+                    .addKeyValue("group", group)
+                    .log(
+                            "the Citus coordinator didn't hold queries back in time; stopping the primary anyway");
+        }
+    }
+
+    private void report(CitusEvent.Type type, Situation s, Duration limit) {
+        if (reported.equals(Optional.of(type))) {
+            return;
+        }
+        reported = Optional.of(type);
+        CitusEvent event =
+                new CitusEvent(
+                        type,
+                        group,
+                        s.me(),
+                        s.settings().timing().ttl(),
+                        s.settings().timing().retryTimeout());
+        sent =
+                sent.compose(_ -> store.readGroupMembers())
+                        .compose(groups -> send(event, groups, limit))
+                        .recover(failure -> {
+                            LOG.atWarn()
+                                    .addKeyValue("event", type.wireName())
+                                    .addKeyValue("error", CitusDatabase.oneLine(failure))
+                                    .log(
+                                            "can't notify the Citus coordinator, so queries to this group may fail until it reads the change from etcd");
+                            return Future.succeededFuture();
+                        });
+    }
+
+    /** Without a coordinator there are no queries to hold back. */
+    private Future<Void> send(
+            CitusEvent event, SortedMap<Integer, ClusterView> groups, Duration limit) {
+        return groups.getOrDefault(COORDINATOR, ClusterView.EMPTY)
+                .leaderMember()
+                .flatMap(leader -> leader.addresses().apiUrl())
+                .map(url -> messenger.send(url, event, limit))
+                .orElseGet(Future::succeededFuture);
+    }
+
+    @Override
+    public CitusStatus status() {
+        SortedMap<Integer, ClusterView> groups = new TreeMap<>();
+        last.filter(s -> !s.etcdSilent()).ifPresent(s -> groups.put(group, s.cluster()));
+        return new CitusStatus(group, database.name(), groups, Optional.empty(), List.of());
+    }
+
+    /** Only the coordinator acts on events. */
+    @Override
+    public Future<Void> receive(CitusEvent event) {
+        return Future.succeededFuture();
+    }
+
+    @Override
+    public void close() {
+        last = Optional.empty();
+    }
+}
