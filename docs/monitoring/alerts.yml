@@ -133,6 +133,13 @@ groups:
         annotations:
           summary: "volume {{ $labels.volume }} of {{ $labels.name }} will soon be full"
           action: "Slots that retain WAL, a failing archive_command, growing data."
+      - alert: KumkiArchiverStuck
+        expr: kumki_archiver_stuck == 1
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.name }} can't archive WAL, so its WAL volume is filling up"
+          action: "Look for failures of archive_command in PostgreSQL's log."
       - alert: KumkiCrashLoop
         expr: kumki_primary_crashes >= 2
         labels: {severity: critical}

@@ -132,7 +132,7 @@ record Access(RestConfig config, Networks networks) {
         if (refusal.isPresent()) {
             return Future.failedFuture(new Refusal(refusal.get()));
         }
-        String name = expected.map(RestConfig.Credentials::username).orElse("anonymous");
+        String name = expected.map(RestConfig.Credentials::username).orElse("");
         return Future.succeededFuture(User.fromName(name));
     }
 

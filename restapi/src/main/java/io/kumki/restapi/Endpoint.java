@@ -25,9 +25,14 @@ record Endpoint(
      *
      * @param accept the header of that name, empty without
      * @param lastEventId the header of that name, empty without
+     * @param client the user, if any, and the address, such as {@code admin from 10.0.0.7}
      */
     record Call(
-            Query query, Map<String, @Nullable Object> body, String accept, String lastEventId) {}
+            Query query,
+            Map<String, @Nullable Object> body,
+            String accept,
+            String lastEventId,
+            String client) {}
 
     enum Protection {
         OPEN,

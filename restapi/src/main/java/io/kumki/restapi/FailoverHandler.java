@@ -5,11 +5,13 @@ import io.kumki.dcs.cluster.ClusterSettings;
 import io.kumki.dcs.cluster.ClusterView;
 import io.kumki.dcs.cluster.FailoverRequest;
 import io.kumki.dcs.cluster.MemberName;
+import io.kumki.restapi.FailoverWish.Kind;
 import io.vertx.core.Future;
 import io.vertx.core.Promise;
 import io.vertx.core.Vertx;
 import java.time.Duration;
 import java.time.InstantSource;
+import java.util.Locale;
 import java.util.Map;
 import java.util.Optional;
 import java.util.OptionalLong;
@@ -18,8 +20,11 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * {@code /switchover} and {@code /failover}: checks the wish, writes it, wakes the loop, and
- * watches the store until somebody else leads.
+ * {@code /switchover} and {@code /failover}: checks the request, writes it, wakes the loop, and
+ * polls etcd until another member leads.
+ *
+ * <p>The candidates are checked here so that the client gets the reason for a refusal. The loop
+ * checks them again when it acts, and only that check decides.
  */
 final class FailoverHandler {
 
@@ -40,17 +45,17 @@ final class FailoverHandler {
     }
 
     Future<Answer> switchover(Endpoint.Call call) {
-        return handle(call, false);
+        return handle(call, Kind.SWITCHOVER);
     }
 
     Future<Answer> failover(Endpoint.Call call) {
-        return handle(call, true);
+        return handle(call, Kind.FAILOVER);
     }
 
-    private Future<Answer> handle(Endpoint.Call call, boolean failover) {
+    private Future<Answer> handle(Endpoint.Call call, Kind route) {
         FailoverWish wish = FailoverWish.parse(call.body());
         LOG.atInfo()
-                .addKeyValue("action", failover ? "failover" : "switchover")
+                .addKeyValue("action", route.noun.toLowerCase(Locale.ROOT))
                 .addKeyValue("leader", LogText.of(wish.leader().orElse("")))
                 .addKeyValue("candidate", LogText.of(wish.candidate().orElse("")))
                 .addKeyValue("scheduledAt", LogText.of(wish.scheduledAt()))
@@ -58,15 +63,16 @@ final class FailoverHandler {
         return control.readCluster()
                 .compose(cluster -> {
                     ClusterSettings settings = settings(cluster);
-                    Optional<String> at = wish.check(failover, settings.pause(), clock.instant());
-                    boolean switchover = wish.leader().isPresent();
+                    Optional<String> at = wish.check(route, settings.pause(), clock.instant());
+
                     if (at.isPresent()) {
-                        return write(wish, at).map(_ -> Answer.text(202, "Switchover scheduled"));
+                        return write(wish, at, call.client())
+                                .map(_ -> Answer.text(202, "Switchover scheduled"));
                     }
                     return candidates
                             .check(wish, cluster, settings, call.accept())
-                            .compose(_ -> write(wish, at))
-                            .compose(_ -> outcome(wish, switchover, cluster, settings));
+                            .compose(_ -> write(wish, at, call.client()))
+                            .compose(_ -> outcome(wish, cluster, settings));
                 });
     }
 
@@ -74,9 +80,10 @@ final class FailoverHandler {
         return cluster.config().map(ClusterSettings::of).orElse(view.snapshot().settings());
     }
 
-    private Future<Void> write(FailoverWish wish, Optional<String> at) {
+    private Future<Void> write(FailoverWish wish, Optional<String> at, String client) {
         FailoverRequest request =
-                new FailoverRequest(wish.leaderName(), wish.candidateName(), at, 0);
+                new FailoverRequest(
+                        wish.leaderName(), wish.candidateName(), at, 0, Optional.of(client));
         return control.requestFailover(request, OptionalLong.empty())
                 .map(outcome -> {
                     switch (outcome) {
@@ -88,8 +95,7 @@ final class FailoverHandler {
                             throw new Refusal(
                                     Answer.text(
                                             503,
-                                            (wish.leader().isPresent() ? "Switchover" : "Failover")
-                                                    + " status unknown",
+                                            wish.kind().noun + " status unknown",
                                             "the store gave no answer to the write, the request may"
                                                     + " stand there; look at /cluster before the"
                                                     + " next try"));
@@ -101,12 +107,11 @@ final class FailoverHandler {
 
     /** Looks often at first, because a switchover is over within a second or two. */
     private Future<Answer> outcome(
-            FailoverWish wish, boolean switchover, ClusterView before, ClusterSettings settings) {
+            FailoverWish wish, ClusterView before, ClusterSettings settings) {
         long seconds = 2 * Math.max(10, settings.timing().loopWait().toSeconds());
         Watch watch =
                 new Watch(
                         wish,
-                        switchover,
                         before.leader(),
                         view.nowNanos(),
                         Duration.ofSeconds(seconds).toNanos(),
@@ -117,7 +122,6 @@ final class FailoverHandler {
 
     private record Watch(
             FailoverWish wish,
-            boolean switchover,
             Optional<MemberName> oldLeader,
             long startedNanos,
             long limitNanos,
@@ -136,13 +140,13 @@ final class FailoverHandler {
 
         private Answer changed(MemberName leader) {
             Optional<MemberName> wanted = wish.candidateName();
-            String done = switchover ? "switched" : "failed";
+            String done = wish.kind().verb.toLowerCase(Locale.ROOT);
             if (wanted.isEmpty() || wanted.get().equals(leader)) {
                 return Answer.text(200, "Successfully " + done + " over to \"" + leader + "\"");
             }
             return Answer.text(
                     200,
-                    (switchover ? "Switched" : "Failed")
+                    wish.kind().verb
                             + " over to \""
                             + leader
                             + "\" instead of \""
@@ -151,7 +155,7 @@ final class FailoverHandler {
         }
 
         String name() {
-            return switchover ? "Switchover" : "Failover";
+            return wish.kind().noun;
         }
     }
 

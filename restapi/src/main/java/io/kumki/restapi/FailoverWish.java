@@ -15,6 +15,24 @@ import org.jspecify.annotations.Nullable;
 record FailoverWish(
         Optional<String> leader, Optional<String> candidate, @Nullable Object scheduledAt) {
 
+    /** The two kinds of leader change, with the words that Patroni's answers use. */
+    enum Kind {
+        SWITCHOVER("Switchover", "Switched"),
+        FAILOVER("Failover", "Failed");
+
+        final String noun;
+        final String verb;
+
+        Kind(String noun, String verb) {
+            this.noun = noun;
+            this.verb = verb;
+        }
+    }
+
+    Kind kind() {
+        return leader.isPresent() ? Kind.SWITCHOVER : Kind.FAILOVER;
+    }
+
     static FailoverWish parse(Map<String, @Nullable Object> body) {
         Object at = body.get("scheduled_at");
         return new FailoverWish(
@@ -29,16 +47,16 @@ record FailoverWish(
      *
      * @return the time to do it at, as it is stored; empty: now
      */
-    Optional<String> check(boolean failover, boolean paused, Instant now) {
-        if (failover && candidate.isEmpty()) {
+    Optional<String> check(Kind route, boolean paused, Instant now) {
+        if (route == Kind.FAILOVER && candidate.isEmpty()) {
             throw Refusal.text(400, "Failover could be performed only to a specific candidate");
         }
-        if (!failover && leader.isEmpty()) {
+        if (route == Kind.SWITCHOVER && leader.isEmpty()) {
             throw Refusal.text(400, "Switchover could be performed only from a specific leader");
         }
         Optional<String> at = Optional.empty();
         if (scheduledAt != null) {
-            if (failover) {
+            if (route == Kind.FAILOVER) {
                 throw Refusal.text(400, "Failover can't be scheduled");
             }
             if (paused) {

@@ -142,7 +142,7 @@ final class Listener {
         own.setTimer(
                 LAG_MILLIS,
                 _ -> {
-                    ports.meter().lag().record(ports.view().nowNanos() - dueNanos);
+                    ports.meter().lagged(ports.view().nowNanos() - dueNanos);
                     measureLag(own, ports);
                 });
     }

@@ -1,32 +1,107 @@
 package io.kumki.restapi;
 
-import java.util.Collections;
+import io.micrometer.core.instrument.Meter;
+import io.micrometer.core.instrument.MeterRegistry;
+import io.micrometer.core.instrument.Timer;
+import io.micrometer.core.instrument.binder.MeterBinder;
+import io.micrometer.core.instrument.composite.CompositeMeterRegistry;
+import java.time.Duration;
+import java.util.Arrays;
+import java.util.List;
 import java.util.OptionalLong;
-import java.util.SortedMap;
-import java.util.TreeMap;
 
 /**
- * How long things took in the loop.
- *
- * @param turns from the begin of a turn to its end
- * @param storeRequests by kind: {@code read}, {@code renew}; those without an answer too
- * @param leaseBudget lease that was left when a renewal was sent
- * @param failoverPhases by name, of the changes of leader that this member won: {@code detected}
- *     (from the last sight of a leader to that of none), then, counted from there, {@code elected}
- *     (the leader key is ours), {@code promoted} and {@code writable}
- * @param lag how late the loop's thread ran a task that was due
- * @param lastRenewalNanos when the lease's last good renewal was sent (monotonic); empty without
+ * The timers of the agent's loop. They record nothing until they are bound to a registry, which the
+ * REST API does when it starts. Usable from any thread.
  */
-public record LoopTimings(
-        Histogram.Snapshot turns,
-        SortedMap<String, Histogram.Snapshot> storeRequests,
-        Histogram.Snapshot leaseBudget,
-        SortedMap<String, Histogram.Snapshot> failoverPhases,
-        Histogram.Snapshot lag,
-        OptionalLong lastRenewalNanos) {
+public final class LoopTimings implements MeterBinder {
 
-    public LoopTimings {
-        storeRequests = Collections.unmodifiableSortedMap(new TreeMap<>(storeRequests));
-        failoverPhases = Collections.unmodifiableSortedMap(new TreeMap<>(failoverPhases));
+    private final CompositeMeterRegistry meters = new CompositeMeterRegistry();
+    private final Timer turns =
+            histogram("kumki.loop.turn", 0.005, 0.02, 0.1, 0.5, 1, 2, 5, 10, 30)
+                    .description("Duration of loop iterations")
+                    .register(meters);
+    private final Timer leaseBudget =
+            histogram("kumki.lease.budget", 1, 2, 5, 8, 10, 15, 20, 25, 30, 60)
+                    .description("Time left on the lease when the leader sent a renewal")
+                    .register(meters);
+    private final Timer lag = eventLoopLag("ha", meters);
+    private final Meter.MeterProvider<Timer> storeRequests =
+            histogram(
+                            "kumki.store.request",
+                            0.005,
+                            0.01,
+                            0.025,
+                            0.05,
+                            0.1,
+                            0.25,
+                            0.5,
+                            1,
+                            2.5,
+                            5,
+                            10)
+                    .description("Duration of the loop's etcd requests, including failed ones")
+                    .withRegistry(meters);
+    private final Meter.MeterProvider<Timer> failoverPhases =
+            histogram("kumki.failover.phase", 0.1, 0.25, 0.5, 1, 2, 3, 5, 10, 20, 30, 60)
+                    .description(
+                            "Time until the loss of a leader was detected, and from then until"
+                                    + " this member was elected, promoted and writable")
+                    .withRegistry(meters);
+    private volatile OptionalLong lastRenewalNanos = OptionalLong.empty();
+
+    /** Registers every series, so that Prometheus sees its first increase. */
+    public LoopTimings() {
+        List.of("read", "renew").forEach(this::storeRequest);
+        List.of("detected", "elected", "promoted", "writable").forEach(this::failoverPhase);
+    }
+
+    @Override
+    public void bindTo(MeterRegistry registry) {
+        meters.add(registry);
+    }
+
+    public Timer turns() {
+        return turns;
+    }
+
+    public Timer leaseBudget() {
+        return leaseBudget;
+    }
+
+    public Timer lag() {
+        return lag;
+    }
+
+    public Timer storeRequest(String request) {
+        return storeRequests.withTag("request", request);
+    }
+
+    public Timer failoverPhase(String phase) {
+        return failoverPhases.withTag("phase", phase);
+    }
+
+    /** Notes when the last successful renewal was sent (monotonic); empty without a lease. */
+    public void renewed(OptionalLong sentNanos) {
+        lastRenewalNanos = sentNanos;
+    }
+
+    OptionalLong lastRenewalNanos() {
+        return lastRenewalNanos;
+    }
+
+    static Timer eventLoopLag(String loop, MeterRegistry registry) {
+        return histogram("kumki.event.loop.lag", 0.001, 0.005, 0.01, 0.05, 0.1, 0.5, 1, 5)
+                .description("How late an event loop ran a task that was due")
+                .tag("loop", loop)
+                .register(registry);
+    }
+
+    private static Timer.Builder histogram(String name, double... boundsSeconds) {
+        Duration[] bounds =
+                Arrays.stream(boundsSeconds)
+                        .mapToObj(seconds -> Duration.ofMillis(Math.round(seconds * 1000)))
+                        .toArray(Duration[]::new);
+        return Timer.builder(name).serviceLevelObjectives(bounds);
     }
 }

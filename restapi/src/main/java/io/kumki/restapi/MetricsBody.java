@@ -19,7 +19,7 @@ final class MetricsBody {
 
     private final NodeView view;
     private final RestMeter meter;
-    private final Map<MetricsText.Format, Kept> kept = new EnumMap<>(MetricsText.Format.class);
+    private final Map<MetricsFormat, Kept> kept = new EnumMap<>(MetricsFormat.class);
 
     private record Kept(Probes.Moment moment, long writtenNanos, Buffer bytes) {}
 
@@ -28,12 +28,12 @@ final class MetricsBody {
         this.meter = meter;
     }
 
-    Buffer of(Probes probes, MetricsText.Format format) {
+    Buffer of(Probes probes, MetricsFormat format) {
         Kept now = kept.get(format);
         if (now == null
                 || probes.nowNanos() - now.writtenNanos() > KEPT_NANOS
                 || !now.moment().isStill(probes)) {
-            Buffer bytes = Metrics.write(probes, view.loopMetrics(), meter, format);
+            Buffer bytes = meter.registry().scrape(probes, view.loopMetrics(), format);
             now = new Kept(probes.moment(), probes.nowNanos(), bytes);
             kept.put(format, now);
         }

@@ -2,32 +2,42 @@ package io.kumki.restapi;
 
 import java.util.Locale;
 
-/** Which format of metrics a client prefers, by its {@code Accept} header. */
-final class MetricsFormat {
+/** The formats of {@code /metrics}. The client chooses with its {@code Accept} header. */
+enum MetricsFormat {
+    PROMETHEUS("text/plain"),
+    OPENMETRICS("application/openmetrics-text; version=1.0.0; charset=utf-8");
 
-    private MetricsFormat() {}
+    private final String contentType;
+
+    MetricsFormat(String contentType) {
+        this.contentType = contentType;
+    }
+
+    String contentType() {
+        return contentType;
+    }
 
     /**
-     * OpenMetrics for who names it and wants it more than plain text; else plain text, as ever.
+     * OpenMetrics if the client prefers it to plain text, otherwise plain text.
      *
      * @param accept may be empty
      */
-    static MetricsText.Format wanted(String accept) {
+    static MetricsFormat wanted(String accept) {
         double openMetrics = 0;
         double plain = 0;
         for (String range : accept.toLowerCase(Locale.ROOT).split(",", 50)) {
             String[] parts = range.split(";", 10);
             String type = parts[0].strip();
-            if (type.equals("application/openmetrics-text") && ours(parts)) {
+            if (type.equals("application/openmetrics-text") && supportedVersion(parts)) {
                 openMetrics = Math.max(openMetrics, quality(parts));
             } else if (type.equals("text/plain")) {
                 plain = Math.max(plain, quality(parts));
             }
         }
-        return openMetrics > plain ? MetricsText.Format.OPENMETRICS : MetricsText.Format.PROMETHEUS;
+        return openMetrics > plain ? OPENMETRICS : PROMETHEUS;
     }
 
-    private static boolean ours(String[] parts) {
+    private static boolean supportedVersion(String[] parts) {
         String version = parameter(parts, "version");
         return version.isEmpty() || version.equals("1.0.0");
     }

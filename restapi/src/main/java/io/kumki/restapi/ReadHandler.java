@@ -140,7 +140,7 @@ final class ReadHandler {
     }
 
     Future<Answer> metrics(Endpoint.Call call) {
-        MetricsText.Format format = MetricsFormat.wanted(call.accept());
+        MetricsFormat format = MetricsFormat.wanted(call.accept());
         return Future.succeededFuture(
                 new Answer.Document(
                         200, format.contentType(), metrics.of(probes(), format), Map.of()));

@@ -1,10 +1,15 @@
 package io.kumki.restapi;
 
+import io.micrometer.core.instrument.Counter;
+import io.micrometer.core.instrument.Gauge;
+import io.micrometer.core.instrument.Meter;
+import io.micrometer.core.instrument.MeterRegistry;
+import io.micrometer.core.instrument.Timer;
+import java.time.Duration;
+import java.util.List;
+import java.util.Locale;
 import java.util.SortedMap;
 import java.util.TreeMap;
-import java.util.concurrent.ConcurrentHashMap;
-import java.util.concurrent.ConcurrentMap;
-import java.util.concurrent.atomic.AtomicLong;
 
 /** What the listener counts about itself; outlives each socket. On any thread. */
 final class RestMeter {
@@ -25,22 +30,59 @@ final class RestMeter {
         SLOW
     }
 
-    private final ConcurrentMap<Cut, Long> cuts = new ConcurrentHashMap<>();
-    private final AtomicLong reopened = new AtomicLong();
-    private final AtomicLong prepared = new AtomicLong();
-    private final Histogram lag = Histogram.ofSeconds(0.001, 0.005, 0.01, 0.05, 0.1, 0.5, 1, 5);
+    private final MetricsRegistry registry;
+    private final Meter.MeterProvider<Counter> cuts;
+    private final Counter reopened;
+    private final Counter prepared;
+    private final Timer lag;
     private volatile int connections;
     private volatile int subscribers;
     private volatile int waiters;
 
+    RestMeter(NodeView view) {
+        registry = new MetricsRegistry(view);
+        MeterRegistry meters = registry.meters();
+        cuts =
+                Counter.builder("kumki.rest.connections.cut")
+                        .description("Connections that the REST API closed, by reason")
+                        .withRegistry(meters);
+        List.of(Cut.values()).forEach(this::counter);
+        reopened =
+                Counter.builder("kumki.rest.reopened")
+                        .description("How often the REST API failed its self-check and reopened")
+                        .register(meters);
+        prepared =
+                Counter.builder("kumki.rest.prepared.answers")
+                        .description("Requests answered with a cached status document")
+                        .register(meters);
+        lag = LoopTimings.eventLoopLag("rest", meters);
+        Gauge.builder("kumki.rest.connections", () -> connections)
+                .description("Open connections of the REST API")
+                .register(meters);
+        Gauge.builder("kumki.rest.event.subscribers", () -> subscribers)
+                .description("Subscribers of /events")
+                .register(meters);
+        Gauge.builder("kumki.rest.waiting.reads", () -> waiters)
+                .description("Requests that wait until this node has replayed a WAL position")
+                .register(meters);
+    }
+
+    MetricsRegistry registry() {
+        return registry;
+    }
+
+    private Counter counter(Cut why) {
+        return cuts.withTag("reason", why.name().toLowerCase(Locale.ROOT));
+    }
+
     void cut(Cut why) {
-        cuts.merge(why, 1L, Long::sum);
+        counter(why).increment();
     }
 
     SortedMap<Cut, Long> cuts() {
         SortedMap<Cut, Long> counts = new TreeMap<>();
         for (Cut why : Cut.values()) {
-            counts.put(why, cuts.getOrDefault(why, 0L));
+            counts.put(why, (long) counter(why).count());
         }
         return counts;
     }
@@ -70,24 +112,24 @@ final class RestMeter {
     }
 
     void reopened() {
-        reopened.incrementAndGet();
+        reopened.increment();
     }
 
     long timesReopened() {
-        return reopened.get();
+        return (long) reopened.count();
     }
 
     /** A probe was answered with bytes that were prepared. */
     void answeredPrepared() {
-        prepared.incrementAndGet();
+        prepared.increment();
     }
 
     long prepared() {
-        return prepared.get();
+        return (long) prepared.count();
     }
 
     /** How late the event loop ran a task that was due. */
-    Histogram lag() {
-        return lag;
+    void lagged(long nanos) {
+        lag.record(Duration.ofNanos(Math.max(0, nanos)));
     }
 }

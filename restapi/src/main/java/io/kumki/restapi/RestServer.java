@@ -40,12 +40,7 @@ public final class RestServer {
             NodeControl control,
             InstantSource clock,
             RestMeter meter,
-            SelfProbe.Pace pace) {
-
-        Ports(Vertx vertx, NodeView view, NodeControl control, InstantSource clock) {
-            this(vertx, view, control, clock, new RestMeter(), SelfProbe.Pace.USUAL);
-        }
-    }
+            SelfProbe.Pace pace) {}
 
     private RestServer(Ports ports, Context home, Listener listener) {
         this.ports = ports;
@@ -62,7 +57,15 @@ public final class RestServer {
      */
     public static Future<RestServer> start(
             Vertx vertx, RestConfig config, NodeView view, NodeControl control) {
-        return start(new Ports(vertx, view, control, InstantSource.system()), config);
+        // on a worker, because loading Micrometer's classes would block the caller's event loop
+        return vertx.executeBlocking(() -> ports(vertx, view, control))
+                .compose(ports -> start(Objects.requireNonNull(ports), config));
+    }
+
+    private static Ports ports(Vertx vertx, NodeView view, NodeControl control) {
+        RestMeter meter = new RestMeter(view);
+        meter.registry().bindEventLoops(vertx);
+        return new Ports(vertx, view, control, InstantSource.system(), meter, SelfProbe.Pace.USUAL);
     }
 
     static Future<RestServer> start(Ports ports, RestConfig config) {

@@ -7,6 +7,7 @@ import io.vertx.core.Vertx;
 import io.vertx.core.http.HttpHeaders;
 import io.vertx.core.http.HttpMethod;
 import io.vertx.core.http.HttpServerRequest;
+import io.vertx.ext.auth.User;
 import io.vertx.ext.web.Route;
 import io.vertx.ext.web.Router;
 import io.vertx.ext.web.RoutingContext;
@@ -137,9 +138,17 @@ final class Routes implements Handler<HttpServerRequest> {
                         Query.parse(LenientRequest.queryOf(request)),
                         JsonBodies.parse(context, endpoint.body()),
                         Objects.requireNonNullElse(request.getHeader(HttpHeaders.ACCEPT), ""),
-                        Objects.requireNonNullElse(request.getHeader("Last-Event-ID"), ""));
+                        Objects.requireNonNullElse(request.getHeader("Last-Event-ID"), ""),
+                        client(context));
         int limit = access.config().limits().inProgress();
         sendWhenDone(context, endpoint.protection(), limiter.call(endpoint, call, limit));
+    }
+
+    private static String client(RoutingContext context) {
+        String address = context.request().connection().remoteAddress().hostAddress();
+        User user = context.user();
+        String name = user == null ? null : user.subject();
+        return name == null || name.isEmpty() ? address : name + " from " + address;
     }
 
     private void knownHealthCheck(RoutingContext context) {

@@ -162,6 +162,10 @@ final class StatusDocument {
         if (condition.crashes() > 0) {
             document.put("crashes", condition.crashes());
         }
+        condition
+                .volumes()
+                .archiverStuck()
+                .ifPresent(segment -> document.put("archiver_stuck", segment));
         condition.impaired().ifPresent(why -> document.put("impaired", why));
         condition.unable().ifPresent(why -> document.put("unable", why));
         condition.trouble().ifPresent(why -> document.put("trouble", why));

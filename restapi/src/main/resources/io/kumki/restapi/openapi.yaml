@@ -1304,6 +1304,7 @@ components:
         unable: {type: string}
         trouble: {type: string}
         foreign_timeline: {type: string}
+        archiver_stuck: {type: string, description: the WAL segment that the primary's archiver is stuck on}
         multiple_primaries: {type: array, items: {type: string}}
     Lease:
       type: object

@@ -26,7 +26,7 @@ final class Api implements AutoCloseable {
     static final Instant NOW = Instant.parse("2026-07-01T12:00:00Z");
 
     final FakeNode node = new FakeNode();
-    final RestMeter meter = new RestMeter();
+    final RestMeter meter = new RestMeter(node);
     final RestServer server;
     private final Vertx vertx;
     private final HttpClient client =

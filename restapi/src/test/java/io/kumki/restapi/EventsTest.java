@@ -183,7 +183,7 @@ class EventsTest {
             assertThat(api.meter.subscribers()).isEqualTo(1);
             assertThat(api.get("/metrics").body())
                     .contains(
-                            "kumki_rest_connections_cut_total{scope=\"demo\",name=\"n1\",reason=\"slow\"} 1");
+                            "kumki_rest_connections_cut_total{name=\"n1\",reason=\"slow\",scope=\"demo\"} 1.0");
             assertThat(other.ended).isFalse();
         }
     }

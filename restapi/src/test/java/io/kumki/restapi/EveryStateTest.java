@@ -236,7 +236,7 @@ class EveryStateTest {
                 assertThat(api.call("OPTIONS", path, null).status()).as(path).isEqualTo(503);
             }
             assertThat(api.get("/metrics").body())
-                    .contains("kumki_lease_left_seconds{scope=\"demo\",name=\"n1\"} 0.000000000");
+                    .contains("kumki_lease_left_seconds{name=\"n1\",scope=\"demo\"} 0.0");
         } finally {
             api.node.clockOffset.addAndGet(-3_600_000_000_000L);
         }

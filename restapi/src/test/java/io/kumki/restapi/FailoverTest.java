@@ -153,7 +153,11 @@ class FailoverTest {
                 .containsExactly(
                         List.of(Nodes.N2),
                         new FailoverRequest(
-                                Optional.of(Nodes.N1), Optional.of(Nodes.N2), Optional.empty(), 0),
+                                Optional.of(Nodes.N1),
+                                Optional.of(Nodes.N2),
+                                Optional.empty(),
+                                0,
+                                Optional.of("127.0.0.1")),
                         "wake");
     }
 
@@ -229,7 +233,8 @@ class FailoverTest {
                                 Optional.of(new MemberName("nobody")),
                                 Optional.empty(),
                                 Optional.of("2030-01-01T10:00:00+05:30"),
-                                0),
+                                0,
+                                Optional.of("127.0.0.1")),
                         "wake");
         assertThat(api.get("/cluster").body())
                 .contains(

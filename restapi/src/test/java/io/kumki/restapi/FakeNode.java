@@ -30,6 +30,8 @@ import java.util.function.UnaryOperator;
 /** A node as the API sees it: what it is asked is kept, what it answers is set by the test. */
 final class FakeNode implements NodeView, NodeControl {
 
+    final LoopTimings timings = new LoopTimings();
+
     volatile NodeSnapshot snapshot = Nodes.leader();
     volatile Optional<ClusterView> store = Optional.of(Nodes.cluster());
     final EventJournal journal = new EventJournal("n1", Api.NOW);
@@ -117,6 +119,7 @@ final class FakeNode implements NodeView, NodeControl {
 
     @Override
     public LoopMetrics loopMetrics() {
+        timings.renewed(OptionalLong.of(nowNanos() - 1_000_000_000L));
         return new LoopMetrics(
                 7,
                 12_500_000,
@@ -125,21 +128,7 @@ final class FakeNode implements NodeView, NodeControl {
                 OptionalLong.of(20_000_000_000L),
                 new TreeMap<>(Map.of("feed", true)),
                 Optional.of(new WatchdogMetrics(true, 25, 3)),
-                timings());
-    }
-
-    private LoopTimings timings() {
-        Histogram times = Histogram.ofSeconds(0.01, 1);
-        times.record(10_000_000);
-        times.record(500_000_000);
-        times.record(2_000_000_000);
-        return new LoopTimings(
-                times.snapshot(),
-                new TreeMap<>(Map.of("read", times.snapshot(), "renew", times.snapshot())),
-                times.snapshot(),
-                new TreeMap<>(Map.of("writable", times.snapshot())),
-                times.snapshot(),
-                OptionalLong.of(nowNanos() - 1_000_000_000L));
+                timings);
     }
 
     @Override

@@ -58,6 +58,16 @@ class ListenerTest {
     }
 
     @Test
+    void aSwitchoverRequestNamesItsUser() {
+        try (Api api = Api.start(CONFIG.withAuthentication(new Credentials("user", "pass")))) {
+            String body = "{\"leader\": \"n1\", \"scheduled_at\": \"2030-01-01T00:00Z\"}";
+            api.call("POST", "/switchover", body, "Authorization", "Basic dXNlcjpwYXNz");
+            assertThat(api.node.store.orElseThrow().failover().requestedBy())
+                    .contains("user from 127.0.0.1");
+        }
+    }
+
+    @Test
     void strangersAreDenied() {
         try (Api api =
                 Api.start(CONFIG.withAllowlist(new Allowlist(List.of("10.0.0.0/8"), false)))) {

@@ -68,10 +68,10 @@ class MetricsTest {
                         "patroni_postgres_timeline{scope=\"demo\",name=\"n1\"} 2",
                         "patroni_dcs_last_seen{scope=\"demo\",name=\"n1\"} 1782900000",
                         "patroni_postgres_state{scope=\"demo\",name=\"n1\"} 5",
-                        "kumki_loop_turns_total{scope=\"demo\",name=\"n1\"} 7",
-                        "kumki_loop_last_turn_seconds{scope=\"demo\",name=\"n1\"} 0.012500000",
-                        "kumki_store_failures_total{scope=\"demo\",name=\"n1\"} 2",
-                        "kumki_decisions_total{scope=\"demo\",name=\"n1\",rule=\"leader.renews\"} 5");
+                        "kumki_loop_turns_total{name=\"n1\",scope=\"demo\"} 7.0",
+                        "kumki_loop_last_turn_seconds{name=\"n1\",scope=\"demo\"} 0.0125",
+                        "kumki_store_failures_total{name=\"n1\",scope=\"demo\"} 2.0",
+                        "kumki_decisions_total{name=\"n1\",rule=\"leader.renews\",scope=\"demo\"} 5.0");
     }
 
     @Test
@@ -82,7 +82,7 @@ class MetricsTest {
                         "patroni_xlog_replayed_location{scope=\"demo\",name=\"n2\"} 999000",
                         "patroni_xlog_replayed_timestamp{scope=\"demo\",name=\"n2\"} 1782900000.000000",
                         "patroni_postgres_streaming{scope=\"demo\",name=\"n2\"} 1",
-                        "kumki_lease_left_seconds{scope=\"demo\",name=\"n2\"} 0.000000000");
+                        "kumki_lease_left_seconds{name=\"n2\",scope=\"demo\"} 0.0");
     }
 
     @Test
@@ -105,12 +105,12 @@ class MetricsTest {
                                         List.of("n1", "n2")));
         assertThat(write(node).lines())
                 .contains(
-                        "kumki_multiple_primaries{scope=\"demo\",name=\"n1\"} 2",
-                        "kumki_primary_crashes{scope=\"demo\",name=\"n1\"} 3",
-                        "kumki_volume_free_bytes{scope=\"demo\",name=\"n1\",volume=\"wal\"} 1000",
-                        "kumki_volume_total_bytes{scope=\"demo\",name=\"n1\",volume=\"data\"} 9000",
-                        "kumki_volume_full_in_seconds{scope=\"demo\",name=\"n1\",volume=\"data\"} +Inf",
-                        "kumki_volume_full_in_seconds{scope=\"demo\",name=\"n1\",volume=\"wal\"} 420");
+                        "kumki_multiple_primaries{name=\"n1\",scope=\"demo\"} 2.0",
+                        "kumki_primary_crashes{name=\"n1\",scope=\"demo\"} 3.0",
+                        "kumki_volume_free_bytes{name=\"n1\",scope=\"demo\",volume=\"wal\"} 1000.0",
+                        "kumki_volume_total_bytes{name=\"n1\",scope=\"demo\",volume=\"data\"} 9000.0",
+                        "kumki_volume_full_in_seconds{name=\"n1\",scope=\"demo\",volume=\"data\"} +Inf",
+                        "kumki_volume_full_in_seconds{name=\"n1\",scope=\"demo\",volume=\"wal\"} 420.0");
         assertThat(StatusDocument.of(new Probes(node, System.nanoTime())))
                 .containsEntry("impaired", "no room")
                 .containsEntry("trouble", "it crashes")
@@ -130,16 +130,16 @@ class MetricsTest {
                                         "full_in_minutes",
                                         7L)));
         assertThat(write(Nodes.leader()))
-                .contains("kumki_multiple_primaries{scope=\"demo\",name=\"n1\"} 0")
+                .contains("kumki_multiple_primaries{name=\"n1\",scope=\"demo\"} 0.0")
                 .doesNotContain("kumki_volume");
     }
 
     @Test
     void aStandstillIsMeasuredFromItsBeginning() {
         assertThat(write(Nodes.standby()))
-                .contains("kumki_standby_stalled_seconds{scope=\"demo\",name=\"n2\"} 0.000000000");
+                .contains("kumki_standby_stalled_seconds{name=\"n2\",scope=\"demo\"} 0.0");
         assertThat(write(Nodes.standingStill(java.time.Duration.ofSeconds(3))))
-                .contains("kumki_standby_stalled_seconds{scope=\"demo\",name=\"n2\"} 3.000000000");
+                .contains("kumki_standby_stalled_seconds{name=\"n2\",scope=\"demo\"} 3.0");
     }
 
     @Test
@@ -163,7 +163,45 @@ class MetricsTest {
             Reply reply = api.get("/metrics");
             assertThat(reply.status()).isEqualTo(200);
             assertThat(reply.header("content-type")).isEqualTo("text/plain");
-            assertThat(reply.body()).contains("kumki_jvm_threads{scope=\"demo\",name=\"n1\"} ");
+            assertThat(reply.body())
+                    .contains(
+                            "kumki_jvm_threads{name=\"n1\",scope=\"demo\"} ",
+                            "\njvm_memory_used_bytes{",
+                            "\nprocess_uptime_seconds{",
+                            "\nprocess_files_open_files{");
+        }
+    }
+
+    @Test
+    void aSeriesComesAndGoesWithWhatItMeasures() {
+        try (Api api = Api.start()) {
+            for (int round = 0; round < 2; round++) {
+                api.node.snapshot = Nodes.withLostSlot(Nodes.leader());
+                assertThat(api.get("/metrics").body()).containsPattern("kumki_slot_lost\\{.*} 1.0");
+                api.node.snapshot = Nodes.leader();
+                assertThat(api.get("/metrics").body()).doesNotContain("kumki_slot_lost");
+            }
+        }
+    }
+
+    @Test
+    void aStuckArchiverIsReported() {
+        Volumes volumes =
+                Volumes.UNKNOWN.withArchiverStuck(Optional.of("000000010000000000000003"));
+        try (Api api = Api.start()) {
+            api.node.snapshot =
+                    Nodes.leader()
+                            .withCondition(
+                                    new NodeSnapshot.Condition(
+                                            volumes,
+                                            0,
+                                            Optional.empty(),
+                                            Optional.empty(),
+                                            List.of()));
+            assertThat(api.get("/metrics").body())
+                    .containsPattern("kumki_archiver_stuck\\{.*} 1.0");
+            assertThat(api.get("/patroni").body())
+                    .contains("\"archiver_stuck\": \"000000010000000000000003\"");
         }
     }
 
@@ -172,11 +210,11 @@ class MetricsTest {
         assertThat(write(Nodes.leader()).lines())
                 .contains(
                         "# TYPE kumki_failover_phase_seconds histogram",
-                        "kumki_failover_phase_seconds_bucket{scope=\"demo\",name=\"n1\",phase=\"writable\",le=\"0.01\"} 1",
-                        "kumki_failover_phase_seconds_bucket{scope=\"demo\",name=\"n1\",phase=\"writable\",le=\"1.0\"} 2",
-                        "kumki_failover_phase_seconds_bucket{scope=\"demo\",name=\"n1\",phase=\"writable\",le=\"+Inf\"} 3",
-                        "kumki_failover_phase_seconds_sum{scope=\"demo\",name=\"n1\",phase=\"writable\"} 2.510000000",
-                        "kumki_failover_phase_seconds_count{scope=\"demo\",name=\"n1\",phase=\"writable\"} 3");
+                        "kumki_failover_phase_seconds_bucket{name=\"n1\",phase=\"writable\",scope=\"demo\",le=\"0.1\"} 1",
+                        "kumki_failover_phase_seconds_bucket{name=\"n1\",phase=\"writable\",scope=\"demo\",le=\"1.0\"} 2",
+                        "kumki_failover_phase_seconds_bucket{name=\"n1\",phase=\"writable\",scope=\"demo\",le=\"+Inf\"} 3",
+                        "kumki_failover_phase_seconds_sum{name=\"n1\",phase=\"writable\",scope=\"demo\"} 2.51",
+                        "kumki_failover_phase_seconds_count{name=\"n1\",phase=\"writable\",scope=\"demo\"} 3");
     }
 
     @Test
@@ -190,19 +228,19 @@ class MetricsTest {
                                         500,
                                         java.util.OptionalLong.of(2000),
                                         7));
-        String labels = "{scope=\"demo\",name=\"n2\",method=\"basebackup\",source=\"n1\"} ";
+        String labels = "{method=\"basebackup\",name=\"n2\",scope=\"demo\",source=\"n1\"} ";
         assertThat(write(copying).lines())
                 .contains(
-                        "kumki_clone_bytes" + labels + "500",
-                        "kumki_clone_total_bytes" + labels + "2000",
-                        "kumki_clone_running_seconds" + labels + "7");
+                        "kumki_clone_bytes" + labels + "500.0",
+                        "kumki_clone_total_bytes" + labels + "2000.0",
+                        "kumki_clone_running_seconds" + labels + "7.0");
         assertThat(write(Nodes.standby())).doesNotContain("kumki_clone_");
     }
 
     /** The rules of OpenMetrics 1.0 that a scraper insists on. */
     @Test
     void openMetricsIsWellFormed() {
-        String text = write(Nodes.leader(), MetricsText.Format.OPENMETRICS);
+        String text = write(Nodes.leader(), MetricsFormat.OPENMETRICS);
         assertThat(text).endsWith("\n# EOF\n");
         java.util.Map<String, String> types = new java.util.LinkedHashMap<>();
         String family = "";
@@ -258,16 +296,18 @@ class MetricsTest {
         }
     }
 
-    private static String write(NodeSnapshot node) {
-        return write(node, MetricsText.Format.PROMETHEUS);
+    static String write(NodeSnapshot node) {
+        return write(node, MetricsFormat.PROMETHEUS);
     }
 
-    private static String write(NodeSnapshot node, MetricsText.Format format) {
-        return Metrics.write(
-                        new Probes(node, System.nanoTime()),
-                        new FakeNode().loopMetrics(),
-                        new RestMeter(),
-                        format)
+    private static String write(NodeSnapshot node, MetricsFormat format) {
+        FakeNode fake = new FakeNode();
+        fake.snapshot = node;
+        MetricsRegistry registry = new RestMeter(fake).registry();
+        for (int millis : new int[] {10, 500, 2_000}) {
+            fake.timings.failoverPhase("writable").record(Duration.ofMillis(millis));
+        }
+        return registry.scrape(new Probes(node, System.nanoTime()), fake.loopMetrics(), format)
                 .toString();
     }
 }

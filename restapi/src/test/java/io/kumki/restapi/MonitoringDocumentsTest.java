@@ -141,13 +141,7 @@ class MonitoringDocumentsTest {
                                         Optional.empty(),
                                         Optional.empty(),
                                         List.of()));
-        String text =
-                Metrics.write(
-                                new Probes(full, System.nanoTime()),
-                                new FakeNode().loopMetrics(),
-                                new RestMeter(),
-                                MetricsText.Format.PROMETHEUS)
-                        .toString();
+        String text = MetricsTest.write(full);
         Set<String> names = new TreeSet<>();
         text.lines()
                 .forEach(line -> {

@@ -66,7 +66,7 @@ class OpenApiTest {
         Vertx vertx = Vertx.vertx();
         try {
             FakeNode node = new FakeNode();
-            RestMeter meter = new RestMeter();
+            RestMeter meter = new RestMeter(node);
             InstantSource clock = InstantSource.system();
             return new Endpoints(
                             vertx,

@@ -2,16 +2,15 @@ package io.kumki.agent.node;
 
 import io.kumki.dcs.cluster.Leadership;
 import io.kumki.dcs.cluster.MemberName;
-import io.kumki.restapi.Histogram;
 import io.kumki.restapi.LoopMetrics;
 import io.kumki.restapi.LoopTimings;
 import io.kumki.restapi.WatchdogMetrics;
+import io.micrometer.core.instrument.Timer;
 import io.vertx.core.Future;
-import java.util.Collections;
+import java.time.Duration;
 import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.SortedMap;
-import java.util.TreeMap;
 import java.util.concurrent.atomic.AtomicLong;
 
 /**
@@ -32,17 +31,13 @@ final class LoopMeter {
 
     private final LoopClock clock;
     private final MemberName me;
-    private final Histogram turns = Histogram.ofSeconds(0.005, 0.02, 0.1, 0.5, 1, 2, 5, 10, 30);
-    private final Histogram leaseBudget = Histogram.ofSeconds(1, 2, 5, 8, 10, 15, 20, 25, 30, 60);
-    private final Histogram lag = Histogram.ofSeconds(0.001, 0.005, 0.01, 0.05, 0.1, 0.5, 1, 5);
-    private final SortedMap<String, Histogram> store = new TreeMap<>();
-    private final SortedMap<String, Histogram> phases = new TreeMap<>();
+    private final LoopTimings timings = new LoopTimings();
 
     private final AtomicLong turnCount = new AtomicLong();
     private final AtomicLong storeFailures = new AtomicLong();
     private volatile long lastTurnNanos;
     private volatile OptionalLong leaseLeftAtRenewal = OptionalLong.empty();
-    private volatile OptionalLong renewedNanos = OptionalLong.empty();
+
     private OptionalLong ledNanos = OptionalLong.empty();
     private OptionalLong vacantNanos = OptionalLong.empty();
     private boolean elected;
@@ -51,20 +46,12 @@ final class LoopMeter {
     LoopMeter(LoopClock clock, MemberName me) {
         this.clock = clock;
         this.me = me;
-        for (String request : new String[] {"read", "renew"}) {
-            store.put(
-                    request,
-                    Histogram.ofSeconds(0.005, 0.01, 0.025, 0.05, 0.1, 0.25, 0.5, 1, 2.5, 5, 10));
-        }
-        for (String phase : new String[] {DETECTED, ELECTED, PROMOTED, WRITABLE}) {
-            phases.put(phase, Histogram.ofSeconds(0.1, 0.25, 0.5, 1, 2, 3, 5, 10, 20, 30, 60));
-        }
     }
 
     void turned(long nanos) {
         turnCount.incrementAndGet();
         lastTurnNanos = nanos;
-        turns.record(nanos);
+        record(timings.turns(), nanos);
     }
 
     void storeFailed() {
@@ -74,30 +61,27 @@ final class LoopMeter {
     /** Measures a request to the store until its answer, or until it isn't waited for any more. */
     <T> Future<T> timed(String request, Future<T> answer) {
         long sent = clock.nanos();
-        return answer.onComplete(_ -> times(store, request).record(clock.nanos() - sent));
+        return answer.onComplete(_ -> record(timings.storeRequest(request), clock.nanos() - sent));
     }
 
-    private static Histogram times(SortedMap<String, Histogram> histograms, String name) {
-        Histogram histogram = histograms.get(name);
-        if (histogram == null) {
-            throw new IllegalStateException("no such measurement: " + name);
-        }
-        return histogram;
+    /** Counts a negative duration as zero, because Micrometer would drop it. */
+    private static void record(Timer timer, long nanos) {
+        timer.record(Duration.ofNanos(Math.max(0, nanos)));
     }
 
     /** A leader is about to renew, with so much of its lease left. */
     void renews(long leaseLeftNanos) {
         leaseLeftAtRenewal = OptionalLong.of(leaseLeftNanos);
-        leaseBudget.record(leaseLeftNanos);
+        record(timings.leaseBudget(), leaseLeftNanos);
     }
 
     /** When the last good renewal was sent. */
     void renewed(OptionalLong sentNanos) {
-        renewedNanos = sentNanos;
+        timings.renewed(sentNanos);
     }
 
     void lagged(long nanos) {
-        lag.record(nanos);
+        record(timings.lag(), nanos);
     }
 
     /** The store has told who leads. */
@@ -122,7 +106,7 @@ final class LoopMeter {
         }
         if (vacantNanos.isEmpty() && ledNanos.isPresent()) {
             vacantNanos = OptionalLong.of(clock.nanos());
-            times(phases, DETECTED).record(clock.nanos() - ledNanos.getAsLong());
+            record(timings.failoverPhase(DETECTED), clock.nanos() - ledNanos.getAsLong());
         }
     }
 
@@ -152,7 +136,7 @@ final class LoopMeter {
     }
 
     private void reached(String phase) {
-        times(phases, phase).record(clock.nanos() - vacantNanos.orElseThrow());
+        record(timings.failoverPhase(phase), clock.nanos() - vacantNanos.orElseThrow());
     }
 
     private void over() {
@@ -177,19 +161,6 @@ final class LoopMeter {
     }
 
     LoopTimings timings() {
-        return new LoopTimings(
-                turns.snapshot(),
-                snapshots(store),
-                leaseBudget.snapshot(),
-                snapshots(phases),
-                lag.snapshot(),
-                renewedNanos);
-    }
-
-    private static SortedMap<String, Histogram.Snapshot> snapshots(
-            SortedMap<String, Histogram> histograms) {
-        SortedMap<String, Histogram.Snapshot> snapshots = new TreeMap<>();
-        histograms.forEach((name, histogram) -> snapshots.put(name, histogram.snapshot()));
-        return Collections.unmodifiableSortedMap(snapshots);
+        return timings;
     }
 }

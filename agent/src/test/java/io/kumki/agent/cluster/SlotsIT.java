@@ -299,7 +299,7 @@ class SlotsIT {
                                                                             "kumki_slot_failover_ready{")
                                                                     && line.endsWith(
                                                                             "slot=\"" + slot
-                                                                                    + "\"} 1"))
+                                                                                    + "\"} 1.0"))
                                             && standby.json("/patroni")
                                                     .path("logical_slots_ready")
                                                     .path(slot)

@@ -312,7 +312,7 @@ final class TestNode {
                 .body()
                 .lines()
                 .filter(line -> line.startsWith("kumki_loop_turns_total{"))
-                .mapToLong(line -> Long.parseLong(line.substring(line.indexOf(' ') + 1)))
+                .mapToLong(line -> (long) Double.parseDouble(line.substring(line.indexOf(' ') + 1)))
                 .sum();
     }
 

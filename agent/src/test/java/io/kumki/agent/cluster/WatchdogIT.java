@@ -43,7 +43,7 @@ class WatchdogIT {
             await(cluster, "keep-alives", () -> oldPipe.keepAlives() >= before + 2);
             assertThat(body(old, "/metrics"))
                     .contains("kumki_watchdog_timeout_seconds")
-                    .containsPattern("kumki_watchdog_armed\\{[^}]*} 1\n");
+                    .containsPattern("kumki_watchdog_armed\\{[^}]*} 1.0\n");
 
             old.send("PATCH", "/config", "{\"pause\": true}");
             await(cluster, "pause to disarm", oldPipe::disarmed);

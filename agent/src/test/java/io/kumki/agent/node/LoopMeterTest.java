@@ -4,11 +4,13 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.kumki.dcs.cluster.Leadership;
 import io.kumki.dcs.cluster.MemberName;
-import io.kumki.restapi.Histogram;
+import io.micrometer.core.instrument.Timer;
+import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
 import io.vertx.core.Promise;
 import java.time.Duration;
 import java.time.Instant;
-import java.util.Objects;
+import java.util.concurrent.TimeUnit;
+import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
 class LoopMeterTest {
@@ -19,6 +21,12 @@ class LoopMeterTest {
 
     private final StoppedClock clock = new StoppedClock();
     private final LoopMeter meter = new LoopMeter(clock, ME);
+    private final SimpleMeterRegistry registry = new SimpleMeterRegistry();
+
+    @BeforeEach
+    void bind() {
+        meter.timings().bindTo(registry);
+    }
 
     @Test
     void aWonFailoverIsMeasuredPhaseByPhase() {
@@ -41,7 +49,9 @@ class LoopMeterTest {
         assertThat(millis("elected")).isEqualTo(200);
         assertThat(millis("promoted")).isEqualTo(500);
         assertThat(millis("writable")).isEqualTo(600);
-        assertThat(meter.timings().failoverPhases().values()).allMatch(phase -> phase.count() == 1);
+        assertThat(registry.get("kumki.failover.phase").timers())
+                .hasSize(4)
+                .allMatch(phase -> phase.count() == 1);
     }
 
     @Test
@@ -62,7 +72,9 @@ class LoopMeterTest {
         meter.saw(MINE);
         meter.writable();
         meter.saw(MINE);
-        assertThat(meter.timings().failoverPhases().values()).allMatch(phase -> phase.count() == 0);
+        assertThat(registry.get("kumki.failover.phase").timers())
+                .hasSize(4)
+                .allMatch(phase -> phase.count() == 0);
     }
 
     @Test
@@ -71,10 +83,9 @@ class LoopMeterTest {
         meter.timed("read", read.future());
         after(30);
         read.fail("no answer");
-        Histogram.Snapshot reads =
-                Objects.requireNonNull(meter.timings().storeRequests().get("read"));
+        Timer reads = meter.timings().storeRequest("read");
         assertThat(reads.count()).isEqualTo(1);
-        assertThat(reads.sumNanos()).isEqualTo(30_000_000);
+        assertThat(reads.totalTime(TimeUnit.NANOSECONDS)).isEqualTo(30_000_000);
     }
 
     @Test
@@ -85,15 +96,15 @@ class LoopMeterTest {
         lag.end();
         clock.due.run();
         assertThat(meter.timings().lag().count()).isEqualTo(1);
-        assertThat(meter.timings().lag().sumNanos()).isEqualTo(7_000_000);
+        assertThat(meter.timings().lag().totalTime(TimeUnit.NANOSECONDS)).isEqualTo(7_000_000);
     }
 
-    private Histogram.Snapshot phase(String name) {
-        return java.util.Objects.requireNonNull(meter.timings().failoverPhases().get(name));
+    private Timer phase(String name) {
+        return meter.timings().failoverPhase(name);
     }
 
     private long millis(String name) {
-        return phase(name).sumNanos() / 1_000_000;
+        return (long) phase(name).totalTime(TimeUnit.MILLISECONDS);
     }
 
     private void after(long millis) {
@@ -115,7 +126,7 @@ class LoopMeterTest {
         }
 
         @Override
-        public Timer schedule(Duration delay, Runnable task) {
+        public LoopClock.Timer schedule(Duration delay, Runnable task) {
             due = task;
             return () -> {};
         }

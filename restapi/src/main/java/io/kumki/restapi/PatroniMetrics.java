@@ -4,17 +4,19 @@ import io.kumki.dcs.cluster.ClusterSettings.SynchronousMode;
 import io.kumki.dcs.cluster.Lsn;
 import io.kumki.dcs.cluster.MemberName;
 import io.kumki.restapi.NodeSnapshot.Wal;
-import io.vertx.core.buffer.Buffer;
 import java.math.BigDecimal;
 import java.time.OffsetDateTime;
 import java.util.List;
 import java.util.Optional;
 
 /**
- * The text of {@code GET /metrics}: the contract's {@code patroni_*} with their exact labels and
- * order, then our own {@code kumki_*}.
+ * Writes the {@code patroni_*} metrics exactly as Patroni does, because scripts match these lines.
+ *
+ * <p>Micrometer's registry can't write them. It sorts metrics and labels ({@code scope} must come
+ * before {@code name}), appends {@code _total} to the three WAL counters, and writes the version
+ * {@code 040104} as {@code 40104.0}.
  */
-final class Metrics {
+final class PatroniMetrics {
 
     private static final List<String> STATES =
             List.of(
@@ -40,67 +42,64 @@ final class Metrics {
                     + " 8=start_failed, 9=restarting, 10=restart_failed, 11=stopping, 12=stopped,"
                     + " 13=stop_failed, 14=crashed";
 
-    private final MetricsText text;
+    private final StringBuilder lines = new StringBuilder(6 << 10);
+    private final MetricsFormat format;
+    private final String labels;
 
-    private Metrics(MetricsText text) {
-        this.text = text;
+    private PatroniMetrics(NodeSnapshot node, MetricsFormat format) {
+        this.format = format;
+        this.labels =
+                "{scope=\"" + escaped(node.scope()) + "\",name=\"" + escaped(node.name()) + "\"} ";
     }
 
-    static Buffer write(
-            Probes probes, LoopMetrics loop, RestMeter rest, MetricsText.Format format) {
-        MetricsText text = new MetricsText(format, probes.node().scope(), probes.node().name());
-        Metrics metrics = new Metrics(text);
+    static String write(Probes probes, MetricsFormat format) {
+        PatroniMetrics metrics = new PatroniMetrics(probes.node(), format);
         metrics.server(probes);
         metrics.cluster(probes);
-        OwnMetrics.write(text, probes, loop, rest);
-        return text.end();
+        return metrics.lines.toString();
     }
 
     private void server(Probes probes) {
         NodeSnapshot.ServerStatus server = probes.node().server();
         Optional<NodeSnapshot.Answer> answer = server.answer();
-        text.gauge("patroni_version", "Version of the agent as one number", Versions.WIRE_NUMBER);
-        text.flag("patroni_postgres_running", "Whether the server is up", probes.running());
-        text.gauge(
+        gauge("patroni_version", "Version of the agent as one number", Versions.WIRE_NUMBER);
+        flag("patroni_postgres_running", "Whether the server is up", probes.running());
+        gauge(
                 "patroni_postmaster_start_time",
                 "When the server was started, seconds since the epoch",
                 seconds(answer.map(NodeSnapshot.Answer::postmasterStartTime)));
-        text.flag(
-                "patroni_primary", "Whether this node is primary", server.role().equals("primary"));
+        flag("patroni_primary", "Whether this node is primary", server.role().equals("primary"));
         position(
                 "patroni_xlog_location",
                 "WAL position of a primary in bytes",
                 answer.map(NodeSnapshot.Answer::wal)
                         .map(wal -> wal instanceof Wal.Primary(Lsn lsn) ? lsn.bytes() : 0L));
-        text.flag(
+        flag(
                 "patroni_standby_leader",
                 "Whether this node leads a standby cluster",
                 server.role().equals("standby_leader"));
-        text.flag(
-                "patroni_replica",
-                "Whether this node is a standby",
-                server.role().equals("replica"));
-        text.flag(
+        flag("patroni_replica", "Whether this node is a standby", server.role().equals("replica"));
+        flag(
                 "patroni_sync_standby",
                 "Whether this node is a synchronous standby",
                 probes.synchronous(SynchronousMode.ON));
-        text.flag(
+        flag(
                 "patroni_quorum_standby",
                 "Whether this node is a quorum standby",
                 probes.synchronous(SynchronousMode.QUORUM));
         standby(probes.standby());
         if (answer.isPresent()) {
             Optional<String> state = probes.replicationState();
-            text.flag(
+            flag(
                     "patroni_postgres_streaming",
                     "Whether WAL arrives by streaming",
                     state.equals(Optional.of("streaming")));
-            text.flag(
+            flag(
                     "patroni_postgres_in_archive_recovery",
                     "Whether WAL arrives from the archive",
                     state.equals(Optional.of("in archive recovery")));
         }
-        text.gauge(
+        gauge(
                 "patroni_postgres_server_version",
                 "Version of the server",
                 answer.map(NodeSnapshot.Answer::serverVersion).orElse(0).toString());
@@ -115,11 +114,11 @@ final class Metrics {
                 "patroni_xlog_replayed_location",
                 "WAL position replayed by a standby in bytes",
                 standby.flatMap(Wal.Standby::replayed).map(Lsn::bytes));
-        text.gauge(
+        gauge(
                 "patroni_xlog_replayed_timestamp",
                 "Time of the last replayed transaction, seconds since the epoch",
                 seconds(standby.flatMap(Wal.Standby::replayedTimestamp)));
-        text.flag(
+        flag(
                 "patroni_xlog_paused",
                 "Whether replay is paused",
                 standby.map(Wal.Standby::paused).orElse(false));
@@ -127,53 +126,76 @@ final class Metrics {
 
     private void cluster(Probes probes) {
         NodeSnapshot node = probes.node();
-        text.flag(
+        flag(
                 "patroni_cluster_unlocked",
-                "Whether nobody holds the leader key",
+                "Whether no member holds the leader key",
                 probes.cluster().flatMap(view -> view.leader()).isEmpty());
-        text.flag(
+        flag(
                 "patroni_failsafe_mode_is_active",
-                "Whether failsafe mode is in action",
+                "Whether failsafe mode is active",
                 probes.failsafeActive());
-        text.flag(
+        flag(
                 "patroni_failsafe_mode_enabled",
                 "Whether failsafe mode is configured",
                 node.settings().failsafeMode());
-        text.flag(
+        flag(
                 "patroni_failsafe_member",
-                "Whether this node is one of those that are asked in failsafe mode",
+                "Whether this node is listed in the failsafe key",
                 probes.node()
                         .cluster()
                         .flatMap(cached -> cached.view().failsafe())
                         .filter(members -> members.containsKey(new MemberName(node.name())))
                         .isPresent());
-        text.gauge(
+        gauge(
                 "patroni_postgres_timeline",
                 "Timeline of the server",
                 node.server().answer().map(NodeSnapshot.Answer::timeline).orElse(0).toString());
-        text.gauge(
+        gauge(
                 "patroni_dcs_last_seen",
-                "Last contact with the store, seconds since the epoch",
+                "Last contact with etcd, seconds since the epoch",
                 Long.toString(probes.dcsLastSeenSeconds()));
-        text.flag(
+        flag(
                 "patroni_pending_restart",
                 "Whether the server needs a restart",
                 !node.server().pendingRestart().isEmpty());
-        text.flag(
+        flag(
                 "patroni_is_paused",
                 "Whether the cluster is in maintenance mode",
                 node.settings().pause());
-        text.head("patroni_postgres_state", "gauge", "State of the server as number", STATE_NAMES);
-        text.sample("patroni_postgres_state", "", STATES.indexOf(node.server().state()) + "");
-        text.gauge(
+        // OpenMetrics allows no comment lines
+        String legend = format == MetricsFormat.PROMETHEUS ? "\n# " + STATE_NAMES : "";
+        gauge(
+                "patroni_postgres_state",
+                "State of the server as a number" + legend,
+                Integer.toString(STATES.indexOf(node.server().state())));
+        gauge(
                 "patroni_failover_priority",
-                "Whether this node may lead, and how much it is preferred; 0: it may not",
+                "Priority of this node in a failover, 0 if it must not lead",
                 Integer.toString(node.tags().failoverPriority()));
     }
 
-    /** Named a counter, without the ending that counters have now. */
+    /** OpenMetrics allows no counter whose name lacks {@code _total}. */
     private void position(String name, String help, Optional<Long> value) {
-        text.counter(name, help, value.orElse(0L));
+        String type = format == MetricsFormat.PROMETHEUS ? "counter" : "unknown";
+        metric(name, type, help, value.orElse(0L).toString());
+    }
+
+    private void flag(String name, String help, boolean value) {
+        gauge(name, help, value ? "1" : "0");
+    }
+
+    private void gauge(String name, String help, String value) {
+        metric(name, "gauge", help, value);
+    }
+
+    private void metric(String name, String type, String help, String value) {
+        lines.append("# HELP ").append(name).append(' ').append(help).append('\n');
+        lines.append("# TYPE ").append(name).append(' ').append(type).append('\n');
+        lines.append(name).append(labels).append(value).append('\n');
+    }
+
+    private static String escaped(String label) {
+        return label.replace("\\", "\\\\").replace("\"", "\\\"").replace("\n", "\\n");
     }
 
     private static String seconds(Optional<OffsetDateTime> time) {
