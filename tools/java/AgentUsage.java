@@ -1,0 +1,33 @@
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+
+/** What a node's agent uses of the machine, read from /proc. */
+record AgentUsage(LocalCluster.Node node) {
+
+    /** A field of smaps_rollup, such as {@code Pss}. */
+    double megabytes(String field) throws IOException {
+        for (String line : Files.readAllLines(proc("smaps_rollup"))) {
+            if (line.startsWith(field + ":")) {
+                return Long.parseLong(line.replaceAll("[^0-9]", "")) / 1024.0;
+            }
+        }
+        throw new IOException(proc("smaps_rollup") + " has no field " + field);
+    }
+
+    long threads() throws IOException {
+        try (var tasks = Files.list(proc("task"))) {
+            return tasks.count();
+        }
+    }
+
+    double cpuSeconds() throws IOException {
+        String stat = Files.readString(proc("stat"));
+        String[] fields = stat.substring(stat.lastIndexOf(')') + 2).split(" ");
+        return (Long.parseLong(fields[11]) + Long.parseLong(fields[12])) / 100.0;
+    }
+
+    private Path proc(String file) {
+        return Path.of("/proc/" + node.agent()[0].pid() + "/" + file);
+    }
+}
