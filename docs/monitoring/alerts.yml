@@ -140,6 +140,13 @@ groups:
         annotations:
           summary: "{{ $labels.name }} can't archive WAL, so its WAL volume is filling up"
           action: "Look for failures of archive_command in PostgreSQL's log."
+      - alert: KumkiCitusUnhealthy
+        expr: kumki_citus_groups_without_primary + kumki_citus_groups_unregistered + kumki_citus_problems > 0
+        for: 1m
+        labels: {severity: critical}
+        annotations:
+          summary: "{{ $labels.name }} reports an unhealthy Citus group, so distributed queries may fail"
+          action: "GET /citus on that member names the group and the problem."
       - alert: KumkiCrashLoop
         expr: kumki_primary_crashes >= 2
         labels: {severity: critical}

@@ -1,6 +1,5 @@
 package io.kumki.restapi;
 
-import io.kumki.dcs.cluster.ClusterView;
 import io.vertx.core.Future;
 import io.vertx.core.Vertx;
 import io.vertx.core.http.HttpServerRequest;
@@ -42,7 +41,7 @@ record Access(RestConfig config, Networks networks) {
 
     /** The refusal, if there is one. */
     Future<Optional<Answer>> check(
-            Vertx vertx, HttpServerRequest request, Members members, Optional<ClusterView> view) {
+            Vertx vertx, HttpServerRequest request, Members members, Probes probes) {
         Optional<Answer> foreign = Origins.check(request, config);
         if (foreign.isPresent()) {
             return Future.succeededFuture(foreign);
@@ -60,7 +59,7 @@ record Access(RestConfig config, Networks networks) {
         if (!withMembers) {
             return Future.succeededFuture(Optional.of(DENIED));
         }
-        List<String> hosts = view.map(Access::memberHosts).orElse(List.of());
+        List<String> hosts = memberHosts(probes);
         return vertx.executeBlocking(anyIs(hosts, client))
                 .map(known ->
                         Boolean.TRUE.equals(known)
@@ -86,10 +85,11 @@ record Access(RestConfig config, Networks networks) {
         };
     }
 
-    private static List<String> memberHosts(ClusterView view) {
-        return view.members().values().stream()
+    private static List<String> memberHosts(Probes probes) {
+        return probes.allMembers()
                 .flatMap(member -> member.addresses().apiUrl().stream())
                 .flatMap(url -> host(url).stream())
+                .distinct()
                 .toList();
     }
 

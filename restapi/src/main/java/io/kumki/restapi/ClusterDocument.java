@@ -37,10 +37,12 @@ final class ClusterDocument {
     }
 
     static Map<String, @Nullable Object> of(
-            ClusterView view, ClusterSettings settings, String scope) {
-        ClusterDocument document = new ClusterDocument(view, settings);
+            ClusterView view,
+            ClusterSettings settings,
+            String scope,
+            Optional<Integer> citusGroup) {
         Map<String, @Nullable Object> fields = new LinkedHashMap<>();
-        fields.put("members", view.members().values().stream().map(document::member).toList());
+        fields.put("members", members(view, settings, citusGroup));
         fields.put("scope", scope);
         if (settings.pause()) {
             fields.put("pause", true);
@@ -50,6 +52,18 @@ final class ClusterDocument {
                 .filter(_ -> request.present())
                 .ifPresent(at -> fields.put("scheduled_switchover", scheduled(request, at)));
         return fields;
+    }
+
+    static List<Object> members(
+            ClusterView view, ClusterSettings settings, Optional<Integer> citusGroup) {
+        ClusterDocument document = new ClusterDocument(view, settings);
+        List<Object> members = new ArrayList<>();
+        for (Member member : view.members().values()) {
+            Map<String, @Nullable Object> fields = document.member(member);
+            citusGroup.ifPresent(group -> fields.put("group", group));
+            members.add(fields);
+        }
+        return members;
     }
 
     /** The members without what changes all the time: their positions. */

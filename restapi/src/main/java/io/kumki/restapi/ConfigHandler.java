@@ -40,7 +40,7 @@ final class ConfigHandler {
     }
 
     Future<Answer> get(Endpoint.Call call) {
-        Optional<ClusterView> cached = new Probes(view.snapshot(), view.nowNanos()).cluster();
+        Optional<ClusterView> cached = Probes.of(view).cluster();
         return cached.map(Future::succeededFuture)
                 .orElseGet(control::readCluster)
                 .map(cluster ->

@@ -61,7 +61,7 @@ record Endpoint(
         return new Endpoint(Protection.PROTECTED, body, Load.COUNTED, Optional::empty, handler);
     }
 
-    /** Done at once, so it needs no place among those that wait. */
+    /** Never refused because of load. */
     Endpoint uncounted() {
         return new Endpoint(protection, body, Load.MEMORY, before, handler);
     }

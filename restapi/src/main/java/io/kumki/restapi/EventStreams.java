@@ -194,7 +194,7 @@ final class EventStreams {
      */
     private void reset(Subscriber subscriber, String reason) {
         subscriber.seen = journal.last();
-        Probes probes = new Probes(view.snapshot(), view.nowNanos());
+        Probes probes = Probes.of(view);
         NodeSnapshot node = probes.node();
         Map<String, @Nullable Object> fields = new LinkedHashMap<>();
         fields.put("reason", reason);
@@ -202,7 +202,12 @@ final class EventStreams {
         fields.put(
                 "cluster",
                 probes.cluster()
-                        .map(cluster -> ClusterDocument.of(cluster, node.settings(), node.scope()))
+                        .map(cluster ->
+                                ClusterDocument.of(
+                                        cluster,
+                                        node.settings(),
+                                        node.scope(),
+                                        probes.citus().map(CitusStatus::group)))
                         .orElse(null));
         write(subscriber, journal.text(subscriber.seen, clock.instant(), "reset", fields));
     }

@@ -32,22 +32,28 @@ final class HealthHandler {
             return Future.succeededFuture(now);
         }
         return waiters.await(position.get(), request.response())
-                .map(reached -> reached ? current(request) : answer(request, probes(), 503));
+                .map(reached -> reached ? current(request) : answer(request, Probes.of(view), 503));
     }
 
     private Answer current(HttpServerRequest request) {
-        Probes probes = probes();
+        Probes probes = Probes.of(view);
+        if (probes.citus().isPresent() && pathOf(request).equals("/citus")) {
+            return citus(request, probes.citus().get(), probes.node());
+        }
         boolean healthy = probes.healthy(pathOf(request), Query.parse(queryOf(request)));
         return answer(request, probes, healthy ? 200 : 503);
+    }
+
+    private static Answer citus(HttpServerRequest request, CitusStatus citus, NodeSnapshot node) {
+        int status = CitusDocument.healthy(citus) ? 200 : 503;
+        return request.method().equals(HttpMethod.GET)
+                ? Answer.json(status, CitusDocument.of(citus, node.settings()))
+                : new Answer.Bare(status);
     }
 
     private Answer answer(HttpServerRequest request, Probes probes, int status) {
         return request.method().equals(HttpMethod.GET)
                 ? Answer.json(status, body.of(probes))
                 : new Answer.Bare(status);
-    }
-
-    private Probes probes() {
-        return new Probes(view.snapshot(), view.nowNanos());
     }
 }

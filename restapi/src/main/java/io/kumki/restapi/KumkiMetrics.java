@@ -25,6 +25,7 @@ final class KumkiMetrics {
             slots(probes, loop);
             loop.watchdog().ifPresent(this::watchdog);
             condition(probes.node().condition());
+            probes.citus().ifPresent(this::citus);
             jvm();
         });
     }
@@ -134,6 +135,26 @@ final class KumkiMetrics {
                         .map(time -> (double) time.toSeconds())
                         .orElse(Double.POSITIVE_INFINITY),
                 tags);
+    }
+
+    private void citus(CitusStatus citus) {
+        boolean heldBack = citus.registration().filter(r -> r.heldBack().isPresent()).isPresent();
+        meters.gauge(
+                "kumki_citus_group", "This node's group, 0 for the coordinator", citus.group());
+        meters.gauge("kumki_citus_groups", "Groups that this node sees", citus.groups().size());
+        meters.gauge(
+                "kumki_citus_groups_without_primary",
+                "Groups without a running primary",
+                CitusDocument.groupsWithoutPrimary(citus));
+        meters.gauge(
+                "kumki_citus_groups_unregistered",
+                "Groups whose running primary isn't in pg_dist_node",
+                CitusDocument.unregisteredGroups(citus));
+        meters.gauge(
+                "kumki_citus_held_back",
+                "1 while queries wait for a group's new primary",
+                heldBack ? 1 : 0);
+        meters.gauge("kumki_citus_problems", "Problems listed by /citus", citus.problems().size());
     }
 
     private void watchdog(WatchdogMetrics watchdog) {

@@ -16,7 +16,7 @@ import java.util.SortedMap;
 import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
-/** The other commands to this node: reinitialize, reload, failsafe, and those without effect. */
+/** The other commands to this node: reinitialize, reload, failsafe, and Citus events. */
 final class NodeHandler {
 
     private final NodeView view;
@@ -56,9 +56,12 @@ final class NodeHandler {
         return Future.succeededFuture(Answer.text(202, "shutdown scheduled"));
     }
 
-    /** {@code /citus} and {@code /mpp}: taken, without effect until we know groups. */
-    Future<Answer> group(Endpoint.Call call) {
-        return Future.succeededFuture(Answer.text(200, "OK"));
+    /** {@code /citus} and {@code /mpp}. Like Patroni, it also answers an unknown event with OK. */
+    Future<Answer> citusEvent(Endpoint.Call call) {
+        return CitusEvent.parse(call.body())
+                .map(control::citusEvent)
+                .orElseGet(Future::succeededFuture)
+                .map(_ -> Answer.text(200, "OK"));
     }
 
     Future<Answer> failsafeMembers(Endpoint.Call call) {

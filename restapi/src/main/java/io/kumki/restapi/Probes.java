@@ -4,6 +4,7 @@ import io.kumki.dcs.cluster.ClusterSettings.SynchronousMode;
 import io.kumki.dcs.cluster.ClusterView;
 import io.kumki.dcs.cluster.LenientValues;
 import io.kumki.dcs.cluster.Lsn;
+import io.kumki.dcs.cluster.Member;
 import io.kumki.dcs.cluster.MemberName;
 import io.kumki.restapi.NodeSnapshot.Wal;
 import java.time.Duration;
@@ -15,6 +16,7 @@ import java.util.OptionalLong;
 import java.util.Set;
 import java.util.SortedMap;
 import java.util.TreeMap;
+import java.util.stream.Stream;
 
 /**
  * What this node says to health checks at one moment: pure, from memory.
@@ -24,7 +26,16 @@ import java.util.TreeMap;
  *
  * @param nowNanos monotonic
  */
-record Probes(NodeSnapshot node, long nowNanos) {
+record Probes(NodeSnapshot node, long nowNanos, Optional<CitusStatus> citus) {
+
+    /** Of a node without Citus. */
+    Probes(NodeSnapshot node, long nowNanos) {
+        this(node, nowNanos, Optional.empty());
+    }
+
+    static Probes of(NodeView view) {
+        return new Probes(view.snapshot(), view.nowNanos(), view.citus());
+    }
 
     /** The health checks by the names that are documented; other paths may count as one of them. */
     static final List<String> CHECKS =
@@ -52,7 +63,12 @@ record Probes(NodeSnapshot node, long nowNanos) {
             Set.of("/sync", "/synchronous", "/quorum", "/async", "/asynchronous");
 
     /** What an answer was made from; the same moment gives the same answer, but for times left. */
-    record Moment(NodeSnapshot node, boolean clusterKnown, boolean failsafe, boolean leads) {
+    record Moment(
+            NodeSnapshot node,
+            boolean clusterKnown,
+            boolean failsafe,
+            boolean leads,
+            Optional<List<String>> citusProblems) {
 
         /**
          * A snapshot is published whole: another one is another object, and comparing all is slow.
@@ -62,12 +78,26 @@ record Probes(NodeSnapshot node, long nowNanos) {
             return node == probes.node
                     && clusterKnown == probes.cluster().isPresent()
                     && failsafe == probes.failsafeActive()
-                    && leads == probes.leads();
+                    && leads == probes.leads()
+                    && citusProblems.equals(probes.citus.map(CitusStatus::problems));
         }
     }
 
     Moment moment() {
-        return new Moment(node, cluster().isPresent(), failsafeActive(), leads());
+        return new Moment(
+                node,
+                cluster().isPresent(),
+                failsafeActive(),
+                leads(),
+                citus.map(CitusStatus::problems));
+    }
+
+    /** The members of this cluster, including those of the other Citus groups. */
+    Stream<Member> allMembers() {
+        return Stream.concat(
+                        cluster().stream(),
+                        citus.stream().flatMap(status -> status.groups().values().stream()))
+                .flatMap(view -> view.members().values().stream());
     }
 
     /** Logical slots that this leader can't serve, with the position their consumer confirmed. */

@@ -38,7 +38,7 @@ final class ReadHandler {
     }
 
     Probes probes() {
-        return new Probes(view.snapshot(), view.nowNanos());
+        return Probes.of(view);
     }
 
     /** Decides elections: observed anew while there is no leader. */
@@ -46,7 +46,7 @@ final class ReadHandler {
         boolean led = probes().cluster().flatMap(ClusterView::leader).isPresent();
         boolean recentIsEnough = led && call.query().get("fresh").isEmpty();
         return lookAtServer(recentIsEnough ? RECENT : Duration.ZERO)
-                .map(node -> new Probes(node, view.nowNanos()))
+                .map(node -> new Probes(node, view.nowNanos(), view.citus()))
                 .map(probes -> Answer.json(200, body.withLease(probes)));
     }
 
@@ -84,24 +84,23 @@ final class ReadHandler {
     }
 
     Future<Answer> cluster(Endpoint.Call call) {
-        NodeSnapshot node = view.snapshot();
         boolean withLease = call.query().get("lease").isPresent();
         return control.readCluster()
                 .compose(cluster ->
-                        (withLease
-                                        ? lease(cluster)
-                                        : Future.succeededFuture(Optional.<Lease>empty()))
-                                .map(lease -> {
-                                    Map<String, @Nullable Object> document =
-                                            ClusterDocument.of(
-                                                    cluster,
-                                                    cluster.config()
-                                                            .map(ClusterSettings::of)
-                                                            .orElse(node.settings()),
-                                                    node.scope());
-                                    lease.ifPresent(known -> document.put("lease", known.fields()));
-                                    return Answer.json(200, document);
-                                }));
+                        withLease
+                                ? lease(cluster).map(lease -> clusterAnswer(cluster, lease))
+                                : Future.succeededFuture(clusterAnswer(cluster, Optional.empty())));
+    }
+
+    private Answer clusterAnswer(ClusterView cluster, Optional<Lease> lease) {
+        NodeSnapshot node = view.snapshot();
+        ClusterSettings settings =
+                cluster.config().map(ClusterSettings::of).orElse(node.settings());
+        Map<String, @Nullable Object> document =
+                ClusterDocument.of(
+                        cluster, settings, node.scope(), view.citus().map(CitusStatus::group));
+        lease.ifPresent(known -> document.put("lease", known.fields()));
+        return Answer.json(200, document);
     }
 
     /** Only the leader knows; a member that isn't it asks. */

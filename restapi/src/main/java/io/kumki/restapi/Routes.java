@@ -122,8 +122,8 @@ final class Routes implements Handler<HttpServerRequest> {
                 endpoint.protection() == Endpoint.Protection.FAILSAFE
                         ? Access.Members.NEVER
                         : Access.Members.AS_CONFIGURED;
-        Probes probes = new Probes(view.snapshot(), view.nowNanos());
-        access.check(context.vertx(), context.request(), members, probes.cluster())
+
+        access.check(context.vertx(), context.request(), members, Probes.of(view))
                 .onComplete(refusal -> refuseOrContinue(context, refusal), context::fail);
     }
 

@@ -981,9 +981,38 @@ paths:
               schema: {type: string}
         default: {$ref: '#/components/responses/Refused'}
   /citus:
+    get:
+      tags: [health]
+      summary: 200 if every Citus group has a running, registered primary
+      responses:
+        '200':
+          description: healthy
+          content:
+            application/json:
+              schema: {$ref: '#/components/schemas/Citus'}
+        '503':
+          description: unhealthy, with the same body. A node without Citus sends its status document
+          content:
+            application/json:
+              schema: {type: object, additionalProperties: true}
+        default: {$ref: '#/components/responses/Refused'}
+    head:
+      tags: [health]
+      summary: 200 if every Citus group has a running, registered primary
+      responses:
+        '200': {$ref: '#/components/responses/Bare200'}
+        '503': {$ref: '#/components/responses/Bare503'}
+        default: {$ref: '#/components/responses/Refused'}
+    options:
+      tags: [health]
+      summary: 200 if every Citus group has a running, registered primary
+      responses:
+        '200': {$ref: '#/components/responses/Bare200'}
+        '503': {$ref: '#/components/responses/Bare503'}
+        default: {$ref: '#/components/responses/Refused'}
     post:
       tags: [members]
-      summary: Taken, without effect
+      summary: A Citus worker reports a change of its primary to the coordinator
       security: [{basic: []}, {}]
       requestBody:
         required: true
@@ -1002,16 +1031,11 @@ paths:
         '408': {$ref: '#/components/responses/SlowBody'}
         '411': {$ref: '#/components/responses/NoLength'}
         '413': {$ref: '#/components/responses/LargeBody'}
-        '503':
-          description: too many requests in progress
-          content:
-            text/html:
-              schema: {type: string}
         default: {$ref: '#/components/responses/Refused'}
   /mpp:
     post:
       tags: [members]
-      summary: Taken, without effect
+      summary: A Citus worker reports a change of its primary to the coordinator
       security: [{basic: []}, {}]
       requestBody:
         required: true
@@ -1030,11 +1054,6 @@ paths:
         '408': {$ref: '#/components/responses/SlowBody'}
         '411': {$ref: '#/components/responses/NoLength'}
         '413': {$ref: '#/components/responses/LargeBody'}
-        '503':
-          description: too many requests in progress
-          content:
-            text/html:
-              schema: {type: string}
         default: {$ref: '#/components/responses/Refused'}
   /failsafe:
     get:
@@ -1304,6 +1323,7 @@ components:
         unable: {type: string}
         trouble: {type: string}
         foreign_timeline: {type: string}
+        citus: {$ref: '#/components/schemas/Citus'}
         archiver_stuck: {type: string, description: the WAL segment that the primary's archiver is stuck on}
         multiple_primaries: {type: array, items: {type: string}}
     Lease:
@@ -1381,6 +1401,27 @@ components:
         replay_lag: {type: [integer, string]}
         lsn: {type: string}
         lag: {type: [integer, string]}
+        group: {type: integer, description: only with Citus}
+    Citus:
+      type: object
+      required: [group, role, database]
+      properties:
+        group: {type: integer}
+        role: {type: string, enum: [coordinator, worker]}
+        database: {type: string}
+        problems: {type: array, items: {type: string}}
+        groups:
+          type: array
+          description: only in GET /citus
+          items:
+            type: object
+            required: [group, leader, members]
+            properties:
+              group: {type: integer}
+              leader: {type: [string, 'null']}
+              registered: {type: boolean, description: only on the coordinator's leader}
+              held_back: {type: boolean, description: only on the coordinator's leader}
+              members: {type: array, items: {$ref: '#/components/schemas/Member'}}
     History: {type: array, items: {type: array, items: {type: [integer, string]}}}
     Decisions:
       type: array

@@ -30,6 +30,8 @@ import java.util.function.UnaryOperator;
 /** A node as the API sees it: what it is asked is kept, what it answers is set by the test. */
 final class FakeNode implements NodeView, NodeControl {
 
+    volatile Optional<CitusStatus> citus = Optional.empty();
+    volatile Future<Void> citusDone = Future.succeededFuture();
     final LoopTimings timings = new LoopTimings();
 
     volatile NodeSnapshot snapshot = Nodes.leader();
@@ -115,6 +117,17 @@ final class FakeNode implements NodeView, NodeControl {
     @Override
     public EventJournal events() {
         return journal;
+    }
+
+    @Override
+    public Optional<CitusStatus> citus() {
+        return citus;
+    }
+
+    @Override
+    public Future<Void> citusEvent(CitusEvent event) {
+        asked.add(event);
+        return citusDone;
     }
 
     @Override

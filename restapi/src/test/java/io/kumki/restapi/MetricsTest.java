@@ -296,7 +296,7 @@ class MetricsTest {
         }
     }
 
-    static String write(NodeSnapshot node) {
+    private static String write(NodeSnapshot node) {
         return write(node, MetricsFormat.PROMETHEUS);
     }
 

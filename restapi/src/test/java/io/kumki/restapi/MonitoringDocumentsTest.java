@@ -141,7 +141,14 @@ class MonitoringDocumentsTest {
                                         Optional.empty(),
                                         Optional.empty(),
                                         List.of()));
-        String text = MetricsTest.write(full);
+        FakeNode node = new FakeNode();
+        node.snapshot = full;
+        node.citus = CitusRoutesTest.coordinator(Set.of(0, 1));
+        String text =
+                new RestMeter(node)
+                        .registry()
+                        .scrape(Probes.of(node), node.loopMetrics(), MetricsFormat.PROMETHEUS)
+                        .toString();
         Set<String> names = new TreeSet<>();
         text.lines()
                 .forEach(line -> {

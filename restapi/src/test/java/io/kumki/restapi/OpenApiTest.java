@@ -58,6 +58,7 @@ class OpenApiTest {
                 routes.add(method + " " + check);
             }
         }
+        routes.addAll(List.of("get /citus", "head /citus", "options /citus"));
         Dashboard.paths().forEach(path -> routes.add("get " + path));
         assertThat(DOCUMENT.operations()).isEqualTo(routes);
     }

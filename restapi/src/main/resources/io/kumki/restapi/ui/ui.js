@@ -18,6 +18,7 @@ const BAD_STATES = ["crashed", "stopped", "start failed", "stop failed", "restar
 
 let cluster = null;        // the last GET /cluster
 let node = null;           // the last GET /patroni
+let citus = null;          // the last GET /citus
 let decisions = [];
 let allDecisions = false;
 let lease = null;          // { endsAt, ttlMs } on performance.now()'s clock, if the leader told it
@@ -97,10 +98,10 @@ function tell(sentence) {
 
 // ---- asking the API
 
-async function ask(path) {
+async function ask(path, expected = [200]) {
   try {
     const answer = await fetch(new URL(path, base), { cache: "no-store", signal: AbortSignal.timeout(ANSWER_MS) });
-    if (!answer.ok) {
+    if (!expected.includes(answer.status)) {
       const said = await answer.text();
       lastAnswer = Date.now();
       problems.set(path, `${answer.status} ${said}`);
@@ -139,6 +140,7 @@ async function look() {
   const asked = performance.now();
   const [view, status] = await Promise.all([ask(CLUSTER), ask("patroni"), refreshDecisions()]);
   if (status) node = status;
+  if (node?.citus) citus = (await ask("citus", [200, 503])) ?? citus;
   if (view) {
     lease = view.lease ? { endsAt: asked + view.lease.left_ms, ttlMs: view.lease.ttl * 1000 } : null;
     compare(cluster, view);
@@ -254,6 +256,7 @@ function render() {
   }
   renderLive();
   renderNotices();
+  renderCitus();
   renderLease();
   renderDecisions();
   renderOperations();
@@ -281,6 +284,7 @@ function renderNotices() {
   if (cluster && !leaderOf(cluster)) bad("There is no leader: nobody takes writes.");
   if (node?.multiple_primaries) bad("More than one primary is seen: ", node.multiple_primaries.join(", "));
   if (node?.trouble) bad(selfName(), ": ", node.trouble);
+  for (const problem of node?.citus?.problems ?? []) bad("Citus: ", problem);
   if (cluster?.pause) warn("Maintenance mode is on: there is no failover. Resume when the work is done.");
   if (node?.failsafe_mode_is_active) warn("Failsafe mode is active: the store (etcd) is silent.");
   const planned = cluster?.scheduled_switchover;
@@ -294,6 +298,28 @@ function renderNotices() {
     }
     return notice;
   }));
+}
+
+function groupState(group) {
+  if (group.held_back) return ["warn", "queries wait for the new primary"];
+  if (leaderOf(group)?.state !== "running") return ["bad", "no running primary"];
+  return group.registered === false ? ["warn", "not registered"] : ["good", "running"];
+}
+
+function renderCitus() {
+  const groups = (citus?.groups ?? []).map((group) => ({
+    name: group.group === 0 ? "0 (coordinator)" : String(group.group),
+    leader: group.leader ?? "none",
+    state: groupState(group),
+    members: group.members.map((member) => [member.name, member.state, pageOf(member.api_url)]),
+  }));
+  $("citus").hidden = groups.length === 0;
+  fill($("citus-groups"), groups, () => groups.map(({ name, leader, state: [kind, label], members }) => el("tr", {},
+    el("th", { scope: "row" }, name),
+    el("td", {}, leader),
+    el("td", {}, el("span", { class: `chip ${kind}` }, label)),
+    el("td", {}, ...members.map(([member, state, page]) =>
+      el("div", {}, page ? el("a", { href: page }, member) : member, `: ${state}`))))));
 }
 
 function renderLease() {
