@@ -11,14 +11,20 @@ import io.kumki.agent.config.RefusedConfigException;
 import io.kumki.agent.config.WatchdogSettings;
 import io.kumki.agent.ha.Action;
 import io.kumki.agent.ha.Rules;
+import io.kumki.agent.image.ImageDuties;
+import io.kumki.agent.image.ImageVolume;
 import io.kumki.agent.postgres.LocalPostgres;
 import io.kumki.agent.postgres.ServerHooks;
 import io.kumki.agent.postgres.VolumeLock;
+import io.kumki.agent.postgres.rejoin.WorkPlace;
 import io.kumki.agent.watchdog.Watchdog;
+import io.kumki.dcs.OperatorStore;
 import io.kumki.dcs.cluster.ClusterView;
 import io.kumki.dcs.cluster.Member;
 import io.kumki.dcs.cluster.MemberName;
+import io.kumki.dcs.environment.ImageFiles;
 import io.kumki.dcs.etcd.EtcdClusterStore;
+import io.kumki.dcs.etcd.FileClusterStore;
 import io.kumki.restapi.NodeSnapshot;
 import io.kumki.restapi.RestConfig;
 import io.kumki.restapi.RestServer;
@@ -52,7 +58,7 @@ public final class Agent {
     private final IntConsumer exit;
     private final LoopClock clock;
     private final AgentConfiguration configuration;
-    private final EtcdClusterStore store;
+    private final OperatorStore store;
     private final LocalPostgres server;
     private final HttpPeers peers;
     private final Optional<CitusNode> citus;
@@ -88,10 +94,8 @@ public final class Agent {
             StartChecks.requireCitus(configuration.postgres());
         }
         this.volume = StartChecks.lockVolume(configuration.postgres().files().dataDir());
-        this.store =
-                EtcdClusterStore.open(
-                        vertx, Mapping.etcd(node.etcd()), Mapping.path(node), clock::nanos);
-        store.refuseTooLargeConfig(configuration.ownDynamicConfig());
+        Optional<ImageDuties> image = prepareImage();
+        this.store = node.standalone() ? openFile() : openEtcd();
         this.peerTls = peerTls(node);
         this.peers =
                 new HttpPeers(
@@ -118,12 +122,53 @@ public final class Agent {
         keepCrashes();
         keepLeases();
         citus.ifPresent(loop::accompany);
+        image.ifPresent(duties -> loop.accompany(duties::afterTurn));
         loop.accompany(_ -> manager.turned(loop.snapshot(), ending));
     }
 
     private CitusNode citus(CitusSettings settings) {
         return CitusNode.of(
                 settings, configuration::postgres, store, peers::notifyCoordinator, clock);
+    }
+
+    private Optional<ImageDuties> prepareImage() throws RefusedConfigException {
+        if (node.image().isEmpty()) {
+            return Optional.empty();
+        }
+        try {
+            ImageVolume.prepare(node, configuration.postgres());
+            return Optional.of(
+                    new ImageDuties(
+                            node.image().get(),
+                            configuration::postgres,
+                            RuntimeDirectory.of(
+                                    StartChecks.runtimeBase(),
+                                    configuration.postgres().files().dataDir())));
+        } catch (IOException e) {
+            throw new RefusedConfigException("can't prepare the container's volume: " + e);
+        }
+    }
+
+    private OperatorStore openEtcd() {
+        EtcdClusterStore etcd =
+                EtcdClusterStore.open(
+                        vertx, Mapping.etcd(node.etcd()), Mapping.path(node), clock::nanos);
+        etcd.refuseTooLargeConfig(configuration.ownDynamicConfig());
+        return etcd;
+    }
+
+    private OperatorStore openFile() throws RefusedConfigException {
+        FileClusterStore file =
+                FileClusterStore.open(
+                        vertx, Path.of(ImageFiles.STORE), Mapping.path(node), clock::nanos);
+        try {
+            file.restart(
+                    WorkPlace.systemIdentifier(configuration.postgres().files().dataDir()),
+                    configuration.ownDynamicConfig());
+            return file;
+        } catch (IOException e) {
+            throw new RefusedConfigException("can't open the server's state: " + e);
+        }
     }
 
     private static ClientSSLOptions peerTls(NodeConfig node) throws RefusedConfigException {
@@ -389,10 +434,15 @@ public final class Agent {
                         .forEach(warning ->
                                 LOG.atWarn().addKeyValue("reason", warning).log("configuration"));
                 fresh = reading.config();
+                if (fresh.standalone() != node.standalone()) {
+                    throw new IllegalArgumentException("adding or removing etcd needs a restart");
+                }
                 restConfig = Mapping.rest(fresh.rest());
                 freshTls = PeerTls.options(fresh.ctl());
                 LogOutput.configure(fresh.log());
-                store.reconfigure(Mapping.etcd(fresh.etcd()));
+                if (store instanceof EtcdClusterStore etcd) {
+                    etcd.reconfigure(Mapping.etcd(fresh.etcd()));
+                }
             } catch (InvalidConfigException | IllegalArgumentException | IOException e) {
                 LOG.atError()
                         .addKeyValue("error", e.getMessage())
