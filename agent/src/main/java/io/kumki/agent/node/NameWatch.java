@@ -21,7 +21,8 @@ import org.slf4j.LoggerFactory;
  *   <li>Another agent writes it, which is the later one and doesn't go.
  * </ol>
  *
- * <p>A key that reappears once may be the doing of an etcd that was restored from a backup.
+ * <p>The member key never ends the agent that holds the leader key. A key that reappears once may
+ * be the doing of an etcd that was restored from a backup.
  */
 final class NameWatch {
 
@@ -124,7 +125,12 @@ final class NameWatch {
                     .log(
                             "another agent writes the key of this member: two nodes have the same name");
         }
-        return returned >= RETURNS || rewritten >= REWRITES
+        // a copy that its service manager restarts again and again must not end the primary
+        boolean leads =
+                view.leadership() instanceof Leadership.Held held
+                        && held.holder().equals(me)
+                        && lease.had(held.leaseId());
+        return !leads && (returned >= RETURNS || rewritten >= REWRITES)
                 ? Optional.of("it keeps writing the key of this member")
                 : Optional.empty();
     }

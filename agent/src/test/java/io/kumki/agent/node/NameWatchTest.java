@@ -101,6 +101,15 @@ class NameWatchTest {
     }
 
     @Test
+    void aCopyThatIsRestartedAgainAndAgainNeverEndsTheLeader() {
+        see(leader(MINE, 90), MINE);
+        for (int i = 0; i < 20; i++) {
+            publishAndSee(leader(MINE, 90), LATER + i);
+        }
+        assertThat(names.other()).isEmpty();
+    }
+
+    @Test
     void anEtcdThatWasSetBackShowsOldKeys() {
         see(leader(MINE, 90), MINE);
         names.published();
