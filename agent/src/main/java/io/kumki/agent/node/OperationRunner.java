@@ -30,7 +30,7 @@ final class OperationRunner {
     /** A standby that recovers longer than this is reported as starting, not as failed. */
     private static final Duration STANDBY_START_LIMIT = Duration.ofSeconds(60);
 
-    /** A promotion only ends recovery: longer than this means that something is wrong. */
+    /** A promotion fails if it neither ends nor replays any WAL for this long. */
     private static final Duration PROMOTE_LIMIT = Duration.ofSeconds(60);
 
     /** An immediate shutdown needs milliseconds; a server that misses this is killed. */

@@ -26,6 +26,9 @@ final class ServerPromoter {
 
     private static final Duration STEP = Duration.ofMillis(5);
 
+    /** How often the replay position is read. Most promotions end before the first time. */
+    private static final Duration REPLAY_CHECK = Duration.ofMillis(500);
+
     private final Installation installation;
     private final ServerProcess process;
     private final Heartbeat heartbeat;
@@ -42,6 +45,10 @@ final class ServerPromoter {
         this.stopper = stopper;
     }
 
+    /**
+     * @param limit for {@code pre_promote}, and then for each period in which replay doesn't
+     *     advance
+     */
     OperationResult promote(Duration limit, Cancellation cancellation)
             throws IOException, InterruptedException {
         Deadline deadline = Deadline.in(limit);
@@ -71,7 +78,7 @@ final class ServerPromoter {
             Files.deleteIfExists(request);
             return new OperationResult.Failed("cannot promote: the server can't be signalled");
         }
-        OperationResult result = await(server, deadline);
+        OperationResult result = await(server, limit, cancellation);
         if (!result.done()) {
             // an unread request would promote the standby later, when nobody expects it
             Files.deleteIfExists(request);
@@ -97,15 +104,27 @@ final class ServerPromoter {
                 : Optional.empty();
     }
 
-    private OperationResult await(ProcessIdentity server, Deadline deadline)
+    private OperationResult await(ProcessIdentity server, Duration limit, Cancellation cancellation)
             throws InterruptedException {
+        Deadline begun = Deadline.in(limit);
+        Deadline deadline = begun;
+        Deadline nextCheck = Deadline.in(REPLAY_CHECK);
+        long replayed = 0;
         while (!deadline.passed()) {
             if (inProduction() && takesWrites(server)) {
                 return new OperationResult.Done(
-                        "takes writes after " + deadline.elapsed().toMillis() + " ms");
+                        "takes writes after " + begun.elapsed().toMillis() + " ms");
             }
             if (!server.alive()) {
                 return new OperationResult.Failed("the server ended while being promoted");
+            }
+            if (nextCheck.passed() && !cancellation.cancelled()) {
+                long now = replayedBytes(server);
+                if (now > replayed) {
+                    replayed = now;
+                    deadline = Deadline.in(limit);
+                }
+                nextCheck = Deadline.in(REPLAY_CHECK);
             }
             deadline.pause(STEP);
         }
@@ -113,8 +132,33 @@ final class ServerPromoter {
         // another one may lead
         boolean ended = stopper.end(server);
         return new OperationResult.Failed(
-                "the server was asked, but is still in recovery; it "
+                "the server is still in recovery, and "
+                        + (cancellation.cancelled()
+                                ? "the promotion was cancelled"
+                                : "its replay hasn't advanced for " + limit.toSeconds() + " s")
+                        + "; it "
                         + (ended ? "was stopped" : "can't be stopped"));
+    }
+
+    /** 0 if the server doesn't answer. */
+    private long replayedBytes(ProcessIdentity server) {
+        try {
+            return heartbeat.ask(server, Duration.ofSeconds(2), ServerPromoter::replayPosition);
+        } catch (SQLException e) {
+            LOG.atDebug()
+                    .addKeyValue("error", e.getMessage())
+                    .log("can't read the replay position");
+            return 0;
+        }
+    }
+
+    private static long replayPosition(Connection connection) throws SQLException {
+        try (Statement statement = connection.createStatement();
+                ResultSet row =
+                        statement.executeQuery(
+                                "SELECT pg_wal_lsn_diff(pg_last_wal_replay_lsn(), '0/0')")) {
+            return row.next() ? row.getLong(1) : 0;
+        }
     }
 
     private boolean inProduction() {
