@@ -384,14 +384,28 @@ public record NodeSnapshot(
          * @param paused whether replay is paused
          * @param receivedSinceStart something was received since the start: until then a standby
          *     that was started knows of its own log only what it has replayed
+         * @param confirmsCommits in quorum mode, whether the last leader may still get
+         *     confirmations from it
          */
         record Standby(
                 Optional<Lsn> received,
                 Optional<Lsn> replayed,
                 Optional<OffsetDateTime> replayedTimestamp,
                 boolean paused,
-                boolean receivedSinceStart)
-                implements Wal {}
+                boolean receivedSinceStart,
+                boolean confirmsCommits)
+                implements Wal {
+
+            /** Outside quorum mode. */
+            public Standby(
+                    Optional<Lsn> received,
+                    Optional<Lsn> replayed,
+                    Optional<OffsetDateTime> replayedTimestamp,
+                    boolean paused,
+                    boolean receivedSinceStart) {
+                this(received, replayed, replayedTimestamp, paused, receivedSinceStart, false);
+            }
+        }
     }
 
     /** One row of {@code pg_stat_replication}. */

@@ -93,6 +93,9 @@ final class StatusDocument {
                 if (standby.receivedSinceStart()) {
                     fields.put("received_since_start", true);
                 }
+                if (standby.confirmsCommits()) {
+                    fields.put("confirms_commits", true);
+                }
             }
         }
         return fields;

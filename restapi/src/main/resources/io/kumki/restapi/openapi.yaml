@@ -1265,6 +1265,7 @@ components:
             replayed_timestamp: {type: [string, 'null']}
             paused: {type: boolean}
             received_since_start: {type: boolean}
+            confirms_commits: {type: boolean}
         sync_standby: {type: boolean}
         quorum_standby: {type: boolean}
         timeline: {type: [integer, 'null']}

@@ -28,6 +28,8 @@ public final class Aftermath {
     /** Nothing was stopped for them: it was only too early. */
     private static final Duration SLOTS_SOON = Duration.ofSeconds(5);
 
+    private static final Duration RELOAD_AGAIN = Duration.ofSeconds(5);
+
     private Aftermath() {}
 
     /**
@@ -126,6 +128,10 @@ public final class Aftermath {
             }
             case Operation.SingleUserRecovery() ->
                     memory.withRejoin(recovered(rejoin, done, nowNanos));
+            // PostgreSQL may take long to reconnect, and isn't reloaded in every turn meanwhile
+            case Operation.Follow(StandbyTarget target)
+                    when target.equals(StandbyTarget.WITHOUT_CONFIRMING) ->
+                    memory.withVoteRetryAt(OptionalLong.of(nowNanos + RELOAD_AGAIN.toNanos()));
             case Operation.Follow _ ->
                     memory.withRejoin(rejoin.withRetryAt(retry(done ? 0 : 1, nowNanos)));
             case Operation.Restart(Duration limit) ->

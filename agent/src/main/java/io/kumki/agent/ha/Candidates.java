@@ -265,6 +265,7 @@ public final class Candidates {
                         .filter(entry -> canVote(entry.getValue()))
                         .filter(entry ->
                                 entry.getValue() instanceof PeerAnswer.Reached reached
+                                        && FinalVotes.isFinal(s, reached)
                                         && inLine(
                                                                 s.cluster(),
                                                                 s.settings(),

@@ -14,7 +14,14 @@ public enum ClonePurpose {
     /** The same while another standby streams. */
     REPLACE,
     /** An operator asked for it. */
-    REINITIALIZE;
+    REINITIALIZE,
+    /** The same while another standby has no data and none streams: the old data must stay. */
+    REINITIALIZE_LAST_STANDBY;
+
+    /** Whether an operator requested the copy. */
+    public boolean requested() {
+        return this == REINITIALIZE || this == REINITIALIZE_LAST_STANDBY;
+    }
 
     public boolean replaces() {
         return this != CREATE && this != FILL;
@@ -22,6 +29,6 @@ public enum ClonePurpose {
 
     /** Whether the old data may be removed before the copy, where there is no room for both. */
     public boolean oldMayGoFirst() {
-        return this != REPLACE_LAST_STANDBY;
+        return this != REPLACE_LAST_STANDBY && this != REINITIALIZE_LAST_STANDBY;
     }
 }

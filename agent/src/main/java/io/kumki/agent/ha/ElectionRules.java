@@ -46,7 +46,8 @@ final class ElectionRules {
         return switch (s.server().answer().orElse(null)) {
             case null -> no(s, "election.server-silent", "the local server didn't answer");
             case LocalServer.Answer.Primary primary -> PrimaryElection.decide(s, primary);
-            case LocalServer.Answer.Standby _ -> followsRemoteMeanwhile(s, standby(s));
+            case LocalServer.Answer.Standby _ ->
+                    FinalVotes.whileWaiting(s, followsRemoteMeanwhile(s, standby(s)));
         };
     }
 

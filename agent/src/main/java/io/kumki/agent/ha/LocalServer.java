@@ -255,6 +255,8 @@ public record LocalServer(
          * @param restoreCommand whether WAL may come from an archive
          * @param delayed whether it waits before it applies ({@code recovery_min_apply_delay}).
          *     PostgreSQL then opens a lost stream again only when it has applied what it has
+         * @param confirms whether it is connected, or may connect, under a name that commits can
+         *     wait for
          */
         record Standby(
                 ServerInfo info,
@@ -266,10 +268,37 @@ public record LocalServer(
                 Optional<Receiver> receiver,
                 boolean restoreCommand,
                 boolean delayed,
-                List<Slot> slots)
+                List<Slot> slots,
+                boolean confirms)
                 implements Answer {
             public Standby {
                 slots = List.copyOf(slots);
+            }
+
+            /** An ordinary standby, which confirms commits. */
+            public Standby(
+                    ServerInfo info,
+                    int timeline,
+                    Lsn receivedLsn,
+                    Lsn replayedLsn,
+                    Optional<String> replayedTimestamp,
+                    boolean replayPaused,
+                    Optional<Receiver> receiver,
+                    boolean restoreCommand,
+                    boolean delayed,
+                    List<Slot> slots) {
+                this(
+                        info,
+                        timeline,
+                        receivedLsn,
+                        replayedLsn,
+                        replayedTimestamp,
+                        replayPaused,
+                        receiver,
+                        restoreCommand,
+                        delayed,
+                        slots,
+                        true);
             }
 
             /** The same on another timeline. */
@@ -284,7 +313,8 @@ public record LocalServer(
                         receiver,
                         restoreCommand,
                         delayed,
-                        slots);
+                        slots,
+                        confirms);
             }
 
             /** How far this standby's log goes. */

@@ -50,6 +50,9 @@ import java.util.function.Consumer;
  * @param remoteSeen how often this standby leader was seen streaming from the remote
  * @param promotions what came of the last tries
  * @param leaderlessSinceNanos since when nobody has been known to lead
+ * @param voteRetryAtNanos the earliest time at which this standby tries again to stop confirming
+ *     commits
+ * @param reinitSinceNanos when this member began to announce a reinitialization
  */
 public record Memory(
         Optional<LastLocked> lastLocked,
@@ -80,7 +83,9 @@ public record Memory(
         Timelines timelines,
         Optional<RemoteSeen> remoteSeen,
         PromotionTries promotions,
-        OptionalLong leaderlessSinceNanos) {
+        OptionalLong leaderlessSinceNanos,
+        OptionalLong voteRetryAtNanos,
+        OptionalLong reinitSinceNanos) {
 
     public static final Memory FRESH =
             new Memory(
@@ -112,6 +117,8 @@ public record Memory(
                     Timelines.UNKNOWN,
                     Optional.empty(),
                     PromotionTries.NONE,
+                    OptionalLong.empty(),
+                    OptionalLong.empty(),
                     OptionalLong.empty());
 
     public Memory {
@@ -341,6 +348,14 @@ public record Memory(
                 : edited(d -> d.leaderlessSinceNanos = value);
     }
 
+    Memory withVoteRetryAt(OptionalLong value) {
+        return edited(d -> d.voteRetryAtNanos = value);
+    }
+
+    Memory withReinitSince(OptionalLong value) {
+        return value.equals(reinitSinceNanos) ? this : edited(d -> d.reinitSinceNanos = value);
+    }
+
     Memory withRequest(Optional<RequestSeen> value) {
         return edited(d -> d.request = value);
     }
@@ -381,6 +396,8 @@ public record Memory(
         Optional<RemoteSeen> remoteSeen;
         PromotionTries promotions;
         OptionalLong leaderlessSinceNanos;
+        OptionalLong voteRetryAtNanos;
+        OptionalLong reinitSinceNanos;
 
         Draft(Memory from) {
             lastLocked = from.lastLocked;
@@ -412,6 +429,8 @@ public record Memory(
             remoteSeen = from.remoteSeen;
             promotions = from.promotions;
             leaderlessSinceNanos = from.leaderlessSinceNanos;
+            voteRetryAtNanos = from.voteRetryAtNanos;
+            reinitSinceNanos = from.reinitSinceNanos;
         }
     }
 
@@ -447,6 +466,8 @@ public record Memory(
                 d.timelines,
                 d.remoteSeen,
                 d.promotions,
-                d.leaderlessSinceNanos);
+                d.leaderlessSinceNanos,
+                d.voteRetryAtNanos,
+                d.reinitSinceNanos);
     }
 }

@@ -75,7 +75,7 @@ public sealed interface Operation {
             implements Operation {
 
         public boolean asked() {
-            return purpose == ClonePurpose.REINITIALIZE;
+            return purpose.requested();
         }
 
         @Override

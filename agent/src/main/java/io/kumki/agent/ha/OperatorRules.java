@@ -18,7 +18,7 @@ final class OperatorRules {
         return switch (s.command().get()) {
             case OperatorCommand.RestartNow(var conditions) -> Optional.of(restart(s, conditions));
             case OperatorCommand.Reinitialize reinitialize ->
-                    Optional.of(reinitialize(s, reinitialize));
+                    Optional.of(ReinitializeRules.decide(s, reinitialize));
             case OperatorCommand.Shutdown() -> ShutdownRules.decide(s);
         };
     }
@@ -144,60 +144,11 @@ final class OperatorRules {
                         : number + Integer.parseInt(parts[1]) * 100 + Integer.parseInt(parts[2]));
     }
 
-    private static Decision reinitialize(Situation s, OperatorCommand.Reinitialize command) {
-        if (s.iHoldKey()) {
-            return refuse(s, "reinitialize.is-leader", new CommandRefusal.IsLeader());
-        }
-        Optional<Upstream> remote = DataDirectoryRules.remoteSource(s);
-        Optional<Upstream> leader = Following.leader(s.self(), s.cluster()).or(() -> remote);
-        if (leader.isEmpty()) {
-            return refuse(s, "reinitialize.no-leader", new CommandRefusal.NoLeader());
-        }
-        if (s.ongoing().isPresent()) {
-            return command.force()
-                    ? Decision.of(
-                                    "reinitialize.ends-operation",
-                                    "an operator wants "
-                                            + s.ongoing().get().operation().title()
-                                            + " to end",
-                                    s.memory(),
-                                    new Action.CancelOperation())
-                            .after(Duration.ofMillis(200))
-                    : refuse(s, "reinitialize.busy", busy(s));
-        }
-        Optional<Decision> leaves = SyncLeave.first(s, "an operator asked for a fresh copy");
-        if (leaves.isPresent()) {
-            return leaves.get();
-        }
-        if (SyncLeave.named(s)) {
-            return refuse(
-                    s,
-                    "reinitialize.in-duty", // a copy of older data could be promoted
-                    new CommandRefusal.Busy("leaving the key \"sync\""));
-        }
-        Optional<Upstream> source =
-                command.fromLeader() || remote.isPresent()
-                        ? leader
-                        : DataDirectoryRules.cloneSource(s);
-        return Decision.of(
-                "reinitialize.clones",
-                "an operator asked for a fresh copy",
-                Lineage.copies(s, s.memory().withRejoin(Rejoin.FRESH), source),
-                new Action.Start(
-                        new Operation.Clone(
-                                source,
-                                remote.isPresent()
-                                        ? Optional.empty() // its slot there isn't ours to make
-                                        : DataDirectoryRules.follows(s),
-                                command.fromLeader(),
-                                ClonePurpose.REINITIALIZE)));
-    }
-
-    private static CommandRefusal busy(Situation s) {
+    static CommandRefusal busy(Situation s) {
         return new CommandRefusal.Busy(s.ongoing().orElseThrow().operation().title());
     }
 
-    private static Decision refuse(Situation s, String rule, CommandRefusal refusal) {
+    static Decision refuse(Situation s, String rule, CommandRefusal refusal) {
         return Decision.of(rule, refusal.toString(), s.memory(), new Action.RefuseCommand(refusal));
     }
 }

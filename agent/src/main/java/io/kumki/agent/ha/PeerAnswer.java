@@ -24,6 +24,7 @@ public sealed interface PeerAnswer {
      *     server crashed again and again
      * @param foreignTimeline why its log isn't the cluster's, see {@link Timelines}
      * @param unable why nobody should wait for it to lead, although it has more WAL
+     * @param confirmsCommits its vote isn't final; see {@link FinalVotes}
      */
     record Reached(
             boolean primary,
@@ -36,7 +37,8 @@ public sealed interface PeerAnswer {
             boolean complete,
             Optional<String> impaired,
             Optional<String> foreignTimeline,
-            Optional<String> unable)
+            Optional<String> unable,
+            boolean confirmsCommits)
             implements PeerAnswer {
         public Reached {
             readySlots = Collections.unmodifiableSortedSet(new TreeSet<>(readySlots));
@@ -64,7 +66,8 @@ public sealed interface PeerAnswer {
                     complete,
                     impaired,
                     Optional.empty(),
-                    Optional.empty());
+                    Optional.empty(),
+                    false);
         }
 
         /** Without logical slots, all of its log replayed, and not impaired. */
@@ -87,6 +90,22 @@ public sealed interface PeerAnswer {
                     Optional.empty());
         }
 
+        public Reached withConfirmsCommits(boolean confirms) {
+            return new Reached(
+                    primary,
+                    state,
+                    position,
+                    timeline,
+                    tags,
+                    watchdogFailed,
+                    readySlots,
+                    complete,
+                    impaired,
+                    foreignTimeline,
+                    unable,
+                    confirms);
+        }
+
         /** The same, impaired by this. */
         public Reached impairedBy(String why) {
             return new Reached(
@@ -100,7 +119,8 @@ public sealed interface PeerAnswer {
                     complete,
                     Optional.of(why),
                     foreignTimeline,
-                    unable);
+                    unable,
+                    confirmsCommits);
         }
 
         /** The same, which can't lead for this reason. */
@@ -116,7 +136,8 @@ public sealed interface PeerAnswer {
                     complete,
                     impaired,
                     foreignTimeline,
-                    Optional.of(why));
+                    Optional.of(why),
+                    confirmsCommits);
         }
 
         /** The same on a timeline that isn't the cluster's, for this reason. */
@@ -132,7 +153,8 @@ public sealed interface PeerAnswer {
                     complete,
                     impaired,
                     Optional.of(why),
-                    unable);
+                    unable,
+                    confirmsCommits);
         }
     }
 

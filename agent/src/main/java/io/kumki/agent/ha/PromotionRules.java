@@ -100,12 +100,15 @@ final class PromotionRules {
         if (request.present()) {
             actions.add(new Action.ClearRequest(OptionalLong.of(request.modRevision())));
         }
+        Optional<String> reuse = Timelines.reusedByPromotion(s);
         return new Decision(
                 "leader.promotes",
-                "promoted self to leader by acquiring session lock",
+                "promoted self to leader by acquiring session lock"
+                        + reuse.map(warning -> ". " + warning).orElse(""),
                 actions,
                 s.memory(),
-                new Decision.Next.LoopWait());
+                new Decision.Next.LoopWait(),
+                reuse.isPresent() ? Decision.Severity.WARNING : Decision.Severity.ROUTINE);
     }
 
     private static Optional<Decision> givesUp(Situation s, String rule, String reason) {

@@ -13,6 +13,8 @@ public final class Published {
     /** The contract's version that we speak: peers decide by it what they may expect. */
     public static final String WIRE_VERSION = "4.1.4";
 
+    static final String CREATING_REPLICA = "creating replica";
+
     private Published() {}
 
     /**
@@ -42,11 +44,12 @@ public final class Published {
                                 switch (ongoing.operation()) {
                                     case Operation.Bootstrap() -> Optional.of(bootstrapping(s));
                                     case Operation.Clone _, Operation.CloneRemote _ ->
-                                            Optional.of("creating replica");
+                                            Optional.of(CREATING_REPLICA);
                                     case Operation.Restart _ -> Optional.of("restarting");
                                     default -> Optional.empty();
                                 });
-        return byOperation.orElseGet(() -> stateOfServer(s));
+        return byOperation.orElseGet(
+                () -> ReinitializeRules.isAnnouncing(s) ? CREATING_REPLICA : stateOfServer(s));
     }
 
     private static String bootstrapping(Situation s) {

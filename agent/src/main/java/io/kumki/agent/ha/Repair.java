@@ -156,10 +156,11 @@ final class Repair {
     }
 
     /** Whether the leader's isn't the only other copy that is up to date. */
-    private static boolean anotherStreams(Situation s) {
+    static boolean anotherStreams(Situation s) {
         return s.cluster().members().values().stream()
                 .filter(member -> !member.name().equals(s.me()))
                 .filter(member -> !s.cluster().leadership().heldBy(member.name()))
+                .filter(member -> member.status().state().equals("running"))
                 .anyMatch(DataDirectoryRules::streams);
     }
 }

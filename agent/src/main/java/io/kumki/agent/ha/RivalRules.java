@@ -121,12 +121,13 @@ final class RivalRules {
                 : Optional.empty();
     }
 
+    /** For one {@code ttl} only: the rival may lack votes or be unable to reach etcd. */
     private static Optional<Decision> hasPriority(Situation s, Rival rival) {
         int mine = s.self().tags().failoverPriority();
         int theirs = rival.answer.tags().failoverPriority();
         boolean lessHealthy =
                 rival.answer.impaired().isPresent() && Crashes.impairment(s).isEmpty();
-        return isEqual(s, rival) && theirs > mine && !lessHealthy
+        return isEqual(s, rival) && theirs > mine && !lessHealthy && Election.withinFirstTtl(s)
                 ? defers(
                         s,
                         "election.other-has-priority",

@@ -23,8 +23,14 @@ public record StandbyTarget(Source source, Optional<Upstream> upstream, Optional
         /** The archive only. */
         ARCHIVE,
         /** Nobody known: a running standby keeps its last upstream, a stopped one its settings. */
-        LAST
+        LAST,
+        /** The last upstream, under an {@code application_name} that no commit waits for. */
+        LAST_WITHOUT_CONFIRMING
     }
+
+    /** For a voter in a quorum election; see {@link FinalVotes}. */
+    public static final StandbyTarget WITHOUT_CONFIRMING =
+            new StandbyTarget(Source.LAST_WITHOUT_CONFIRMING, Optional.empty(), Optional.empty());
 
     public static final StandbyTarget NOBODY =
             new StandbyTarget(Source.LAST, Optional.empty(), Optional.empty());
@@ -46,6 +52,9 @@ public record StandbyTarget(Source source, Optional<Upstream> upstream, Optional
     /** For people. */
     public String described() {
         return upstream.map(Upstream::toString)
-                .orElse(source == Source.LAST ? "the last upstream" : "the archive");
+                .orElse(
+                        source == Source.LAST || source == Source.LAST_WITHOUT_CONFIRMING
+                                ? "the last upstream"
+                                : "the archive");
     }
 }

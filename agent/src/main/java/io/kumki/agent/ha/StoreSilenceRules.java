@@ -117,7 +117,11 @@ final class StoreSilenceRules {
                     s.memory(),
                     new Action.Start(Timelines.startAlone(s)));
         }
-        return Decision.of(
-                "store.reader-goes-on", s.silence() + ": a standby needs no lease", s.memory());
+        return FinalVotes.withoutEtcd(s)
+                .orElseGet(() ->
+                        Decision.of(
+                                "store.reader-goes-on",
+                                s.silence() + ": a standby needs no lease",
+                                s.memory()));
     }
 }

@@ -86,6 +86,26 @@ public record Timelines(int newest, boolean ownBelonged, long term, boolean told
         return s.followsRemote() || wasPrimary && !s.otherLeads() ? own(s) : 0;
     }
 
+    /**
+     * A warning if a promotion here takes a number that the cluster has used. PostgreSQL takes the
+     * first number without a history file, and sees the archive only through {@code
+     * restore_command}.
+     */
+    static Optional<String> reusedByPromotion(Situation s) {
+        boolean reuses =
+                s.server().answer().orElse(null) instanceof LocalServer.Answer.Standby standby
+                        && !standby.restoreCommand()
+                        && standby.timeline() > 0
+                        && standby.timeline() < s.memory().timelines().newest;
+        return reuses
+                ? Optional.of(
+                        "PostgreSQL may reuse timeline "
+                                + (s.timeline() + 1)
+                                + ", which an earlier leader began. If you archive WAL, check"
+                                + " pg_stat_archiver and take a new backup. A restore_command prevents this")
+                : Optional.empty();
+    }
+
     private static int own(Situation s) {
         return s.timeline() != 0 ? s.timeline() : Comparison.newestTimeline(s);
     }

@@ -198,6 +198,14 @@ public final class HaLoop {
         return result;
     }
 
+    /** An operator requests a new base backup; completes when it has begun or is refused. */
+    public Future<NodeControl.ReinitializeResult> reinitialize(
+            OperatorCommand.Reinitialize command) {
+        Future<NodeControl.ReinitializeResult> result = own.commands().reinitialize(command);
+        wake();
+        return result;
+    }
+
     CommandDesk commands() {
         return own.commands();
     }

@@ -1,6 +1,7 @@
 package io.kumki.agent.node;
 
 import io.kumki.agent.ha.Crashes;
+import io.kumki.agent.ha.FinalVotes;
 import io.kumki.agent.ha.LocalServer;
 import io.kumki.agent.ha.PromotionTries;
 import io.kumki.agent.ha.Published;
@@ -106,7 +107,7 @@ final class NodeBoard {
                 new NodeSnapshot.Answer(
                         start,
                         info.version(),
-                        wal(answer),
+                        wal(s, answer),
                         s.timeline(),
                         leaderEnd(answer),
                         answer instanceof LocalServer.Answer.Standby standby
@@ -115,7 +116,7 @@ final class NodeBoard {
                         info.senders().stream().map(NodeBoard::sender).toList()));
     }
 
-    private static NodeSnapshot.Wal wal(LocalServer.Answer answer) {
+    private static NodeSnapshot.Wal wal(Situation s, LocalServer.Answer answer) {
         return switch (answer) {
             case LocalServer.Answer.Primary primary ->
                     new NodeSnapshot.Wal.Primary(primary.flushedLsn());
@@ -128,7 +129,8 @@ final class NodeBoard {
                             known(standby.replayedLsn()),
                             standby.replayedTimestamp().flatMap(WireTimes::parse),
                             standby.replayPaused(),
-                            !standby.receivedLsn().isZero());
+                            !standby.receivedLsn().isZero(),
+                            FinalVotes.confirmsCommits(s));
         };
     }
 

@@ -77,7 +77,8 @@ final class PeerDocument {
                 wal.getBoolean("received_since_start", false),
                 Optional.ofNullable(document.getString("impaired")),
                 Optional.ofNullable(document.getString("foreign_timeline")),
-                Optional.ofNullable(document.getString("unable")));
+                Optional.ofNullable(document.getString("unable")),
+                wal.getBoolean("confirms_commits", false));
     }
 
     private static SortedSet<String> ready(JsonObject slots) {

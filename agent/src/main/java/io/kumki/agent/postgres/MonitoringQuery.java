@@ -166,7 +166,9 @@ final class MonitoringQuery {
                         receiver(row, receiverConninfo),
                         !text(row, "restore_command").isEmpty(),
                         row.getBoolean("delayed"),
-                        slots);
+                        slots,
+                        RecoverySettings.confirms(text(row, "set_conninfo"))
+                                || receiverConninfo.filter(RecoverySettings::confirms).isPresent());
         return new Reading(
                 standby,
                 text(row, "set_conninfo"),

@@ -55,6 +55,9 @@ record RecoverySettings(SortedMap<String, String> values, List<String> passLines
                     "recovery_target_time",
                     "recovery_target_xid");
 
+    /** Begins the {@code application_name} of a standby that must confirm no commits. */
+    private static final String VOTING = "voting/";
+
     private static final String TIMELINE = "recovery_target_timeline";
 
     private static final Map<String, String> OLD_NAMES = Map.of("trigger_file", TRIGGER);
@@ -73,6 +76,9 @@ record RecoverySettings(SortedMap<String, String> values, List<String> passLines
             PostgresConfig config,
             int major,
             SortedMap<String, String> before) {
+        if (target.source() == StandbyTarget.Source.LAST_WITHOUT_CONFIRMING && !before.isEmpty()) {
+            return withoutConfirming(before, config.memberName());
+        }
         SortedMap<String, String> values = new TreeMap<>();
         config.recoveryConf()
                 .forEach((name, value) -> {
@@ -149,6 +155,30 @@ record RecoverySettings(SortedMap<String, String> values, List<String> passLines
         }
         values.putIfAbsent("recovery_target_action", "promote");
         return values;
+    }
+
+    /** Only the name changes. Without an upstream a restarted standby reports no received WAL. */
+    private static RecoverySettings withoutConfirming(
+            SortedMap<String, String> before, String member) {
+        SortedMap<String, String> values = new TreeMap<>(before);
+        values.computeIfPresent(
+                CONNINFO,
+                (_, text) ->
+                        text.isEmpty()
+                                ? text
+                                : MonitoringQuery.lenient(text)
+                                        .with("application_name", VOTING + member)
+                                        .text());
+        return new RecoverySettings(values, List.of());
+    }
+
+    /** Whether commits can wait for a standby with this {@code primary_conninfo}. */
+    static boolean confirms(String conninfo) {
+        return !conninfo.isEmpty()
+                && !MonitoringQuery.lenient(conninfo)
+                        .get("application_name")
+                        .orElse("")
+                        .startsWith(VOTING);
     }
 
     private static void putArchive(

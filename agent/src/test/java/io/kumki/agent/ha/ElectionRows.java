@@ -100,23 +100,28 @@ final class ElectionRows {
                         "election.wins"),
                 row(
                         "a synchronous voter is missing",
-                        quorum.sync(1, "n1", "n2", "n3").heardNobody(),
+                        quorum.sync(1, "n1", "n2", "n3").heardNobody().voted(),
                         "election.lacks-votes"),
                 row(
                         "votes count until the key is rewritten",
                         race().set("synchronous_mode", true)
                                 .sync(1, "n1", "n2", "n3")
-                                .heardNobody(),
+                                .heardNobody()
+                                .voted(),
                         "election.lacks-votes"),
                 row(
                         "an outsider needs one vote more",
-                        race().set("synchronous_mode", "quorum").sync(0, "n1", "n3").heardNobody(),
+                        race().set("synchronous_mode", "quorum")
+                                .sync(0, "n1", "n3")
+                                .heardNobody()
+                                .voted(),
                         "election.lacks-votes"),
                 row(
                         "a voter that may not have replayed all of its log",
                         race().set("synchronous_mode", "quorum")
                                 .sync(1, "n1", "n2", "n3")
-                                .heard("n3", Situations.restartedPeer(900)),
+                                .heard("n3", Situations.restartedPeer(900))
+                                .voted(),
                         "election.lacks-votes"),
                 row(
                         "an outsider with that vote",
@@ -139,7 +144,8 @@ final class ElectionRows {
                         race().set("synchronous_mode", "quorum")
                                 .sync(1, "n1", "n2", "n3")
                                 .request("n1", "n2", "")
-                                .heardNobody(),
+                                .heardNobody()
+                                .voted(),
                         "election.lacks-votes"),
                 row(
                         "a former leader isn't preferred for its priority",

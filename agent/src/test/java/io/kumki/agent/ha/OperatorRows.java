@@ -37,6 +37,10 @@ final class OperatorRows {
 
     private static Stream<Arguments> operator() {
         return Stream.of(
+                row(
+                        "a reinitialization that etcd doesn't show yet",
+                        standby().command(reinit(false)),
+                        "reinitialize.announces"),
                 row("restart", leader().command(RESTART), "restart.restarts"),
                 row("restart in pause", leader().paused().command(RESTART), "restart.restarts"),
                 row("restart while busy", standby().doing(ASSESS).command(RESTART), "restart.busy"),
@@ -71,10 +75,13 @@ final class OperatorRows {
                         "starting",
                         standby().mute(Postmaster.STARTING).command(RESTART),
                         "restart.still-starting"),
-                row("reinit", standby().command(reinit(false)), "reinitialize.clones"),
+                row(
+                        "reinit",
+                        standby().command(reinit(false)).copying("n2"),
+                        "reinitialize.clones"),
                 row(
                         "reinit of a standby that doesn't come up",
-                        standby().mute(Postmaster.STARTING).command(reinit(false)),
+                        standby().mute(Postmaster.STARTING).command(reinit(false)).copying("n2"),
                         "reinitialize.clones"),
                 row(
                         "restart of a synchronous standby",

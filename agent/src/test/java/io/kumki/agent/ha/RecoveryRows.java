@@ -32,6 +32,13 @@ final class RecoveryRows {
 
     private static Stream<Arguments> recovery() {
         return Stream.of(
+                row(
+                        "a switchover finds the server stopped cleanly, with primary_start_timeout 0",
+                        leader().stopped(ClusterState.SHUT_DOWN, false)
+                                .set("primary_start_timeout", 0)
+                                .request("n1", "", "")
+                                .heard("n2", peer(900)),
+                        "recovery.restarts-crashed-primary"),
                 row("holder crashed", stoppedLeader(), "recovery.restarts-crashed-primary"),
                 row(
                         "required watchdog lost",

@@ -90,6 +90,7 @@ class RulesTest {
                         LastingRows.all(),
                         FollowerRows.all(),
                         ElectionRows.all(),
+                        VoteRows.all(),
                         PauseRows.all(),
                         SetBackRows.all(),
                         TimelineRows.all(),

@@ -280,6 +280,20 @@ final class Situations {
         return this;
     }
 
+    /** A member that publishes the state of a base backup. */
+    Situations copying(String name) {
+        return change(
+                name,
+                old ->
+                        new Member(
+                                old.name(),
+                                old.addresses(),
+                                Member.Status.of("creating replica", "replica", "4.1.4"),
+                                old.wal(),
+                                old.tags(),
+                                old.leaseId()));
+    }
+
     Situations change(String name, UnaryOperator<Member> change) {
         members.computeIfPresent(new MemberName(name), (_, old) -> change.apply(old));
         return this;
@@ -603,6 +617,23 @@ final class Situations {
     Situations answers(Answer other) {
         answer = Optional.of(other);
         return this;
+    }
+
+    /** A standby that has stopped confirming commits. */
+    Situations voted() {
+        return answers(
+                new Answer.Standby(
+                        INFO,
+                        2,
+                        POSITION,
+                        POSITION,
+                        Optional.empty(),
+                        false,
+                        Optional.empty(),
+                        false,
+                        false,
+                        List.of(),
+                        false));
     }
 
     Situations followsAnother() {

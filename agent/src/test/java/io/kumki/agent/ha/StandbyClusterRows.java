@@ -295,7 +295,9 @@ final class StandbyClusterRows {
                         "data.waits-for-leader"),
                 row(
                         "a fresh copy is asked for, and nobody leads the standby cluster",
-                        unled(10_001).command(new OperatorCommand.Reinitialize(false, false)),
+                        unled(10_001)
+                                .command(new OperatorCommand.Reinitialize(false, false))
+                                .copying("n2"),
                         "reinitialize.clones"));
     }
 

@@ -103,4 +103,14 @@ class TimelinesTest {
                 .orElseThrow()
                 .lastTimeline();
     }
+
+    @Test
+    void aPromotionWarnsIfItMayReuseATimelineNumber() {
+        Decision behind =
+                Rules.decide(standby().held("n2").history(RulesTest.clusterOnTimeline(3)).get());
+        assertThat(behind.severity()).isEqualTo(Decision.Severity.WARNING);
+        assertThat(behind.reason()).contains("may reuse timeline 3");
+        assertThat(Rules.decide(standby().held("n2").get()).severity())
+                .isEqualTo(Decision.Severity.ROUTINE);
+    }
 }

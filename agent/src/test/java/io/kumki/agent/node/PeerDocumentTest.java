@@ -29,6 +29,14 @@ class PeerDocumentTest {
     }
 
     @Test
+    void aVoterReportsWhetherItStillConfirmsCommits() {
+        String confirming = STANDBY.formatted("").replace("5}", "5,\"confirms_commits\":true}");
+        assertThat(PeerDocument.read(confirming))
+                .isEqualTo(reached("").withConfirmsCommits(true))
+                .isNotEqualTo(reached(""));
+    }
+
+    @Test
     void nonsenseMeansUnreachable() {
         assertThat(PeerDocument.read(STANDBY.formatted(",\"logical_slots_ready\":7")))
                 .isInstanceOf(PeerAnswer.Unreachable.class);

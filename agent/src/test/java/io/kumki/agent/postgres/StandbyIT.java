@@ -254,4 +254,82 @@ class StandbyIT {
         assertThat(await(standby.server.startAsPrimary(LIMIT, new Cancellation())))
                 .isInstanceOf(OperationResult.Failed.class);
     }
+
+    @Test
+    void aVoterConfirmsNoCommitsUntilItFollowsALeaderAgain() {
+        expectDone(standby.server.startAsStandby(followPrimary(), LIMIT, new Cancellation()));
+        expectDone(primary.server.setSynchronousStandbyNames(Optional.of("ANY 1 (\"pg-2\")")));
+        awaitSender("pg-2", "quorum");
+        assertThat(confirms(standby.observeUntil(StandbyIT::streaming))).isTrue();
+
+        expectDone(standby.server.follow(StandbyTarget.WITHOUT_CONFIRMING));
+
+        standby.observeUntil(seen -> streaming(seen) && !confirms(seen));
+        awaitSender("voting/pg-2", "async");
+        assertThat(await(standby.server.follows(followPrimary()))).isFalse();
+        expectDone(standby.server.follow(followPrimary()));
+        awaitSender("pg-2", "quorum");
+    }
+
+    private static boolean confirms(LocalServer seen) {
+        return ((Answer.Standby) seen.answer().orElseThrow()).confirms();
+    }
+
+    private void awaitSender(String name, String syncState) {
+        primary.observeUntil(seen ->
+                senders(seen).stream()
+                        .map(sender -> sender.applicationName() + " " + sender.syncState())
+                        .toList()
+                        .equals(List.of(name + " " + syncState)));
+    }
+
+    /**
+     * Each segment takes half a second to restore, and PostgreSQL replays all before it promotes.
+     */
+    @Test
+    void aPromotionOutlastsItsLimitWhileReplayAdvances() {
+        primary.sql("CREATE TABLE public.t (x int)");
+        for (int segment = 0; segment < 16; segment++) {
+            primary.sql("INSERT INTO public.t VALUES (1)", "SELECT pg_switch_wal()");
+        }
+        startFromArchive(
+                "case %f in *.history) exit 1;; esac; sleep 0.5; cp "
+                        + primary.dataDir().resolve("pg_wal")
+                        + "/%f %p");
+
+        expectDone(standby.server.promote(Duration.ofSeconds(5), new Cancellation()));
+
+        assertThat(standby.query("SELECT count(*) FROM public.t")).isEqualTo("16");
+    }
+
+    @Test
+    void aPromotionWhoseReplayStandsStillStopsTheServer() throws IOException {
+        startFromArchive("while test -f hang; do sleep 0.1; done; exit 1");
+        Files.createFile(standby.dataDir().resolve("hang"));
+
+        OperationResult result =
+                await(standby.server.promote(Duration.ofSeconds(1), new Cancellation()));
+
+        assertThat(result)
+                .isInstanceOfSatisfying(
+                        OperationResult.Failed.class,
+                        failed ->
+                                assertThat(failed.reason())
+                                        .contains("hasn't advanced", "was stopped"));
+        assertThat(standby.observe().running()).isFalse();
+    }
+
+    private void startFromArchive(String restoreCommand) {
+        StandbyTarget.Archive archive =
+                new StandbyTarget.Archive(
+                        Optional.of(restoreCommand), Optional.empty(), Optional.empty());
+        expectDone(
+                standby.server.startAsStandby(
+                        new StandbyTarget(
+                                StandbyTarget.Source.ARCHIVE,
+                                Optional.empty(),
+                                Optional.of(archive)),
+                        LIMIT,
+                        new Cancellation()));
+    }
 }

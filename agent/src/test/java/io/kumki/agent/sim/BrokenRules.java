@@ -1,6 +1,7 @@
 package io.kumki.agent.sim;
 
 import io.kumki.agent.ha.Action;
+import io.kumki.agent.ha.ClonePurpose;
 import io.kumki.agent.ha.Decision;
 import io.kumki.agent.ha.Following;
 import io.kumki.agent.ha.LocalServer;
@@ -10,6 +11,7 @@ import io.kumki.agent.ha.Rules;
 import io.kumki.agent.ha.Situation;
 import io.kumki.dcs.cluster.ClusterStatus;
 import io.kumki.dcs.cluster.ClusterView;
+import io.kumki.dcs.cluster.Leadership;
 import io.kumki.dcs.cluster.Lsn;
 import io.kumki.dcs.cluster.MemberName;
 import java.util.List;
@@ -97,6 +99,86 @@ final class BrokenRules {
         return Rules.decide(with(s, withoutRevision(s.cluster()), s.server(), s.peers()));
     }
 
+    /** A voter continues to confirm commits, and its vote counts all the same. */
+    static Decision countsEveryVote(Situation s) {
+        Optional<SortedMap<MemberName, PeerAnswer>> answers = s.peers().map(TreeMap::new);
+        answers.ifPresent(all ->
+                all.replaceAll((_, answer) ->
+                        answer instanceof PeerAnswer.Reached reached
+                                ? reached.withConfirmsCommits(false)
+                                : answer));
+        Decision decision = Rules.decide(with(s, s.cluster(), s.server(), answers));
+        return decision.rule().endsWith(".stops-confirming")
+                ? Decision.of("broken.confirms", "it has voted", decision.memory())
+                : decision;
+    }
+
+    /** The lag limit also applies to synchronous standbys. */
+    static Decision limitsEveryLag(Situation s) {
+        long lag = s.cluster().status().leaderLsn().orElse(Lsn.ZERO).bytesBeyond(s.position());
+        return s.vacant() && lag > s.settings().maximumLagOnFailover()
+                ? Decision.of("broken.lags", "it is behind", s.memory())
+                : Rules.decide(s);
+    }
+
+    /** A promotion ends after a minute, although replay advances. */
+    static Decision endsLongPromotions(Situation s) {
+        boolean late =
+                s.ongoing()
+                        .filter(work -> work.operation() instanceof Operation.Promote)
+                        .filter(work -> s.since(work.startedNanos()).toSeconds() >= 60)
+                        .isPresent();
+        return late
+                ? Decision.of("broken.ends-promotion", "it is slow", s.memory(), new Action.Fence())
+                : Rules.decide(s);
+    }
+
+    /** Every reinitialization may remove the old data first. */
+    static Decision removesDataOnRequest(Situation s) {
+        Decision decision = Rules.decide(s);
+        if (decision.rule().equals("reinitialize.clones")
+                && decision.actions().getFirst() instanceof Action.Start(Operation.Clone clone)) {
+            Operation removes =
+                    new Operation.Clone(
+                            clone.source(), clone.follows(), false, ClonePurpose.REINITIALIZE);
+            return Decision.of(
+                    "broken.removes", "on request", decision.memory(), new Action.Start(removes));
+        }
+        return decision;
+    }
+
+    /** A leader key with this member's name counts as its own, on any lease. */
+    static Decision trustsItsName(Situation s) {
+        return s.cluster().leadership() instanceof Leadership.Namesake
+                ? Decision.of(
+                                "broken.takes-key",
+                                "it has this name",
+                                s.memory(),
+                                new Action.TakeLeadAfterBootstrap())
+                        .atOnce()
+                : Rules.decide(s);
+    }
+
+    /** A standby on a timeline from the archive takes the key and is promoted. */
+    static Decision acceptsEveryTimeline(Situation s) {
+        Decision decision = Rules.decide(s);
+        return switch (decision.rule()) {
+            case "election.foreign-timeline" ->
+                    Decision.of(
+                            "broken.wins",
+                            "it is ahead",
+                            decision.memory(),
+                            new Action.AcquireLeadership());
+            case "leader.foreign-timeline-gives-up-lead" ->
+                    Decision.of(
+                            "broken.promotes",
+                            "it leads",
+                            decision.memory(),
+                            new Action.Start(new Operation.Promote()));
+            default -> decision;
+        };
+    }
+
     private static PeerAnswer blind(PeerAnswer answer) {
         return answer instanceof PeerAnswer.Reached reached
                 ? new PeerAnswer.Reached(
@@ -110,7 +192,8 @@ final class BrokenRules {
                         reached.complete(),
                         reached.impaired(),
                         reached.foreignTimeline(),
-                        reached.unable())
+                        reached.unable(),
+                        reached.confirmsCommits())
                 : answer;
     }
 

@@ -31,6 +31,7 @@ final class Cluster {
     private final Invariants invariants;
     private final SimArchive archive;
     private final List<SimNode> nodes = new ArrayList<>();
+    private @Nullable SimNode namesake;
 
     Cluster(SimWorld world, Scenario scenario, Chance chance, Function<Situation, Decision> rules) {
         this.world = world;
@@ -99,6 +100,22 @@ final class Cluster {
     @Nullable SimServer server(String name) {
         SimNode node = node(name);
         return node == null ? null : node.server();
+    }
+
+    /**
+     * Starts a copy of the leader's machine, one at a time. It reaches etcd and the members, but
+     * their requests go to the original.
+     */
+    Optional<SimNode> startNamesake(Chance chance) {
+        if (ailment().isPresent() || namesake != null && namesake.lasting().isEmpty()) {
+            return Optional.empty();
+        }
+        SimNode original = leader().orElseThrow();
+        SimNode copy = new SimNode(original.name(), original.parts(), chance.fork());
+        namesake = copy;
+        copy.server().snapshotOf(original.server());
+        copy.startAgent();
+        return Optional.of(copy);
     }
 
     Optional<SimNode> leader() {

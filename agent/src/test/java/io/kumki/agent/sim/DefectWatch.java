@@ -49,12 +49,10 @@ final class DefectWatch implements AutoCloseable {
 
     /** A full disk, a lost machine, or what an operator began, is no defect: loud all the same. */
     private static boolean asksForAPerson(String message, Simulation.Mode mode) {
-        boolean asks =
-                message.contains("-stays-down")
-                        || message.contains("needs-person")
-                        || message.contains("election.foreign-timeline");
-        return asks && message.contains("decision taken")
-                || mode == Simulation.Mode.PAUSED
+        return message.contains("decision taken")
+                || mode == Simulation.Mode.NAMESAKE
+                        && message.contains("two nodes have the same name")
+                || (mode == Simulation.Mode.PAUSED || mode == Simulation.Mode.UNFENCED)
                         && message.contains("more than one primary takes writes");
     }
 

@@ -1,5 +1,6 @@
 package io.kumki.agent.sim;
 
+import io.kumki.agent.ha.OperatorCommand;
 import io.kumki.dcs.cluster.DynamicConfig;
 import io.kumki.dcs.cluster.FailoverRequest;
 import io.kumki.dcs.cluster.MemberName;
@@ -57,7 +58,15 @@ final class Faults {
         /** An operator switches maintenance mode on for a while, and works by hand. */
         MAINTENANCE,
         /** A restored copy is promoted, and archives its log where the members look for theirs. */
-        COPY_PROMOTED
+        COPY_PROMOTED,
+        /** A hypervisor pauses a guest, whose clocks stand still. No machine has a fence then. */
+        CLOCKS_STOP,
+        /** The leader is lost after WAL that no commit waited for, and replay takes minutes. */
+        BULK_LOAD,
+        /** An operator reinitializes one or more standbys at the same time. */
+        REINITIALIZE,
+        /** A copy of the leader's machine starts, with the same name, addresses and data. */
+        NAMESAKE
     }
 
     private final Cluster cluster;
@@ -303,6 +312,16 @@ final class Faults {
             case PROMOTIONS_FAIL -> lasts(node, Lasting.PROMOTIONS_FAIL);
             case SERVER_HANGS -> lasts(node, Lasting.SERVER_HANGS);
             case MAINTENANCE -> maintain();
+            case CLOCKS_STOP -> {
+                node.freezeWithClocks();
+                cure(500, 40_000, node::thaw);
+            }
+            case BULK_LOAD -> BulkLoad.endsWithLostLeader(cluster, chance);
+            case REINITIALIZE -> reinitialize();
+            case NAMESAKE ->
+                    cluster.startNamesake(chance)
+                            .ifPresent(copy ->
+                                    cure(3_000, 90_000, () -> copy.lasts(Lasting.MACHINE_LOST)));
             case COPY_PROMOTED ->
                     // of a leader that hasn't told its timeline yet nobody could tell it apart
                     cluster.leader()
@@ -316,6 +335,18 @@ final class Faults {
     private void lasts(SimNode node, Lasting fault) {
         if (cluster.nodes().stream().allMatch(other -> other.lasting().isEmpty())) {
             node.lasts(fault);
+        }
+    }
+
+    private void reinitialize() {
+        for (SimNode node : cluster.nodes()) {
+            var loop = node.loop();
+            if (loop != null && chance.happens(0.8)) {
+                world.after(
+                        chance.millis(1, 50),
+                        node.agent(),
+                        () -> loop.reinitialize(new OperatorCommand.Reinitialize(false, false)));
+            }
         }
     }
 

@@ -90,6 +90,9 @@ final class Invariants {
 
     private final Acknowledged relied = new Acknowledged();
 
+    /** The start times of leaders' servers that an election replaced. */
+    private final Map<String, Long> replaced = new TreeMap<>();
+
     /** Who had the leader key last. */
     private String lastHolder = "";
 
@@ -123,12 +126,12 @@ final class Invariants {
     void committed(SimServer server) {
         commits++;
         flow();
-        if (isSecondPrimary(server)) {
+        boolean leads = cluster.etcd().leader().filter(server.name()::equals).isPresent();
+        if (isSecondPrimary(server) || cluster.scenario().unfenced() && !leads) {
             return;
         }
         seen(server);
         lastCommit.put(server.name(), new Commit(server.branch(), server.end()));
-        boolean leads = cluster.etcd().leader().filter(server.name()::equals).isPresent();
         boolean revokedEarly =
                 cluster.etcd().brokenPromiseTo().filter(server.name()::equals).isPresent()
                         && server.node().guard().withinDeadline();
@@ -166,13 +169,9 @@ final class Invariants {
         return goesOnWithoutKey(server) && !server.name().equals(lastHolder);
     }
 
-    /**
-     * A primary that can't read etcd doesn't learn that maintenance mode is over, so no lease stops
-     * it. Voters of a quorum may confirm its commits after they have voted for another member.
-     */
+    /** It was replaced by an election, while it couldn't read that maintenance mode had ended. */
     private boolean missedTheEnd(SimServer server) {
-        boolean leads = cluster.etcd().leader().filter(server.name()::equals).isPresent();
-        return server.node().inMaintenance() && !leads && !cluster.etcd().isPaused();
+        return Objects.equals(replaced.get(server.name()), server.startedAt());
     }
 
     /** In maintenance mode a primary goes on without the leader key. */
@@ -201,8 +200,7 @@ final class Invariants {
     void acknowledged(SimServer server, long at) {
         lastAcknowledged = world().now();
         if (cluster.settings().synchronousMode() != SynchronousMode.OFF
-                && !isSecondPrimary(server)
-                && !missedTheEnd(server)) {
+                && (!isSecondPrimary(server) || missedTheEnd(server))) {
             acknowledged++;
             relied.add(server.branch(), at);
         }
@@ -270,6 +268,7 @@ final class Invariants {
 
     private void leadsByChoice(SimServer server) {
         relied.forgetWhatIsLackedBy(server);
+        replaced.clear();
         newest = null;
         told = null;
         owed = null;
@@ -293,7 +292,14 @@ final class Invariants {
         withoutGate.put(server.name(), server.startedAt());
     }
 
+    private void mustBeOriginal(SimServer server) {
+        if (cluster.server(server.name()) != server) {
+            world().violate("one writer: a copy of " + server.name() + " becomes a primary");
+        }
+    }
+
     void startedAsPrimary(SimServer server) {
+        mustBeOriginal(server);
         boolean leads = cluster.etcd().leader().filter(server.name()::equals).isPresent();
         if (server.node().inMaintenance() && !leads) {
             startedWithoutGate(server);
@@ -313,6 +319,7 @@ final class Invariants {
     }
 
     void promoted(SimServer server) {
+        mustBeOriginal(server);
         promotions++;
         Branch branch = server.branch();
         if (SimArchive.isOfCopy(branch)) {
@@ -405,6 +412,10 @@ final class Invariants {
     /** A member takes the free key, at the store. */
     void acquired(String name) {
         SimNode winner = cluster.node(name);
+        SimServer former = cluster.server(lastHolder);
+        if (former != null && !isChosen(name)) {
+            replaced.put(lastHolder, former.startedAt());
+        }
         lastHolder = name;
         chosen = isChosen(name) || name.equals(chosen) ? name : null; // its promotion may fail
         if (winner != null && winner.server().primary()) {

@@ -42,6 +42,7 @@ final class LeaseGuard {
     void look() {
         boolean passed = deadline.filter(d -> now() - d.untilNanos() >= 0).isPresent();
         if (!passed
+                || node.parts().scenario().unfenced()
                 || node.inMaintenance()
                 || deadline.get().agent().works() && node.looksAfterItself()) {
             return;

@@ -109,7 +109,8 @@ final class Observation {
                 receiver,
                 node.parts().cluster().archive().used(),
                 false,
-                slots);
+                slots,
+                server.confirms());
     }
 
     private static String startTime(long worldNanos) {
@@ -143,10 +144,11 @@ final class Observation {
     }
 
     private static LocalServer.Sender sender(SimServer server, SimNode other) {
-        String state = SimCommits.state(server.syncNames(), other.name());
+        String name = other.server().confirms() ? other.name() : "voting/" + other.name();
+        String state = SimCommits.state(server.syncNames(), name);
         return new LocalServer.Sender(
                 "replicator",
-                other.name(),
+                name,
                 Optional.empty(),
                 "streaming",
                 state,

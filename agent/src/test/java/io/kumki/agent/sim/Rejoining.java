@@ -1,5 +1,6 @@
 package io.kumki.agent.sim;
 
+import io.kumki.agent.ha.ClonePurpose;
 import io.kumki.agent.ha.Divergence;
 import io.kumki.agent.ha.LocalServer.ClusterState;
 import io.kumki.agent.ha.LocalServer.UnfinishedWork;
@@ -24,6 +25,7 @@ final class Rejoining {
     private final SimWorld world;
     private final Chance chance;
     private final Mishaps mishaps;
+    private boolean roomForBoth = true;
 
     Rejoining(SimNode node, Chance chance) {
         this.node = node;
@@ -154,19 +156,31 @@ final class Rejoining {
         return copy(agent, source.get(), UnfinishedWork.REWIND, cancellation);
     }
 
+    OperationResult prepareClone(ClonePurpose purpose) {
+        roomForBoth = !node.parts().scenario().has(Faults.Kind.REINITIALIZE) || chance.happens(0.4);
+        return server.diskFull() || !roomForBoth && !purpose.oldMayGoFirst()
+                ? new OperationResult.Failed("no room")
+                : new OperationResult.Done("room for the copy");
+    }
+
     Future<OperationResult> cloneFrom(
             SimNode.Agent agent, Optional<Upstream> from, Cancellation cancellation) {
-        server.discard();
-        server.mark(UnfinishedWork.CLONE);
         Optional<SimServer> source = from.flatMap(this::reachable);
-        return source.isEmpty()
-                ? failed(agent, "nobody to copy from")
-                : copy(agent, source.get(), UnfinishedWork.CLONE, cancellation);
+        if (source.isEmpty()) {
+            return failed(agent, "no server to copy from");
+        }
+        if (server.initialized() && !roomForBoth) {
+            LastCopies.beforeRemoval(node.parts().cluster(), node);
+            server.discard();
+        }
+        return copy(agent, source.get(), UnfinishedWork.CLONE, cancellation);
     }
 
     private Future<OperationResult> copy(
             SimNode.Agent agent, SimServer source, UnfinishedWork work, Cancellation cancellation) {
-        server.mark(work);
+        if (work == UnfinishedWork.REWIND || !server.initialized()) {
+            server.mark(work);
+        }
         world.trace(() -> node.name() + " " + work + " from " + source.name() + " begins");
         int life = source.life();
         boolean breaks = mishaps.fails(chance);

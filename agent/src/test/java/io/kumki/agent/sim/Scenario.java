@@ -57,6 +57,10 @@ record Scenario(
                                 Faults.Kind.MACHINE_LOST,
                                 Faults.Kind.PROMOTIONS_FAIL,
                                 Faults.Kind.SERVER_HANGS,
+                                Faults.Kind.CLOCKS_STOP,
+                                Faults.Kind.BULK_LOAD,
+                                Faults.Kind.REINITIALIZE,
+                                Faults.Kind.NAMESAKE,
                                 Faults.Kind.COPY_PROMOTED))) {
             weights.put(kind, chance.happens(0.3) ? 0.0 : chance.between(0.1, 1.0));
         }
@@ -113,7 +117,30 @@ record Scenario(
         return more.withWeights(weights);
     }
 
-    private Scenario withMore(Faults.Kind kind) {
+    boolean has(Faults.Kind kind) {
+        return weights.containsKey(kind);
+    }
+
+    /** Whether the machines have neither a lease guard nor a watchdog. */
+    boolean unfenced() {
+        return has(Faults.Kind.CLOCKS_STOP);
+    }
+
+    /** Synchronous replication, and a primary may outlive its lease. */
+    Scenario withoutFences(long seed) {
+        return withSync(seed).withMore(Faults.Kind.CLOCKS_STOP).withMore(Faults.Kind.AGENT_HANGS);
+    }
+
+    /** Three members with synchronous replication, and no fault but a bulk load. */
+    Scenario withBulkLoad(long seed) {
+        return withSilentStandbys().withSync(seed).withOnly(Faults.Kind.BULK_LOAD);
+    }
+
+    Scenario withOnly(Faults.Kind kind) {
+        return withWeights(new TreeMap<>(Map.of(kind, 1.0)));
+    }
+
+    Scenario withMore(Faults.Kind kind) {
         SortedMap<Faults.Kind, Double> more = new TreeMap<>(weights);
         more.put(kind, 1.0);
         return withWeights(more);

@@ -18,9 +18,10 @@ final class SimClock implements LoopClock {
 
     /** A machine's clock. */
     static final class Rate {
-        private final long origin;
+        private long origin;
         private final double perSecond;
         private long wallOffset;
+        private long lost;
 
         /**
          * @param origin what it shows when the world begins
@@ -38,6 +39,13 @@ final class SimClock implements LoopClock {
         /** How much world time passes while this clock counts {@code nanos}. */
         long worldNanos(long nanos) {
             return (long) Math.ceil(nanos * (1e9 / perSecond));
+        }
+
+        /** The clocks didn't count this time. */
+        void stoodStill(long worldNanos) {
+            origin -= (long) (worldNanos * (perSecond / 1e9));
+            wallOffset -= worldNanos;
+            lost += worldNanos;
         }
 
         void stepWall(long nanos) {
@@ -63,9 +71,25 @@ final class SimClock implements LoopClock {
 
     @Override
     public Timer schedule(Duration delay, Runnable task) {
-        SimWorld.Event event =
-                world.after(rate.worldNanos(Math.max(1, delay.toNanos())) + 1, agent, task);
-        return event::cancel;
+        SimWorld.Event[] event = new SimWorld.Event[1];
+        runAt(world.now() + rate.worldNanos(Math.max(1, delay.toNanos())) + 1, task, event);
+        return () -> event[0].cancel();
+    }
+
+    /** A timer is late by the time for which the clock stood still. */
+    private void runAt(long due, Runnable task, SimWorld.Event[] event) {
+        long lostBefore = rate.lost;
+        event[0] =
+                world.after(
+                        due - world.now(),
+                        agent,
+                        () -> {
+                            if (rate.lost == lostBefore) {
+                                task.run();
+                            } else {
+                                runAt(due + rate.lost - lostBefore, task, event);
+                            }
+                        });
     }
 
     @Override

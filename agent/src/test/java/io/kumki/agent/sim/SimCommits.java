@@ -68,7 +68,10 @@ final class SimCommits {
                                         .streamingFrom()
                                         .filter(server.name()::equals)
                                         .isPresent())
-                        .filter(other -> list.equals("*") || names.contains(other.name()))
+                        .filter(other ->
+                                list.equals("*")
+                                        || names.contains(other.name())
+                                                && other.server().confirms())
                         .filter(other -> other.server().end() >= at)
                         .count()
                 >= count;

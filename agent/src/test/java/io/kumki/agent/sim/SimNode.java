@@ -11,6 +11,7 @@ import io.kumki.agent.watchdog.Watchdog;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
+import java.util.OptionalLong;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
@@ -29,6 +30,7 @@ final class SimNode {
     private final SimWatchdog watchdog = new SimWatchdog(this);
     private @Nullable Agent agent;
     private long steadySince;
+    private OptionalLong clocksStoppedAt = OptionalLong.empty();
     private String lastRule = "";
     private Optional<String> asksPerson = Optional.empty();
     private long decidedAt = -1;
@@ -310,6 +312,9 @@ final class SimNode {
 
     private void ended(Agent which, String reason) {
         world.trace(() -> name + " agent ends: " + reason);
+        if (parts.scenario().has(Faults.Kind.NAMESAKE) && parts.cluster().node(name) == this) {
+            world.violate("a copy never ends the original: " + name);
+        }
         if (which.loop != null) {
             which.loop.endGuard();
         }
@@ -383,12 +388,21 @@ final class SimNode {
         }
     }
 
+    void freezeWithClocks() {
+        if (!machine.frozen && !machine.down) {
+            freeze();
+            clocksStoppedAt = OptionalLong.of(world.now());
+        }
+    }
+
     /** The guard looks first, before anything that waited. */
     void thaw() {
         if (!machine.frozen) {
             return;
         }
         world.trace(() -> name + " machine goes on");
+        clocksStoppedAt.ifPresent(since -> rate.stoodStill(world.now() - since));
+        clocksStoppedAt = OptionalLong.empty();
         machine.frozen = false;
         steadySince = world.now();
         guard.look();
@@ -405,6 +419,7 @@ final class SimNode {
             return;
         }
         world.trace(() -> name + " machine crashes");
+        clocksStoppedAt = OptionalLong.empty();
         machine.frozen = false;
         machine.deferred.clear();
         if (agent != null) {

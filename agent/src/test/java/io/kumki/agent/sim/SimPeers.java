@@ -169,17 +169,18 @@ final class SimPeers implements Peers {
                     standby.received().isEmpty() && standby.replayed().isEmpty()
                             ? new PeerAnswer.NoPosition(server.state(), server.role())
                             : new PeerAnswer.Reached(
-                                    false,
-                                    server.state(),
-                                    standby.received()
-                                            .orElse(Lsn.ZERO)
-                                            .max(standby.replayed().orElse(Lsn.ZERO)),
-                                    answer.timeline(),
-                                    snapshot.tags(),
-                                    snapshot.watchdogFailed(),
-                                    new TreeSet<>(),
-                                    standby.receivedSinceStart(),
-                                    Optional.empty());
+                                            false,
+                                            server.state(),
+                                            standby.received()
+                                                    .orElse(Lsn.ZERO)
+                                                    .max(standby.replayed().orElse(Lsn.ZERO)),
+                                            answer.timeline(),
+                                            snapshot.tags(),
+                                            snapshot.watchdogFailed(),
+                                            new TreeSet<>(),
+                                            standby.receivedSinceStart(),
+                                            Optional.empty())
+                                    .withConfirmsCommits(standby.confirmsCommits());
         };
     }
 }

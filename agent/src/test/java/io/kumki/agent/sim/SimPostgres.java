@@ -123,10 +123,7 @@ final class SimPostgres implements PostgresServer {
         return Future.succeededFuture(
                 server.standbySignal()
                         && settingsWritten
-                        && target.upstream()
-                                .map(upstream -> server.upstream().filter(upstream.host()::equals))
-                                .map(Optional::isPresent)
-                                .orElse(true));
+                        && target.upstream().map(this::pointsTo).orElse(true));
     }
 
     @Override
@@ -371,10 +368,10 @@ final class SimPostgres implements PostgresServer {
             server.later(chance.millis(10, 300), chance.happens(0.9) ? server::gone : () -> {});
             server.later(limit.toNanos() + chance.millis(500, 4_000), this::promoted);
         } else {
-            server.later(takes(30, 400), this::promoted);
+            server.later(takes(30, 400) + server.backlog(), this::promoted);
         }
         return until(
-                limit.toNanos(),
+                limit.toNanos() + server.backlog(),
                 () -> {
                     if (server.life() != life) {
                         return failed("the server ended while being promoted");
@@ -409,14 +406,22 @@ final class SimPostgres implements PostgresServer {
                 chance.millis(5, 60),
                 () -> {
                     settingsWritten = true;
+                    if (target.equals(StandbyTarget.WITHOUT_CONFIRMING)) {
+                        server.stopConfirming();
+                        node.replication().restart();
+                    }
                     target.upstream()
-                            .filter(up -> !server.upstream().filter(up.host()::equals).isPresent())
+                            .filter(upstream -> !pointsTo(upstream))
                             .ifPresent(upstream -> {
                                 pointTo(upstream.host());
                                 node.replication().restart();
                             });
                     return done("told by reload");
                 });
+    }
+
+    private boolean pointsTo(Upstream upstream) {
+        return server.confirms() && server.upstream().filter(upstream.host()::equals).isPresent();
     }
 
     private void pointTo(String host) {
@@ -438,9 +443,7 @@ final class SimPostgres implements PostgresServer {
     @Override
     public Future<OperationResult> prepareClone(
             Optional<Upstream> source, Optional<Upstream> follows, ClonePurpose purpose) {
-        return afterwards(
-                chance.millis(1, 20),
-                () -> server.diskFull() ? failed("no room") : done("room for the copy"));
+        return afterwards(chance.millis(1, 20), () -> rejoining.prepareClone(purpose));
     }
 
     @Override

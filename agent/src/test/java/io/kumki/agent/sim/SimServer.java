@@ -37,12 +37,14 @@ final class SimServer {
     private Branch branch;
     private long end;
     private long oldest;
+    private long backlog;
     private long replayed;
     private ClusterState state = ClusterState.SHUT_DOWN;
     private int checkpointTimeline = 1;
     private long checkpointAt;
     private int full;
     private boolean fixed;
+    private boolean confirms = true;
     private boolean standbySignal;
     private boolean backupLabel;
     private @Nullable String upstream;
@@ -429,6 +431,16 @@ final class SimServer {
 
     void follow(@Nullable String name) {
         upstream = name;
+        confirms = true;
+    }
+
+    /** Whether it connects under its member's name, which commits can wait for. */
+    boolean confirms() {
+        return confirms && upstream != null;
+    }
+
+    void stopConfirming() {
+        confirms = false;
     }
 
     void create(String identifier) {
@@ -468,6 +480,26 @@ final class SimServer {
         backupLabel = true;
         slots.clear();
         movedAt = world.now();
+    }
+
+    /** The disk of a running server, copied at one instant. */
+    void snapshotOf(SimServer source) {
+        copyOf(source, source.state);
+        backupLabel = false;
+    }
+
+    void writeWithoutCommit(long bytes) {
+        end += bytes;
+        replayed = end;
+    }
+
+    /** Nanoseconds of replay before a promotion can end. After a stop, replay begins again. */
+    long backlog() {
+        return backlog;
+    }
+
+    void backlog(long nanos) {
+        backlog = nanos;
     }
 
     void discard() {

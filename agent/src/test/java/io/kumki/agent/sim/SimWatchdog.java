@@ -33,7 +33,7 @@ final class SimWatchdog implements WatchdogDevice {
 
     /** A third of the machines have one; drawn without a number, so that old seeds stay. */
     boolean installed() {
-        return Math.floorMod(node.rate().at(0) / 2, 3) == 0;
+        return Math.floorMod(node.rate().at(0) / 2, 3) == 0 && !node.parts().scenario().unfenced();
     }
 
     /** Power off. */

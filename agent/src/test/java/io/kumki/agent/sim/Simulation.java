@@ -59,7 +59,15 @@ final class Simulation {
         /** Maintenance mode begins and ends, and an operator works by hand meanwhile. */
         PAUSED,
         /** The archive has timelines of restored copies. */
-        COPIES;
+        COPIES,
+        /** No lease guard, and clocks that stand still: only the standbys protect commits. */
+        UNFENCED,
+        /** The leader is lost after a bulk load, and a standby must take over by itself. */
+        BULK,
+        /** Standbys are reinitialized, often without room for two copies. */
+        REINIT,
+        /** Copies of the leader's machine start beside it. */
+        NAMESAKE;
 
         private Scenario of(Scenario drawn, long seed) {
             return switch (this) {
@@ -73,6 +81,14 @@ final class Simulation {
                 case LASTING -> drawn.withLastingFault(seed);
                 case PAUSED -> drawn.withMaintenance(seed);
                 case COPIES -> drawn.withPromotedCopies();
+                case UNFENCED -> drawn.withoutFences(seed);
+                case BULK -> drawn.withBulkLoad(seed);
+                case REINIT ->
+                        (seed % 3 == 0 ? drawn.withSync(seed / 3) : drawn)
+                                .withMore(Faults.Kind.REINITIALIZE);
+                case NAMESAKE ->
+                        (seed % 3 == 0 ? drawn.withSync(seed / 3) : drawn)
+                                .withOnly(Faults.Kind.NAMESAKE);
             };
         }
     }
@@ -124,7 +140,7 @@ final class Simulation {
                                 ? faults.onlyLastingOnesAreLeft()::nobodyIsLeft
                                 : () -> false;
                 awaitWhole(cluster, scenario.recoveryBound(), "after the faults", hopeless);
-                if (mode == Mode.PAUSED) {
+                if (mode == Mode.PAUSED || mode == Mode.UNFENCED) {
                     cluster.invariants().leaderKeepsWhatWasAcknowledged();
                 }
             }

@@ -35,7 +35,11 @@ class SimulationTest {
         "COPIES, 60",
         "SILENT, 30",
         "LASTING, 20",
-        "PAUSED, 60"
+        "PAUSED, 60",
+        "UNFENCED, 60",
+        "BULK, 10",
+        "REINIT, 40",
+        "NAMESAKE, 10"
     })
     @Timeout(value = 10, unit = TimeUnit.MINUTES)
     void invariantsHoldOverManySeeds(Mode mode, long seeds) throws Exception {
@@ -65,6 +69,36 @@ class SimulationTest {
 
     static Stream<Arguments> brokenRules() {
         return Stream.of(
+                argumentSet(
+                        "votes aren't final",
+                        Mode.UNFENCED,
+                        (Function<Situation, Decision>) BrokenRules::countsEveryVote,
+                        "no acknowledged commit is lost"),
+                argumentSet(
+                        "a lag bars a synchronous standby",
+                        Mode.BULK,
+                        (Function<Situation, Decision>) BrokenRules::limitsEveryLag,
+                        "nobody leads"),
+                argumentSet(
+                        "a long promotion is ended",
+                        Mode.BULK,
+                        (Function<Situation, Decision>) BrokenRules::endsLongPromotions,
+                        "takes no writes"),
+                argumentSet(
+                        "each reinitialization removes the old data",
+                        Mode.REINIT,
+                        (Function<Situation, Decision>) BrokenRules::removesDataOnRequest,
+                        "two standbys never lose their data"),
+                argumentSet(
+                        "a name proves leadership",
+                        Mode.NAMESAKE,
+                        (Function<Situation, Decision>) BrokenRules::trustsItsName,
+                        "one writer|a copy never ends the original"),
+                argumentSet(
+                        "a foreign timeline may lead",
+                        Mode.COPIES,
+                        (Function<Situation, Decision>) BrokenRules::acceptsEveryTimeline,
+                        "a restored copy never leads"),
                 argumentSet(
                         "promotion without the lease",
                         Mode.PLAIN,

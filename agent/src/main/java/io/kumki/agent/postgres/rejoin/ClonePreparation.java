@@ -79,7 +79,13 @@ final class ClonePreparation {
                     "no room for a copy beside the old data, which is removed first only while another"
                             + " standby streams: make room on the volume of "
                             + dataDir
-                            + ", or order it by \"kumkictl reinit\"");
+                            + (purpose.requested()
+                                    ? ", or repeat the command when the other standby has its data again"
+                                    : ", or order it with \"kumkictl reinit "
+                                            + config.clusterName()
+                                            + " "
+                                            + config.memberName()
+                                            + "\""));
         }
         return new Prepared(source, sizes, purpose, WorkPlace.of(dataDir), room.beside());
     }

@@ -1,0 +1,94 @@
+package io.kumki.agent.ha;
+
+import static io.kumki.agent.ha.RulesTest.row;
+import static io.kumki.agent.ha.Situations.peer;
+import static io.kumki.agent.ha.Situations.standby;
+import static java.time.Duration.ofSeconds;
+
+import io.kumki.dcs.cluster.Tags;
+import java.util.Map;
+import java.util.stream.Stream;
+import org.junit.jupiter.params.provider.Arguments;
+
+/** A vote counts only if the voter can confirm no more commits of the former leader. */
+final class VoteRows {
+
+    private static final PeerAnswer CONFIRMING = peer(1000).withConfirmsCommits(true);
+
+    private VoteRows() {}
+
+    private static Situations voter() {
+        return standby().set("synchronous_mode", "quorum").sync(1, "n1", "n2", "n3");
+    }
+
+    private static Situations voted() {
+        return voter().vacant().voted();
+    }
+
+    private static Situations cutOff() {
+        return voter().silent().answers(Situations.standbyAnswer(1000, false));
+    }
+
+    static Stream<Arguments> all() {
+        PeerAnswer preferred = peer(false, 1000, 2, Tags.of(Map.of("failover_priority", 5)));
+        return Stream.of(
+                row(
+                        "the voter still confirms commits",
+                        voted().heard("n3", CONFIRMING),
+                        "election.lacks-votes"),
+                row(
+                        "the voter confirms no more commits",
+                        voted().heard("n3", peer(1000)),
+                        "election.wins"),
+                row(
+                        "the voter confirms, but the former primary is stopped",
+                        voter().vacant()
+                                .heard("n3", CONFIRMING)
+                                .heard("n1", new PeerAnswer.NoPosition("stopped", "demoted")),
+                        "election.wins"),
+                row(
+                        "the voter confirms, and the former primary left sessions behind",
+                        voted().heard("n3", CONFIRMING)
+                                .heard("n1", new PeerAnswer.NoPosition("crashed", "demoted")),
+                        "election.lacks-votes"),
+                row(
+                        "a voter, and the former leader doesn't answer",
+                        voter().vacant().heard("n3", peer(1001)),
+                        "election.stops-confirming"),
+                row(
+                        "a voter, and the election takes long",
+                        voter().vacantFor(ofSeconds(2)).unfit("no guard"),
+                        "election.stops-confirming"),
+                row(
+                        "a voter, and the former primary answers",
+                        voter().vacantFor(ofSeconds(9)).heard("n1", peer(true, 0, 2, Tags.NONE)),
+                        "election.primary-alive"),
+                row(
+                        "a voter in maintenance mode",
+                        voter().vacantFor(ofSeconds(9)).paused(),
+                        "election.paused"),
+                row(
+                        "a voter that confirmed a leader in failsafe mode",
+                        voter().vacantFor(ofSeconds(9))
+                                .set("failsafe_mode", true)
+                                .yields(ofSeconds(9)),
+                        "election.yields"),
+                row(
+                        "a voter without etcd and without a stream",
+                        cutOff(),
+                        "store.stops-confirming"),
+                row("a voter without etcd that streams", voter().silent(), "store.reader-goes-on"),
+                row(
+                        "a voter without etcd in failsafe mode",
+                        cutOff().set("failsafe_mode", true),
+                        "store.reader-goes-on"),
+                row(
+                        "a member with priority hasn't taken the key yet",
+                        standby().vacantFor(ofSeconds(29)).heard("n3", preferred),
+                        "election.other-has-priority"),
+                row(
+                        "a member with priority hasn't taken the key for a ttl",
+                        standby().vacantFor(ofSeconds(30)).heard("n3", preferred),
+                        "election.wins"));
+    }
+}
