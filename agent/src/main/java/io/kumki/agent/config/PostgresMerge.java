@@ -86,6 +86,12 @@ final class PostgresMerge {
         PostgresConfig.Files files = files();
         SortedMap<String, String> parameters = new TreeMap<>(serverParameters);
         leaveOutDefaultPlaces(parameters, files);
+        if (node.citus().isPresent()) {
+            CitusParameters.apply(
+                    parameters,
+                    localHost(List.of(listen().addresses().split(",", -1))),
+                    merged.flag("use_unix_socket", false));
+        }
         return new PostgresConfig(
                 node.scope(),
                 node.name(),
