@@ -103,7 +103,11 @@ public final class ImageDuties {
             return;
         }
         boolean leads = s.iHoldKey() && s.server().primary();
-        boolean ready = !setup.standalone() || leads || s.paused();
+        boolean ready =
+                !setup.standalone()
+                        || leads
+                        || s.paused()
+                        || s.settings().standbyCluster().isPresent();
         try {
             if (answers) {
                 whileRunning(config, leads && !s.paused());
@@ -125,11 +129,12 @@ public final class ImageDuties {
         } else {
             membership.unmark(); // a restored backup may have brought the file back
         }
-        if (setup.managesRoles()) {
+        if (setup.managesRoles() && (leads || !setup.standalone())) {
             passwords.update(config, leads);
         }
         if (leads && scriptsDue) {
             scriptsDue = false;
+            announce("the init scripts are running");
             ProgramRun run =
                     Programs.run(
                             ProgramCall.of(setup.everyStart())

@@ -35,7 +35,7 @@ public final class ImageVolume {
             membership.startAsSingle();
             client.put(ImageFiles.STORE_KEY, ImageFiles.STORE);
         } else {
-            membership.startAsMember();
+            membership.startAsMember(node.scope());
             Files.deleteIfExists(Path.of(ImageFiles.STORE));
         }
         node.citus()

@@ -26,8 +26,14 @@ record Membership(Path dataDir, Path state) {
             List.of(DynamicConfigCache.FILE, "postgresql.base.conf", "standby.signal");
 
     /** Must precede the first contact with etcd. */
-    void startAsMember() throws IOException {
-        AtomicFiles.replace(memberNote(), "", AtomicFiles.Access.OWNER);
+    void startAsMember(String scope) throws IOException, RefusedConfigException {
+        String before = Files.exists(memberNote()) ? Files.readString(memberNote()) : scope;
+        if (scope.equals(Modes.DEFAULT_SCOPE) && !before.equals(scope)) {
+            throw new RefusedConfigException(
+                    "This volume belongs to the cluster %1$s, and under the default scope it would become a second primary. Set KUMKI_SCOPE=%1$s. To rename the cluster, delete the file %2$s"
+                            .formatted(before, memberNote()));
+        }
+        AtomicFiles.replace(memberNote(), scope, AtomicFiles.Access.OWNER);
         unmark();
     }
 
@@ -68,7 +74,7 @@ record Membership(Path dataDir, Path state) {
         }
     }
 
-    /** Protects a member whose data directory is still empty. */
+    /** Holds the scope. It also protects a member whose data directory is still empty. */
     private Path memberNote() {
         return state.resolve("member");
     }

@@ -10,7 +10,7 @@ import java.util.Optional;
 /** What the container is: one server or a cluster's member, with or without Citus. */
 final class Modes {
 
-    private static final String DEFAULT_SCOPE = "postgres-cluster";
+    static final String DEFAULT_SCOPE = "postgres-cluster";
     private static final List<String> STORES =
             List.of("etcd3", "etcd", "consul", "exhibitor", "kubernetes", "raft", "zookeeper");
 

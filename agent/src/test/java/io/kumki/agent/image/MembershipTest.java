@@ -24,8 +24,8 @@ class MembershipTest {
     }
 
     @Test
-    void aMemberWithoutDataDoesNotCreateADatabase() throws IOException {
-        new Membership(data, state).startAsMember();
+    void aMemberWithoutDataDoesNotCreateADatabase() throws Exception {
+        new Membership(data, state).startAsMember("shop");
         assertThatThrownBy(new Membership(data, state)::startAsSingle)
                 .hasMessageContaining("delete the file");
     }
@@ -41,9 +41,17 @@ class MembershipTest {
         create("patroni.dynamic.json");
         single.startAsSingle();
 
-        new Membership(data, otherState).startAsMember();
+        new Membership(data, otherState).startAsMember("shop");
 
         assertThatThrownBy(single::startAsSingle).hasMessageContaining("create the file");
+    }
+
+    @Test
+    void aForgottenScopeDoesNotMakeASecondCluster() throws Exception {
+        Membership member = new Membership(data, state);
+        member.startAsMember("shop");
+        assertThatThrownBy(() -> member.startAsMember("postgres-cluster"))
+                .hasMessageContaining("KUMKI_SCOPE=shop");
     }
 
     private void create(String... names) throws IOException {
