@@ -69,7 +69,9 @@ final class DataDirectoryRules {
                 s,
                 "data.half-rewound",
                 found
-                        + ": the server can't be started; make a new base backup (\"kumkictl reinit\"), or let the agent do so with"
+                        + ": the server can't be started; make a new base backup ("
+                        + s.self().command("reinit")
+                        + "), or let the agent do so with"
                         + " postgresql.remove_data_directory_on_rewind_failure");
     }
 
@@ -236,9 +238,18 @@ final class DataDirectoryRules {
         String why =
                 beingCreated(s)
                         ? "another member is creating the cluster (if none is, remove the key \"initialize\")"
-                        : "the cluster has no leader to copy from";
+                        : "the cluster has no leader to copy from" + adviceWhenAlone(s);
         return LongVacancy.explained(
                 s, Decision.of("data.waits-for-leader", found + "; " + why, s.memory()));
+    }
+
+    private static String adviceWhenAlone(Situation s) {
+        return Candidates.everKnown(s, false).isEmpty()
+                ? ". Start a member that has the data, or mount this member's volume."
+                        + " If the data is lost permanently, \"kumkictl remove "
+                        + s.self().cluster()
+                        + "\" lets this member create a new, empty cluster"
+                : "";
     }
 
     private static boolean beingCreated(Situation s) {

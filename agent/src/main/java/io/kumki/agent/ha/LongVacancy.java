@@ -79,7 +79,8 @@ final class LongVacancy {
             case "election.tagged-nofailover" ->
                     "Start another member, or remove the tag nofailover from this one";
             case "election.unfit" -> "Put that right, or start another member";
-            case "election.server-silent" -> "Start its server again: kumkictl restart";
+            case "election.server-silent" ->
+                    "Restart its server with " + s.self().command("restart");
             case "election.not-synchronous" ->
                     "By the key \"sync\" only "
                             + names(SetBackMark.voters(s.cluster().sync()))

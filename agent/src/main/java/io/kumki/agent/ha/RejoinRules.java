@@ -188,8 +188,9 @@ final class RejoinRules {
         return Decision.of(
                 "rejoin.needs-hand",
                 why
-                        + "; neither pg_rewind nor a clone is allowed or possible: \"kumkictl"
-                        + " reinit\" makes a fresh copy",
+                        + "; neither pg_rewind nor a clone is allowed or possible: "
+                        + s.self().command("reinit")
+                        + " makes a new base backup",
                 s.memory());
     }
 
@@ -330,7 +331,9 @@ final class RejoinRules {
                                 why
                                         + "; a fresh copy isn't allowed"
                                         + " (postgresql.remove_data_directory_on_diverged_timelines,"
-                                        + " pause): \"kumkictl reinit\" makes one",
+                                        + " maintenance mode): "
+                                        + s.self().command("reinit")
+                                        + " makes one",
                                 s.memory()));
     }
 
@@ -358,7 +361,8 @@ final class RejoinRules {
                                 "rejoin.needs-hand",
                                 why
                                         + "; the leader of a standby cluster is rewound, never cloned: hand leadership"
-                                        + " over, then \"kumkictl reinit\" this member",
+                                        + " over, then run "
+                                        + s.self().command("reinit"),
                                 s.memory()));
     }
 

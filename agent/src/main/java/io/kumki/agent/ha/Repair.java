@@ -27,8 +27,9 @@ final class Repair {
                             "rejoin.not-in-pause",
                             why
                                     + "; in maintenance mode no data directory is rewound: \"kumkictl"
-                                    + " resume\" lets that happen, \"kumkictl reinit\" makes a fresh"
-                                    + " copy now",
+                                    + " resume\" lets that happen, "
+                                    + s.self().command("reinit")
+                                    + " makes a new base backup now",
                             s.memory()));
         }
         if (!s.reached(s.memory().rejoin().retryAtNanos())) {
@@ -90,7 +91,8 @@ final class Repair {
                                         + ", the leader only on "
                                         + leaders
                                         + ", so this may be the last copy of acknowledged commits, and"
-                                        + " it is kept. If it isn't needed: kumkictl reinit",
+                                        + " it is kept. If it isn't needed, run "
+                                        + s.self().command("reinit"),
                                 s.memory()))
                 : Optional.empty();
     }

@@ -21,6 +21,7 @@ import java.util.TreeMap;
  * @param unguarded why its server must not go on as a primary either
  * @param customBootstrap it creates a cluster by a command of the operator's
  * @param namesake what shows that another agent has this name, and came first
+ * @param cluster the arguments that name this cluster in a {@code kumkictl} command
  */
 public record Self(
         MemberName name,
@@ -33,7 +34,8 @@ public record Self(
         Optional<String> unfit,
         Optional<String> unguarded,
         boolean customBootstrap,
-        Optional<String> namesake) {
+        Optional<String> namesake,
+        String cluster) {
 
     /** A member that is fit to lead. */
     public Self(
@@ -55,7 +57,8 @@ public record Self(
                 Optional.empty(),
                 Optional.empty(),
                 false,
-                Optional.empty());
+                Optional.empty(),
+                "CLUSTER");
     }
 
     /** Fit to lead, without a replica method that needs no source. */
@@ -82,7 +85,29 @@ public record Self(
                 promotion,
                 primary,
                 customBootstrap,
-                namesake);
+                namesake,
+                cluster);
+    }
+
+    public Self inCluster(String arguments) {
+        return new Self(
+                name,
+                addresses,
+                tags,
+                mayBootstrap,
+                clonesWithoutSource,
+                rejoin,
+                slots,
+                unfit,
+                unguarded,
+                customBootstrap,
+                namesake,
+                arguments);
+    }
+
+    /** The complete {@code kumkictl} command for this member, in quotes, for a message. */
+    String command(String verb) {
+        return "\"kumkictl " + verb + " " + cluster + " " + name + "\"";
     }
 
     /** Another agent has this name. */
@@ -98,7 +123,8 @@ public record Self(
                 unfit,
                 unguarded,
                 customBootstrap,
-                sign);
+                sign,
+                cluster);
     }
 
     /** Creates a cluster by a command of the operator's, not by initdb. */
@@ -114,7 +140,8 @@ public record Self(
                 unfit,
                 unguarded,
                 true,
-                namesake);
+                namesake,
+                cluster);
     }
 
     /**

@@ -68,7 +68,9 @@ final class SilentLeaderRules {
                                 + Candidates.describe(
                                         Candidates.refusalsWithVotes(
                                                 s, asked, Optional.empty(), true))
-                                + ". If this server only hangs: kumkictl restart. If it is lost: "
+                                + ". If this server only hangs, run "
+                                + s.self().command("restart")
+                                + ". If it is lost: "
                                 + LongVacancy.FAILOVER
                                 + "; or stop this agent, and the others elect a leader if they may",
                         s.memory())

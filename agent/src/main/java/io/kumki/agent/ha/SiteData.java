@@ -43,8 +43,9 @@ final class SiteData {
         }
         return isLastCopy(s)
                 ? Optional.of(
-                        "no other member has data, so this one isn't rewound: run \"kumkictl reinit\" for"
-                                + " another member first")
+                        "no other member has data, so this one isn't rewound: run \"kumkictl reinit "
+                                + s.self().cluster()
+                                + " MEMBER\" for another member first")
                 : Optional.empty();
     }
 

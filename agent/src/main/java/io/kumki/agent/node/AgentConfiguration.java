@@ -112,16 +112,21 @@ final class AgentConfiguration implements ConfigurationSource {
                                 .map(address -> "postgres://" + address + "/" + listen.database()));
         Self own =
                 new Self(
-                        new MemberName(node.name()),
-                        addresses,
-                        node.tags(),
-                        node.bootstrap().present() && remoteMistake(node).isEmpty(),
-                        postgres.clonesWithoutSource(),
-                        new Self.RejoinPolicy(
-                                canRewind && postgres.rejoin().usePgRewind(),
-                                postgres.rejoin().removeDataDirectoryOnRewindFailure(),
-                                postgres.rejoin().removeDataDirectoryOnDivergedTimelines()),
-                        slots());
+                                new MemberName(node.name()),
+                                addresses,
+                                node.tags(),
+                                node.bootstrap().present() && remoteMistake(node).isEmpty(),
+                                postgres.clonesWithoutSource(),
+                                new Self.RejoinPolicy(
+                                        canRewind && postgres.rejoin().usePgRewind(),
+                                        postgres.rejoin().removeDataDirectoryOnRewindFailure(),
+                                        postgres.rejoin().removeDataDirectoryOnDivergedTimelines()),
+                                slots())
+                        .inCluster(
+                                node.scope()
+                                        + node.citus()
+                                                .map(citus -> " --group " + citus.group())
+                                                .orElse(""));
         return node.bootstrap().present() && !node.bootstrap().method().equals("initdb")
                 ? own.withCustomBootstrap()
                 : own;

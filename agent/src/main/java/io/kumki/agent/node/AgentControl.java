@@ -163,8 +163,7 @@ final class AgentControl implements NodeControl {
 
     @Override
     public Future<ReinitializeResult> reinitialize(boolean force, boolean fromLeader) {
-        return command(() ->
-                loop.commands().reinitialize(new OperatorCommand.Reinitialize(force, fromLeader)));
+        return onLoop(() -> loop.reinitialize(new OperatorCommand.Reinitialize(force, fromLeader)));
     }
 
     @Override
@@ -180,14 +179,6 @@ final class AgentControl implements NodeControl {
     @Override
     public Future<FailsafeAnswer> failsafe(FailsafeCall call) {
         return onLoop(() -> loop.failsafe(call));
-    }
-
-    private <T> Future<T> command(Supplier<Future<T>> command) {
-        return onLoop(() -> {
-            Future<T> result = command.get();
-            loop.wake();
-            return result;
-        });
     }
 
     private <T> Future<T> onLoop(Supplier<Future<T>> work) {

@@ -206,10 +206,6 @@ public final class HaLoop {
         return result;
     }
 
-    CommandDesk commands() {
-        return own.commands();
-    }
-
     /** One restart may wait for its time; false if one does. */
     boolean schedule(ScheduledRestart restart) {
         boolean taken = own.restarts().add(restart);

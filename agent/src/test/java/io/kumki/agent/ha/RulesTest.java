@@ -63,10 +63,7 @@ class RulesTest {
     @Test
     void onlyStatesThatDoNotEndByThemselvesNeedAnOperator() {
         assertThat(
-                        all().map(row ->
-                                        Rules.decide(
-                                                Objects.requireNonNull((Situations) row.get()[0])
-                                                        .get()))
+                        decisions()
                                 .filter(decision ->
                                         decision.severity() == Decision.Severity.NEEDS_OPERATOR)
                                 .map(Decision::rule))
@@ -77,6 +74,29 @@ class RulesTest {
                         "recovery.crash-loop-everywhere-stays-down",
                         "recovery.storage-stays-down",
                         "switchover.stop-needs-person");
+    }
+
+    @Test
+    void aRemedyNamesTheClusterAndTheMember() {
+        assertThat(
+                        decisions()
+                                .map(Decision::reason)
+                                .filter(reason -> reason.matches(".*kumkictl (reinit|restart).*")))
+                .isNotEmpty()
+                .allMatch(reason ->
+                        reason.matches(".*kumkictl (reinit|restart) shop (n[12]|MEMBER).*"));
+    }
+
+    @Test
+    void onlyALoneMemberWithoutDataSuggestsRemovingTheCluster() {
+        assertThat(Rules.decide(race().without(EMPTY).get()).reason()).doesNotContain("remove");
+        assertThat(Rules.decide(race().without(EMPTY).without("n1").without("n3").get()).reason())
+                .contains("kumkictl remove shop");
+    }
+
+    private static Stream<Decision> decisions() {
+        return all().map(row ->
+                Rules.decide(Objects.requireNonNull((Situations) row.get()[0]).get()));
     }
 
     static Stream<Arguments> all() {

@@ -856,7 +856,8 @@ final class Situations {
                         unfit,
                         unguarded,
                         customBootstrap,
-                        namesake),
+                        namesake,
+                        "shop"),
                 view,
                 ClusterSettings.of(settings),
                 new LocalServer(
