@@ -19,7 +19,8 @@ sim_args = $(if $(SEED),--seed $(SEED),--seeds $(SEEDS) --from $(FROM)) $(if $(M
 
 # make chaos MINUTES=10 MODE=async|sync|strict|quorum|failsafe SEED=17 (random by default)
 MINUTES ?= 10
-chaos_args = --minutes $(MINUTES) $(if $(SEED),--seed $(SEED)) $(if $(MODE),--mode $(MODE))
+chaos_args = --minutes $(MINUTES) $(if $(SEED),--seed $(SEED)) $(if $(MODE),--mode $(MODE)) \
+    $(if $(INCIDENT_EVERY),--incident-every $(INCIDENT_EVERY)) $(if $(filter yes,$(PATRONI)),--patroni "$$(tools/fetch-patroni4)")
 
 help: ## this list
 	@sed -n 's/^\([a-z-]*\):.*## /\1\t/p' Makefile | expand -t 15
@@ -57,7 +58,7 @@ bench: ## failover gaps, REST throughput and memory on this machine
 	tools/make-distribution
 	bench/run $(ARGS)
 
-sim: ## the simulation: SEEDS=2000 FROM=1, or SEED=17 for one with its trace; MODE=sync, restored, failsafe, remote, gone, silent
+sim: ## the simulation: SEEDS=2000 FROM=1, or SEED=17 for one with its trace; MODE= one of those in docs/dev/simulation.md
 	tools/install-deps build
 	tools/run-simulation $(sim_args)
 
