@@ -17,14 +17,14 @@ import java.util.SortedMap;
 /**
  * The port to the store that all members of one cluster share.
  *
- * <p>Every call ends within the {@link Timing#retryTimeout()} in force: with an answer, or as
- * failed future ({@link StoreUnavailableException}) for {@link #read} and {@link #refreshLease}, or
- * as {@link WriteOutcome.Unknown} for writes. No call is repeated once it may have been applied,
- * except where its condition makes that harmless. Calls may come from any thread; futures complete
- * on the context that called (or, without one, on any thread).
+ * <p>Every call ends within the current {@link Timing#retryTimeout()}. Without an answer, {@link
+ * #read} and {@link #refreshLease} fail with {@link StoreUnavailableException}, and writes return
+ * {@link WriteOutcome.Unknown}. A call that may have been applied is repeated only if its condition
+ * makes that harmless. Calls may come from any thread. Futures complete on the caller's context, if
+ * it has one.
  *
- * <p>Conditions of the writes are those of the wire contract: "absent" means that the key does not
- * exist, a revision that the key's modification revision equals it.
+ * <p>Writes have the same conditions as in Patroni. "Absent" means that the key doesn't exist. A
+ * revision must equal the key's modification revision.
  */
 public interface ClusterStore {
 
@@ -35,24 +35,23 @@ public interface ClusterStore {
     Future<ClusterView> read();
 
     /**
-     * Refreshes the member's lease, or grants a new one if there is none, if {@code current} is
-     * gone, or if it was granted with another length than the {@link Timing#ttl()} in force.
-     * Nothing refreshes a lease but this call.
+     * Refreshes the member's lease. Grants a new one if there is none, if {@code current} has
+     * expired, or if {@link Timing#ttl()} has changed. Only this call refreshes a lease.
      */
     Future<LeaseRenewal> refreshLease(OptionalLong current);
 
     /**
-     * Takes the leader key: puts {@code self} with the lease if the key is absent, and the key
-     * {@code failsafe} is not newer than the view that was decided from: who may be promoted
-     * without asking a leader that has lost the store stands there.
+     * Takes the leader key with the lease, if the key is absent. The {@code failsafe} key must be
+     * unchanged since the view that led to this decision, because it lists the members that may be
+     * promoted.
      *
      * @param seenRevision {@link ClusterView#revision} of that view
      */
     Future<WriteOutcome> acquireLeader(MemberName self, long leaseId, long seenRevision);
 
     /**
-     * Moves the leader key of {@code self} to another lease, if this term hasn't ended: the key was
-     * there all the time since the revision at which it was created, so nobody else led.
+     * Moves the leader key of {@code self} to another lease. The key must still have its create
+     * revision, which proves that no other member has led since.
      */
     Future<WriteOutcome> reattachLeader(MemberName self, long createRevision, long leaseId);
 
@@ -63,10 +62,10 @@ public interface ClusterStore {
     Future<WriteOutcome> takeLeaderAfterBootstrap(MemberName self, long leaseId);
 
     /**
-     * Deletes the leader key of this term. One that arrives late finds another term, perhaps of the
-     * same member, and leaves it alone.
+     * Deletes the leader key of this term. A delayed request leaves a later term alone, even one of
+     * the same member.
      *
-     * @param createRevision of the key, as {@link Leadership.Held} has it
+     * @param createRevision the key's create revision, from {@link Leadership.Held}
      */
     Future<WriteOutcome> releaseLeader(MemberName self, long createRevision);
 
@@ -101,20 +100,20 @@ public interface ClusterStore {
     Future<WriteOutcome> deleteSync(OptionalLong expectedRevision);
 
     /**
-     * Written only while {@code leader} holds the leader key: by these positions the members
-     * compare themselves in an election.
+     * Written only while {@code leader} holds the leader key, because elections compare members
+     * with these positions.
      */
     Future<WriteOutcome> putStatus(MemberName leader, ClusterStatus status);
 
     /**
-     * Written only while {@code leader} holds the leader key: by this history a former primary is
-     * known as one.
+     * Written only while {@code leader} holds the leader key, because this history identifies a
+     * former primary.
      */
     Future<WriteOutcome> putHistory(MemberName leader, TimelineHistory history);
 
     /**
-     * Member name to REST address, written only while {@code leader} holds the leader key: who was
-     * deposed must not change who may be promoted.
+     * Maps member names to REST addresses. Written only while {@code leader} holds the leader key,
+     * because a deposed leader must not change which members may be promoted.
      */
     Future<WriteOutcome> putFailsafe(MemberName leader, SortedMap<MemberName, String> members);
 
@@ -122,24 +121,21 @@ public interface ClusterStore {
     Future<WriteOutcome> deleteCluster();
 
     /**
-     * Watches the cluster's keys from now on and calls {@code listener} on the caller's context for
-     * each change. One listener; a lost watch is resumed, after a gap it reports {@link Change#ANY}
-     * so that the listener reads again.
+     * Watches the cluster's keys and calls the single {@code listener} on the caller's context for
+     * each change. A lost watch is resumed and reports {@link Change#ANY}, so that the listener
+     * reads again.
      */
     void watch(ChangeListener listener);
 
-    /** Takes over new times for all later calls. */
+    /** Applies new timing to all later calls. */
     void configure(Timing timing);
 
-    /**
-     * Monotonic-clock-free health for people: endpoint in use, last error. For logs and {@code
-     * /metrics}.
-     */
+    /** The endpoint in use and the last error, for logs. */
     String describe();
 
     Future<Void> close();
 
-    /** Told of changes; called on one context, in order. */
+    /** Receives changes in order, on one context. */
     @FunctionalInterface
     interface ChangeListener {
         /**
@@ -158,7 +154,7 @@ public interface ClusterStore {
         FAILOVER,
         SYNC,
         INITIALIZE,
-        /** A member came or went; what a known one publishes each turn is {@link #OTHER}. */
+        /** A member joined or left. A routine update of its key is {@link #OTHER}. */
         MEMBER,
         OTHER,
         /** Something may have been missed: read again. */

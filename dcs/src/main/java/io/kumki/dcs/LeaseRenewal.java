@@ -9,7 +9,8 @@ import java.time.Duration;
  * @param sentAtNanos monotonic instant just before the request was sent that the store answered
  * @param ttl the length the store confirmed; the lease lives at least until {@code sentAtNanos +
  *     ttl}
- * @param granted whether it is a new lease: keys that hung on an older one are gone or will go
+ * @param granted whether the lease is new, in which case keys attached to the old one will
+ *     disappear
  */
 public record LeaseRenewal(long leaseId, long sentAtNanos, Duration ttl, boolean granted) {
 

@@ -1,6 +1,6 @@
 package io.kumki.dcs;
 
-/** What became of a write to the store. */
+/** The outcome of a write to the store. */
 public sealed interface WriteOutcome {
 
     /**
@@ -10,13 +10,10 @@ public sealed interface WriteOutcome {
      */
     record Applied(long revision) implements WriteOutcome {}
 
-    /**
-     * The store answered that its condition does not hold, or refused it for good: nothing was
-     * written.
-     */
+    /** Nothing was written, because the condition failed or the store refused the request. */
     record Rejected(String reason) implements WriteOutcome {
 
-        /** The reason if the lease that the key should hang on is gone: refresh it, then repeat. */
+        /** The reason if the key's lease has expired. Refresh the lease, then repeat the write. */
         public static final String LEASE_NOT_FOUND = "lease not found";
 
         public boolean leaseNotFound() {

@@ -21,8 +21,7 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Who may send unsafe requests: no page of another site, then allowlist, client certificate, name
- * and password, in this order.
+ * Checks unsafe requests in this order: origin, allowlist, client certificate, name and password.
  *
  * @param networks the allowlist's entries, resolved
  */
@@ -35,11 +34,11 @@ record Access(RestConfig config, Networks networks) {
     /** Whether members count as allowed. */
     enum Members {
         AS_CONFIGURED,
-        /** {@code POST /failsafe}: the store may be down, so who is a member isn't known. */
+        /** For {@code POST /failsafe}: etcd may be down, so the list of members isn't reliable. */
         NEVER
     }
 
-    /** The refusal, if there is one. */
+    /** Checks everything but the password, and returns the refusal, if any. */
     Future<Optional<Answer>> check(
             Vertx vertx, HttpServerRequest request, Members members, Probes probes) {
         Optional<Answer> foreign = Origins.check(request, config);
@@ -60,14 +59,14 @@ record Access(RestConfig config, Networks networks) {
             return Future.succeededFuture(Optional.of(DENIED));
         }
         List<String> hosts = memberHosts(probes);
-        return vertx.executeBlocking(anyIs(hosts, client))
+        return vertx.executeBlocking(anyResolvesTo(hosts, client))
                 .map(known ->
                         Boolean.TRUE.equals(known)
                                 ? certificateRefusal(request)
                                 : Optional.of(DENIED));
     }
 
-    private static Callable<Boolean> anyIs(List<String> hosts, InetAddress client) {
+    private static Callable<Boolean> anyResolvesTo(List<String> hosts, InetAddress client) {
         return () -> {
             for (String host : hosts) {
                 try {
@@ -78,7 +77,9 @@ record Access(RestConfig config, Networks networks) {
                     LOG.atDebug()
                             .addKeyValue("host", host)
                             .addKeyValue("error", e.getMessage())
-                            .log("member left out of the allowlist: its name is not known");
+                            .log(
+                                    "a member is left out of the allowlist because its host name"
+                                            + " can't be resolved");
                 }
             }
             return false;
@@ -93,7 +94,7 @@ record Access(RestConfig config, Networks networks) {
                 .toList();
     }
 
-    /** {@link URI#getHost} knows no host name with an underscore, which many have. */
+    /** {@link URI#getHost} can't be used because it rejects host names with an underscore. */
     static Optional<String> host(String url) {
         try {
             return Optional.ofNullable(URI.create(url).getRawAuthority())
@@ -144,7 +145,7 @@ record Access(RestConfig config, Networks networks) {
         }
     }
 
-    /** Compares in constant time, so that answers don't tell how much was right. */
+    /** Compares in constant time, so that the response time reveals nothing about the password. */
     private static Optional<Answer> passwordRefusal(
             RestConfig.Credentials expected, HttpServerRequest request) {
         String header = request.getHeader("Authorization");
@@ -164,11 +165,11 @@ record Access(RestConfig config, Networks networks) {
     }
 
     /**
-     * The own page asks for name and password itself. At the word Basic the browser would ask too,
-     * and keep the answer for whoever comes after.
+     * The dashboard has its own login form. With the scheme Basic the browser would show a second
+     * one, and would remember the password for the next person.
      */
     private static Answer unauthorized(String text, HttpServerRequest request) {
-        String scheme = Origins.ownPage(request) ? "Kumki-Form" : "Basic";
+        String scheme = Origins.fromDashboard(request) ? "Kumki-Form" : "Basic";
         return Answer.text(401, text, Map.of("WWW-Authenticate", scheme + " realm=\"Patroni\""));
     }
 }

@@ -6,7 +6,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.function.Consumer;
 
-/** What a handler says, before it becomes bytes. The contract knows three shapes. */
+/** The result of a handler, before it is written as an HTTP response. */
 sealed interface Answer {
 
     String JSON = "application/json";
@@ -23,7 +23,7 @@ sealed interface Answer {
     }
 
     /**
-     * A body of ours, with the configured extra headers.
+     * A body that is sent with the configured extra headers.
      *
      * @param headers special headers of this answer
      */
@@ -31,9 +31,9 @@ sealed interface Answer {
             implements Answer {}
 
     /**
-     * A body that never ends: its connection isn't cut for being silent.
+     * An endless body. Its connection is exempt from the idle timeout.
      *
-     * @param body told when the head is set; writes to the response, chunked
+     * @param body called after the headers are set, to write the chunked response
      */
     record Stream(String contentType, Map<String, String> headers, Consumer<HttpServerRequest> body)
             implements Answer {
@@ -46,7 +46,7 @@ sealed interface Answer {
     /**
      * An error page, after which the connection is closed.
      *
-     * @param reason in place of the status code's own phrase
+     * @param reason replaces the standard phrase of the status code
      */
     record Page(int status, Optional<String> reason, String explanation) implements Answer {}
 
@@ -66,10 +66,7 @@ sealed interface Answer {
         return new Document(status, "text/html", Buffer.buffer(text), headers);
     }
 
-    /**
-     * A text that existing tools compare word by word, so what we have to say besides stands in a
-     * header.
-     */
+    /** Existing tools compare the text word for word, so the reason goes into a header. */
     static Answer text(int status, String text, String reason) {
         String printable = reason.replaceAll("[^ -~]", "?");
         return text(
@@ -80,7 +77,7 @@ sealed interface Answer {
                         printable.substring(0, Math.min(printable.length(), MAX_REASON_CHARS))));
     }
 
-    /** What a client sent, for a text that goes out as HTML. */
+    /** Escapes a client's input for an HTML response. */
     static String shown(String given) {
         return given.replace("&", "&amp;").replace("<", "&lt;").replace(">", "&gt;");
     }
@@ -89,7 +86,7 @@ sealed interface Answer {
         return new Page(status, Optional.empty(), explanation);
     }
 
-    /** A request that asks for something which no handler and no probe serves. */
+    /** For a request that matches neither an endpoint nor a health check. */
     static Answer unsupportedMethod(String method) {
         String shown = method.matches("[A-Za-z]{1,20}") ? method : "?";
         return new Page(

@@ -14,7 +14,7 @@ import java.util.stream.Collectors;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Whether anybody could take over now; the loop looks again, and closer. */
+/** Checks whether any member could take over now. The loop repeats the check in more detail. */
 final class CandidateCheck {
 
     static final String NO_SUCH_CANDIDATE = "candidate does not exists";
@@ -28,24 +28,24 @@ final class CandidateCheck {
     }
 
     /**
-     * Fails with a {@link Refusal} that names each member and what speaks against it.
+     * Fails with a {@link Refusal} that names each member and why it can't take over.
      *
-     * @param accept the request's header of that name
+     * @param accept the request's {@code Accept} header
      */
     Future<Void> check(
-            FailoverWish wish, ClusterView cluster, ClusterSettings settings, String accept) {
-        String action = wish.leader().isPresent() ? "switchover" : "failover";
-        if (wish.leader().isPresent() && !wish.leaderName().equals(cluster.leader())) {
+            FailoverBody change, ClusterView cluster, ClusterSettings settings, String accept) {
+        String action = change.leader().isPresent() ? "switchover" : "failover";
+        if (change.leader().isPresent() && !change.leaderName().equals(cluster.leader())) {
             throw Refusal.text(412, "leader name does not match");
         }
         List<MemberName> members =
-                wish.candidateName()
+                change.candidateName()
                         .map(candidate -> named(candidate, action, cluster, settings))
                         .orElseGet(() -> anybody(action, cluster, settings));
         return control.askCandidates(members)
                 .map(answers -> {
                     if (answers.stream().allMatch(one -> one.refusal().isPresent())) {
-                        throw new Refusal(nobody(action, answers, accept));
+                        throw new Refusal(noCandidate(action, answers, accept));
                     }
                     return null;
                 });
@@ -88,8 +88,8 @@ final class CandidateCheck {
         return reachable;
     }
 
-    /** The text alone is what existing tools compare; the reasons stand beside it. */
-    private static Answer nobody(
+    /** Existing tools compare the text, so the reasons are sent separately. */
+    private static Answer noCandidate(
             String action, List<NodeControl.Candidacy> answers, String accept) {
         String text = action + " is not possible: no good candidates have been found";
         Map<String, String> members = new LinkedHashMap<>();

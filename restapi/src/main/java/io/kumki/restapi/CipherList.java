@@ -16,8 +16,8 @@ import javax.net.ssl.SSLParameters;
 /**
  * An OpenSSL cipher list, such as {@code ECDHE+AESGCM:!aNULL}, as the JDK's suites.
  *
- * <p>As with OpenSSL, TLS 1.3 has its own suites, which a list without any of them leaves alone,
- * and what isn't known is passed over; here it is named.
+ * <p>As in OpenSSL, the TLS 1.3 suites stay enabled unless the list names one of them. Unknown
+ * entries are skipped and reported.
  *
  * @param suites the JDK's names, the preferred first
  * @param unknown entries that select nothing here
@@ -26,7 +26,10 @@ record CipherList(List<String> suites, List<String> unknown) {
 
     private static final String TLS_1_3 = "TLS_(AES|CHACHA20)_.*";
 
-    /** What a word selects, by the OpenSSL name of a suite ({@code RSA} before a plain one). */
+    /**
+     * The suites that each keyword selects, by OpenSSL name. A name without a key exchange gets the
+     * prefix {@code RSA}.
+     */
     private static final Map<String, Predicate<String>> WORDS =
             Map.ofEntries(
                     Map.entry("ALL", _ -> true),
@@ -61,7 +64,7 @@ record CipherList(List<String> suites, List<String> unknown) {
                     Map.entry("ANULL", name -> name.matches("(ADH|AECDH)-.*")),
                     Map.entry("ADH", name -> name.startsWith("ADH-")));
 
-    /** What the JDK doesn't have at all, so that it is as good as left out. */
+    /** Keywords for ciphers that the JDK lacks, so excluding them changes nothing. */
     private static final Set<String> ABSENT =
             Set.of(
                     "LOW",
@@ -102,7 +105,7 @@ record CipherList(List<String> suites, List<String> unknown) {
             supported = SSLContext.getDefault().getSupportedSSLParameters();
             usual = SSLContext.getDefault().getDefaultSSLParameters();
         } catch (NoSuchAlgorithmException e) {
-            throw new IllegalStateException("every JDK speaks TLS", e);
+            throw new IllegalStateException("this JDK has no TLS", e);
         }
         return parse(
                 entries,
@@ -158,7 +161,7 @@ record CipherList(List<String> suites, List<String> unknown) {
         return new CipherList(List.copyOf(suites), List.copyOf(unknown));
     }
 
-    /** Empty if the entry means nothing to us. */
+    /** Empty if the entry is unknown. */
     private static Optional<List<String>> selected(
             String entry, List<String> byWord, List<String> byName) {
         for (String suite : byName) {

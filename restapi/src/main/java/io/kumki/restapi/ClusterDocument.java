@@ -23,7 +23,10 @@ final class ClusterDocument {
 
     private static final String UNKNOWN = "unknown";
 
-    /** Not {@code java.net.URI}: that one finds no host in {@code postgres://pg_1:5432/x}. */
+    /**
+     * {@code java.net.URI} can't be used because it finds no host in {@code
+     * postgres://pg_1:5432/x}.
+     */
     private static final Pattern HOST_AND_PORT =
             Pattern.compile(
                     "[a-z]+://(?:[^/@]*@)?(?:\\[(?<ipv6>[^]]+)]|(?<name>[^:/?,\\[]+))(?::(?<port>[0-9]{1,5})(?![0-9]))?");
@@ -66,7 +69,7 @@ final class ClusterDocument {
         return members;
     }
 
-    /** The members without what changes all the time: their positions. */
+    /** The members without their WAL positions, which change constantly. */
     static Map<MemberName, Map<String, @Nullable Object>> standing(
             ClusterView view, ClusterSettings settings) {
         ClusterDocument document = new ClusterDocument(view, settings);

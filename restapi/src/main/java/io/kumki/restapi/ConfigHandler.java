@@ -20,9 +20,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * {@code /config}: the dynamic configuration, read, merged and replaced. The contract lets anything
- * in but a {@code standby_cluster} that can't be used; what else members won't take as written is
- * told in the log and in {@code Warning} headers.
+ * {@code /config}: reads, patches and replaces the dynamic configuration. Like Patroni, it accepts
+ * most mistakes. Values that members won't apply as written are reported in the log and in {@code
+ * Warning} headers.
  */
 final class ConfigHandler {
 
@@ -78,9 +78,9 @@ final class ConfigHandler {
                             case WriteOutcome.Rejected(String reason) ->
                                     throw Refusal.page(
                                             409,
-                                            "the configuration was not changed, somebody"
-                                                    + " else changed it just now; read it"
-                                                    + " and send the patch again ("
+                                            "the configuration was not changed because"
+                                                    + " another client changed it first; read it and"
+                                                    + " send the patch again ("
                                                     + reason
                                                     + ")");
                             case WriteOutcome.Unknown _ -> throw unknown();
@@ -116,14 +116,14 @@ final class ConfigHandler {
     private static Refusal unknown() {
         return Refusal.text(
                 503,
-                "the store gave no answer to the write: the configuration may have been changed;"
-                        + " read it before the next try");
+                "etcd didn't confirm the write, so the configuration may have been"
+                        + " changed; read it before you try again");
     }
 
     /**
-     * Refuses what members couldn't hold, a {@code standby_cluster} that is a mistake, since
-     * software that takes it for none would be promoted, and one that would cost data or can't be
-     * followed. What is stored already is no reason to refuse another change.
+     * Refuses a configuration that is too large. Also refuses a {@code standby_cluster} that is
+     * malformed, would lose data, or can't be followed. An agent that ignored a malformed one would
+     * promote its server. A mistake that is already stored doesn't block other changes.
      */
     private Future<Void> checked(
             ClusterView cluster, Map<String, ? extends @Nullable Object> fresh) {
@@ -188,12 +188,12 @@ final class ConfigHandler {
         String text = String.join("; ", findings);
         LOG.atWarn()
                 .addKeyValue("reason", LogText.of(text))
-                .log("dynamic configuration with values that members do not take as written");
+                .log("the dynamic configuration has values that members won't apply as written");
         return new Answer.Document(
                 200, Answer.JSON, Json.write(config), Map.of("Warning", warning(text)));
     }
 
-    /** 299: a persistent warning of the service's own (RFC 9111 keeps the header's form). */
+    /** Code 299 is a miscellaneous persistent warning. */
     private static String warning(String text) {
         String printable = text.replaceAll("[^ -~]|[\"\\\\]", "?");
         return "299 - \""
@@ -201,7 +201,7 @@ final class ConfigHandler {
                 + "\"";
     }
 
-    /** The port's maps hold nulls where JSON does; its type doesn't say so. */
+    /** The maps may hold JSON nulls, although their declared type doesn't allow that. */
     @SuppressWarnings("NullAway")
     private static Map<String, Object> values(Map<String, @Nullable Object> object) {
         return object;

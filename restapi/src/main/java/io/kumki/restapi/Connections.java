@@ -12,44 +12,42 @@ import java.util.Optional;
 import java.util.Set;
 
 /**
- * The open connections of one listener and how long each may be silent. A connection counts as
- * silent while it sends a request, while it is checked who sends it, between requests, and while a
- * client doesn't take its answer; not while a handler works, because a switchover may take half a
- * minute. Whoever may only read can wait for a handler too (a look at the server, a position), but
- * makes room for others when there is no silent one, so strangers can't fill the listener with
- * connections that may not be cut.
+ * Tracks the connections of one listener and closes silent ones. A connection counts as silent
+ * unless a handler is working for it. At the connection limit, silent connections are closed first,
+ * then those that wait for a read. Anonymous clients therefore can't lock others out.
  *
  * <p>Used on the listener's event loop only.
  */
 final class Connections {
 
-    /** Silent longer than this: closed. Health checkers leak connections. */
+    /** The idle timeout. Some health checkers leak connections. */
     static final Duration SILENCE = Duration.ofSeconds(10);
 
     /** With this many open, the one silent for the longest time makes room for a new one. */
     static final int LIMIT = 1000;
 
     /**
-     * With this many TLS handshakes under way, the oldest makes room for a new one: each costs the
-     * heap tens of kilobytes, and whoever means it needs milliseconds.
+     * Beyond this many pending TLS handshakes the oldest is closed. Each takes tens of kilobytes of
+     * heap, and a real client finishes in milliseconds.
      */
     static final int HANDSHAKES = 100;
 
     private enum Phase {
         SILENT,
-        /** A handler works for somebody who may be a stranger. */
+        /** A handler is working for a client that may be anonymous. */
         READING,
         WORKING
     }
 
     /**
-     * More requests of one connection in one go are an attempt to keep the thread busy: whoever
-     * waits for answers sends one.
+     * The most requests that a connection may send at once. More would keep the thread from serving
+     * others.
      */
     static final int PIPELINED = 16;
 
     /**
-     * @param pass of the event loop, and how many requests of this connection came in it
+     * @param pass the event loop pass of the last request; {@code inPass} counts the connection's
+     *     requests in it
      */
     private record State(Phase phase, long sinceNanos, long pass, int inPass) {}
 
@@ -68,7 +66,7 @@ final class Connections {
         this.meter = meter;
     }
 
-    /** A connection that Vert.x tells of only when its handshake is complete. */
+    /** Tracks a new connection. Vert.x reports it only after the TLS handshake. */
     void accepted(Channel channel) {
         handshaking.add(channel);
         while (handshaking.size() > HANDSHAKES) {
@@ -76,13 +74,13 @@ final class Connections {
             handshaking.remove(oldest);
             if (oldest.isOpen()) {
                 meter.cut(RestMeter.Cut.HANDSHAKE);
-                ServerSocketGrip.cut(oldest);
+                ListeningSocket.cut(oldest);
             }
         }
     }
 
     void opened(HttpConnection connection, long nowNanos) {
-        Channel channel = ServerSocketGrip.channel(connection);
+        Channel channel = ListeningSocket.channel(connection);
         handshaking.remove(channel);
         if (open.size() >= LIMIT) {
             Optional<Channel> leaving = longest(Phase.SILENT).or(() -> longest(Phase.READING));
@@ -93,7 +91,7 @@ final class Connections {
             }
             open.remove(leaving.get());
             meter.cut(RestMeter.Cut.CROWDED);
-            ServerSocketGrip.cut(leaving.get());
+            ListeningSocket.cut(leaving.get());
         }
         open.put(channel, new State(Phase.SILENT, nowNanos, 0, 0));
         connection.closeHandler(_ -> closed(channel));
@@ -106,7 +104,7 @@ final class Connections {
     }
 
     /**
-     * A request's head is complete: its body and the look at who sends it have their own time.
+     * Admits a request whose headers are complete, and restarts the idle timeout.
      *
      * @return false if the connection was closed and the request must not be answered
      */
@@ -114,12 +112,12 @@ final class Connections {
         countPass(channel);
         State before = open.remove(channel);
         if (before == null) {
-            return false; // cut off, but what it had sent was read before
+            return false; // already closed, but this request had been read
         }
         int inPass = before.pass() == pass ? before.inPass() + 1 : 1;
         if (inPass > PIPELINED) {
             meter.cut(RestMeter.Cut.PIPELINED);
-            ServerSocketGrip.cut(channel);
+            ListeningSocket.cut(channel);
             return false;
         }
         open.put(channel, new State(Phase.SILENT, nowNanos, pass, inPass));
@@ -138,12 +136,12 @@ final class Connections {
         }
     }
 
-    /** A handler works on a request that everybody may send. */
+    /** Marks a connection whose handler is working on an unprotected request. */
     void reading(Channel channel, long nowNanos) {
         change(channel, Phase.READING, nowNanos);
     }
 
-    /** A handler works for somebody who may change something, or a stream goes on. */
+    /** Marks a connection that carries an authorized change or an event stream. */
     void working(Channel channel, long nowNanos) {
         change(channel, Phase.WORKING, nowNanos);
     }
@@ -172,7 +170,7 @@ final class Connections {
         leaving.forEach(connection -> {
             meter.cut(RestMeter.Cut.SILENT);
             open.remove(connection);
-            ServerSocketGrip.cut(connection);
+            ListeningSocket.cut(connection);
         });
     }
 

@@ -16,15 +16,14 @@ import java.util.function.BiConsumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The page for people at {@code /ui}: three files of the own program, as they are.
+ * The dashboard at {@code /ui}: three static files from the jar.
  *
- * <p>What they show they ask from the API like anybody else, so a page that nobody looks at costs
- * nothing. The headers keep the page from everything but this member: no outside address, no inline
- * script, no text that becomes HTML, no frame around it.
+ * <p>The page gets its data from the public API, so it costs nothing while it is closed. The
+ * security headers forbid other origins, inline scripts, HTML built from text, and framing.
  */
 final class Dashboard {
 
-    /** The path, without which a name of a file below it means nothing. */
+    /** The path of the page. Its other files are below it. */
     private static final String ROOT = "/ui";
 
     private static final String POLICY =
@@ -39,13 +38,13 @@ final class Dashboard {
 
     private Dashboard() {}
 
-    /** A file and the name of its content. */
+    /** A file with the hash of its content. */
     private record File(String contentType, Buffer bytes, String etag) {
 
         Answer answer(@Nullable String known) {
             Map<String, String> headers = new LinkedHashMap<>();
             headers.put("ETag", etag);
-            headers.put("Cache-Control", "no-cache"); // kept, but asked for whether it still holds
+            headers.put("Cache-Control", "no-cache"); // cache, but revalidate
             headers.put("Content-Security-Policy", POLICY);
             headers.put("X-Content-Type-Options", "nosniff");
             headers.put("X-Frame-Options", "DENY");
@@ -57,7 +56,7 @@ final class Dashboard {
                     : new Answer.Document(200, contentType, bytes, headers);
         }
 
-        /** Whether {@code If-None-Match} names this content; proxies make a tag a weak one. */
+        /** Whether {@code If-None-Match} names this content. Proxies may make the tag weak. */
         private boolean holds(@Nullable String known) {
             return known != null
                     && Arrays.stream(known.split(",", -1))

@@ -4,14 +4,14 @@ import java.time.Instant;
 import java.util.List;
 
 /**
- * One decision of the loop, for people.
+ * One decision of the loop, as shown to operators.
  *
  * @param time when it was taken
  * @param rule the rule's stable name
  * @param reason the facts that led to it
  * @param actions what was to be done, in order
- * @param outcome what became of it: {@code done}, {@code failed: …}, {@code running}
- * @param repeated how many turns in a row came to this same decision
+ * @param outcome {@code done}, {@code failed: …} or {@code running}
+ * @param repeated how many consecutive turns made this decision
  */
 public record DecisionEntry(
         Instant time,

@@ -8,9 +8,9 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A method on a first path segment that has a handler of its own.
+ * The handler for one method and first path segment.
  *
- * @param before looked at after access and before the body
+ * @param before may refuse the request after the access check and before the body is read
  * @param handler may throw or fail with {@link Refusal}
  */
 record Endpoint(
@@ -23,8 +23,8 @@ record Endpoint(
     /**
      * What a handler gets; the body is empty if the request had none.
      *
-     * @param accept the header of that name, empty without
-     * @param lastEventId the header of that name, empty without
+     * @param accept the {@code Accept} header, or empty
+     * @param lastEventId the {@code Last-Event-ID} header, or empty
      * @param client the user, if any, and the address, such as {@code admin from 10.0.0.7}
      */
     record Call(
@@ -37,7 +37,7 @@ record Endpoint(
     enum Protection {
         OPEN,
         PROTECTED,
-        /** As protected, but membership gives no right: the store may be down. */
+        /** Protected, but membership grants no access, because etcd may be down. */
         FAILSAFE
     }
 
@@ -47,7 +47,7 @@ record Endpoint(
         REQUIRED
     }
 
-    /** Whether requests are counted, because they take long. */
+    /** Whether requests count toward the limit of requests in progress. */
     enum Load {
         MEMORY,
         COUNTED

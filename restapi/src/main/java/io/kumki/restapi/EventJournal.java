@@ -17,15 +17,15 @@ import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The last events of this node, numbered without gaps. One thread adds, any number read; nobody
- * waits for anybody, so whoever adds is never held up.
+ * The latest events of this node, numbered without gaps. One thread writes and any thread may read.
+ * Readers never block the writer.
  *
- * <p>An id is {@code EPOCH-NUMBER}: the numbers begin anew with each start of the agent, whose
- * epoch says which start it was, so an id of an earlier start is never taken for one of this.
+ * <p>An id is {@code EPOCH-NUMBER}. Numbers restart with the agent, and the epoch identifies that
+ * start. An id from an earlier start is therefore never mistaken for a current one.
  */
 public final class EventJournal {
 
-    /** How many are kept: a failover makes about thirty, and one takes up to a kilobyte. */
+    /** The number of events kept. A failover produces about thirty, each of up to a kilobyte. */
     public static final int CAPACITY = 500;
 
     private static final Pattern ID = Pattern.compile("(\\d{1,18})-(\\d{1,18})");
@@ -39,15 +39,15 @@ public final class EventJournal {
     private Map<MemberName, Map<String, @Nullable Object>> members = new LinkedHashMap<>();
 
     /**
-     * @param node whose journal it is
-     * @param started when the agent began, never twice the same for one node
+     * @param node the name of this node
+     * @param started the agent's start time, which must differ between starts
      */
     public EventJournal(String node, Instant started) {
         this.node = node;
         this.epoch = started.toEpochMilli();
     }
 
-    /** An event with its number, and its bytes once somebody wanted them. */
+    /** An event with its number. Its bytes are cached at the first read. */
     private static final class Entry {
         final long number;
         final Instant time;
@@ -61,7 +61,7 @@ public final class EventJournal {
         }
     }
 
-    /** On one thread only. */
+    /** Must be called from the writer thread. */
     public void add(Instant time, NodeEvent event) {
         long number = last + 1;
         ring.set(slot(number), new Entry(number, time, event));
@@ -69,7 +69,7 @@ public final class EventJournal {
         listeners.forEach(Runnable::run);
     }
 
-    /** Adds what differs from the snapshot before; on the thread that adds. */
+    /** Adds the differences from the previous snapshot. Must be called from the writer thread. */
     public void published(Instant time, NodeSnapshot now) {
         NodeSnapshot old = before;
         before = now;
@@ -131,7 +131,7 @@ public final class EventJournal {
         return last;
     }
 
-    /** {@code listener} is told of each new event, on the thread that adds: it mustn't throw. */
+    /** Calls {@code listener} on the writer thread for each new event. It must not throw. */
     void listen(Runnable listener) {
         listeners.add(listener);
     }
@@ -140,7 +140,7 @@ public final class EventJournal {
         listeners.remove(listener);
     }
 
-    /** The bytes of an event, as a server-sent one; empty if it has fallen out. */
+    /** An event in server-sent format; empty if it is no longer kept. */
     Optional<Buffer> wire(long number) {
         Entry entry = number < 1 ? null : ring.get(slot(number));
         if (entry == null || entry.number != number) {
@@ -154,7 +154,7 @@ public final class EventJournal {
         return Optional.of(wire);
     }
 
-    /** A server-sent event that stands after the event {@code number}. */
+    /** Formats a server-sent event that follows the event {@code number}. */
     Buffer text(long number, Instant time, String type, Map<String, @Nullable Object> fields) {
         Map<String, @Nullable Object> data = new LinkedHashMap<>();
         data.put("id", id(number));
@@ -170,17 +170,17 @@ public final class EventJournal {
         return epoch + "-" + number;
     }
 
-    /** From where somebody goes on. */
+    /** Where a subscriber resumes. */
     sealed interface Position {
-        /** The event after the last one that was seen is the next. */
+        /** It resumes after the last event that it received. */
         record After(long number) implements Position {}
 
-        /** Nothing to go on from. */
+        /** It can't resume, and needs the full state. */
         record Lost(String reason) implements Position {}
     }
 
     /**
-     * @param lastEventId of the last event that was seen; empty for who has seen none
+     * @param lastEventId the id of the last event that the subscriber received, or empty
      */
     Position position(String lastEventId) {
         if (lastEventId.isEmpty()) {

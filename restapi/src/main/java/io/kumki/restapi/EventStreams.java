@@ -20,10 +20,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The subscribers of {@code GET /events} at one listener. Each has a place in the {@link
- * EventJournal} and is given what comes after it as far as its connection takes it, so nothing is
- * kept for one that is slow; one that takes nothing for a while is cut off, and one that the
- * journal has left behind begins anew.
+ * The subscribers of {@code GET /events} at one listener. Each reads the {@link EventJournal} as
+ * fast as its connection allows, so nothing is queued for a slow one. A subscriber that stops
+ * reading is disconnected. One that falls behind the journal gets the full state again.
  *
  * <p>Used on the listener's event loop, {@link #end} on any thread.
  */
@@ -31,23 +30,23 @@ final class EventStreams {
 
     private static final Logger LOG = LoggerFactory.getLogger(EventStreams.class);
 
-    /** People with a dashboard, and a few programs; one that is slow costs up to 64 kB of heap. */
+    /** Enough for dashboards and a few programs. A slow subscriber takes up to 64 kB of heap. */
     static final int LIMIT = 64;
 
     /** Proxies and browsers give up on connections that are silent for some tens of seconds. */
     static final Duration HEARTBEAT = Duration.ofSeconds(5);
 
-    /** A connection that takes nothing for so long is dead or isn't read. */
+    /** A subscriber that reads nothing for this long is disconnected. */
     static final Duration PATIENCE = Duration.ofSeconds(10);
 
-    /** So many events for one subscriber, then others and probes have their turn. */
-    private static final int AT_ONCE = 50;
+    /** After this many events for one subscriber, the thread serves other connections. */
+    private static final int BATCH_SIZE = 50;
 
     private static final String RECONNECT = "retry: 1000\n\n";
     private static final String BEAT = ": heartbeat\n\n";
-    private static final long LOOK_MILLIS = 1_000;
+    private static final long CHECK_MILLIS = 1_000;
 
-    private final Vertx own;
+    private final Vertx vertx;
     private final Context context;
     private final NodeView view;
     private final EventJournal journal;
@@ -55,11 +54,11 @@ final class EventStreams {
     private final RestMeter meter;
     private final Set<Subscriber> subscribers = new LinkedHashSet<>();
     private final AtomicBoolean due = new AtomicBoolean();
-    private final Runnable listener = this::somethingNew;
+    private final Runnable listener = this::eventAdded;
 
-    EventStreams(Vertx own, NodeView view, InstantSource clock, RestMeter meter) {
-        this.own = own;
-        this.context = own.getOrCreateContext();
+    EventStreams(Vertx vertx, NodeView view, InstantSource clock, RestMeter meter) {
+        this.vertx = vertx;
+        this.context = vertx.getOrCreateContext();
         this.view = view;
         this.journal = view.events();
         this.clock = clock;
@@ -84,7 +83,7 @@ final class EventStreams {
 
     void begin() {
         journal.listen(listener);
-        own.setPeriodic(LOOK_MILLIS, _ -> look());
+        vertx.setPeriodic(CHECK_MILLIS, _ -> checkSubscribers());
     }
 
     void end() {
@@ -98,7 +97,7 @@ final class EventStreams {
                     503,
                     "too many subscribers of /events ("
                             + LIMIT
-                            + "); end some of them, or ask another member");
+                            + "); close some of them, or ask another member");
         }
         return Future.succeededFuture(
                 new Answer.Stream(
@@ -111,37 +110,37 @@ final class EventStreams {
         Subscriber subscriber = new Subscriber(request);
         subscribers.add(subscriber);
         meter.subscribers(subscribers.size());
-        subscriber.response().closeHandler(_ -> gone(subscriber));
-        // a client that leaves is nothing to tell of
-        subscriber.response().exceptionHandler(_ -> gone(subscriber));
+        subscriber.response().closeHandler(_ -> remove(subscriber));
+        // a disconnect is normal and isn't logged
+        subscriber.response().exceptionHandler(_ -> remove(subscriber));
         write(subscriber, Buffer.buffer(RECONNECT));
         switch (position) {
             case EventJournal.Position.After(long number) -> subscriber.seen = number;
             case EventJournal.Position.Lost(String reason) -> reset(subscriber, reason);
         }
-        goOn(subscriber);
+        sendPending(subscriber);
     }
 
-    private void gone(Subscriber subscriber) {
+    private void remove(Subscriber subscriber) {
         subscribers.remove(subscriber);
         meter.subscribers(subscribers.size());
     }
 
-    /** On the thread that adds events, which is the loop's: it must neither wait nor fail. */
-    private void somethingNew() {
+    /** Runs on the loop's thread, so it must neither block nor throw. */
+    private void eventAdded() {
         if (due.compareAndSet(false, true)) {
-            OwnThread.run(
+            ListenerThread.run(
                     context,
                     () -> {
                         due.set(false);
-                        List.copyOf(subscribers).forEach(this::goOn);
+                        List.copyOf(subscribers).forEach(this::sendPending);
                     });
         }
     }
 
-    private void goOn(Subscriber subscriber) {
-        for (int i = 0; i < AT_ONCE; i++) {
-            if (subscriber.seen >= journal.last() || !takes(subscriber)) {
+    private void sendPending(Subscriber subscriber) {
+        for (int i = 0; i < BATCH_SIZE; i++) {
+            if (subscriber.seen >= journal.last() || !writable(subscriber)) {
                 return;
             }
             Optional<Buffer> next = journal.wire(subscriber.seen + 1);
@@ -152,11 +151,11 @@ final class EventStreams {
                 reset(subscriber, "too-slow");
             }
         }
-        context.runOnContext(_ -> goOn(subscriber));
+        context.runOnContext(_ -> sendPending(subscriber));
     }
 
-    /** Whether its connection has room; if not, it goes on when it has again. */
-    private boolean takes(Subscriber subscriber) {
+    /** Whether the connection accepts more data. If not, sending resumes when it has drained. */
+    private boolean writable(Subscriber subscriber) {
         if (!subscribers.contains(subscriber)) {
             return false;
         }
@@ -170,7 +169,7 @@ final class EventStreams {
                     .response()
                     .drainHandler(_ -> {
                         subscriber.blocked = false;
-                        goOn(subscriber);
+                        sendPending(subscriber);
                     });
         }
         return false;
@@ -189,8 +188,8 @@ final class EventStreams {
     }
 
     /**
-     * All of the present state. The snapshot is at least as new as the number, so what comes after
-     * may repeat it but leaves nothing out.
+     * Sends the full state. The snapshot is at least as new as the event number, so later events
+     * may repeat a change but never miss one.
      */
     private void reset(Subscriber subscriber, String reason) {
         subscriber.seen = journal.last();
@@ -212,14 +211,15 @@ final class EventStreams {
         write(subscriber, journal.text(subscriber.seen, clock.instant(), "reset", fields));
     }
 
-    private void look() {
+    private void checkSubscribers() {
         long now = view.nowNanos();
         for (Subscriber subscriber : List.copyOf(subscribers)) {
             if (subscriber.blocked && now - subscriber.blockedNanos > PATIENCE.toNanos()) {
                 meter.cut(RestMeter.Cut.SLOW);
-                gone(subscriber);
-                ServerSocketGrip.cut(subscriber.request.connection());
-            } else if (now - subscriber.writtenNanos >= HEARTBEAT.toNanos() && takes(subscriber)) {
+                remove(subscriber);
+                ListeningSocket.cut(subscriber.request.connection());
+            } else if (now - subscriber.writtenNanos >= HEARTBEAT.toNanos()
+                    && writable(subscriber)) {
                 write(subscriber, Buffer.buffer(BEAT));
             }
         }

@@ -5,7 +5,7 @@ import io.kumki.dcs.cluster.ClusterSettings;
 import io.kumki.dcs.cluster.ClusterView;
 import io.kumki.dcs.cluster.FailoverRequest;
 import io.kumki.dcs.cluster.MemberName;
-import io.kumki.restapi.FailoverWish.Kind;
+import io.kumki.restapi.FailoverBody.Kind;
 import io.vertx.core.Future;
 import io.vertx.core.Promise;
 import io.vertx.core.Vertx;
@@ -53,26 +53,26 @@ final class FailoverHandler {
     }
 
     private Future<Answer> handle(Endpoint.Call call, Kind route) {
-        FailoverWish wish = FailoverWish.parse(call.body());
+        FailoverBody change = FailoverBody.parse(call.body());
         LOG.atInfo()
                 .addKeyValue("action", route.noun.toLowerCase(Locale.ROOT))
-                .addKeyValue("leader", LogText.of(wish.leader().orElse("")))
-                .addKeyValue("candidate", LogText.of(wish.candidate().orElse("")))
-                .addKeyValue("scheduledAt", LogText.of(wish.scheduledAt()))
+                .addKeyValue("leader", LogText.of(change.leader().orElse("")))
+                .addKeyValue("candidate", LogText.of(change.candidate().orElse("")))
+                .addKeyValue("scheduledAt", LogText.of(change.scheduledAt()))
                 .log("change of leader requested");
         return control.readCluster()
                 .compose(cluster -> {
                     ClusterSettings settings = settings(cluster);
-                    Optional<String> at = wish.check(route, settings.pause(), clock.instant());
+                    Optional<String> at = change.check(route, settings.pause(), clock.instant());
 
                     if (at.isPresent()) {
-                        return write(wish, at, call.client())
+                        return write(change, at, call.client())
                                 .map(_ -> Answer.text(202, "Switchover scheduled"));
                     }
                     return candidates
-                            .check(wish, cluster, settings, call.accept())
-                            .compose(_ -> write(wish, at, call.client()))
-                            .compose(_ -> outcome(wish, cluster, settings));
+                            .check(change, cluster, settings, call.accept())
+                            .compose(_ -> write(change, at, call.client()))
+                            .compose(_ -> outcome(change, cluster, settings));
                 });
     }
 
@@ -80,10 +80,10 @@ final class FailoverHandler {
         return cluster.config().map(ClusterSettings::of).orElse(view.snapshot().settings());
     }
 
-    private Future<Void> write(FailoverWish wish, Optional<String> at, String client) {
+    private Future<Void> write(FailoverBody change, Optional<String> at, String client) {
         FailoverRequest request =
                 new FailoverRequest(
-                        wish.leaderName(), wish.candidateName(), at, 0, Optional.of(client));
+                        change.leaderName(), change.candidateName(), at, 0, Optional.of(client));
         return control.requestFailover(request, OptionalLong.empty())
                 .map(outcome -> {
                     switch (outcome) {
@@ -91,44 +91,44 @@ final class FailoverHandler {
                         case WriteOutcome.Rejected _ ->
                                 throw Refusal.text(503, "failed to write failover key into DCS");
                         case WriteOutcome.Unknown _ -> {
-                            control.wake(); // if it was written, it is done
+                            control.wake(); // the write may have succeeded
                             throw new Refusal(
                                     Answer.text(
                                             503,
-                                            wish.kind().noun + " status unknown",
-                                            "the store gave no answer to the write, the request may"
-                                                    + " stand there; look at /cluster before the"
-                                                    + " next try"));
+                                            change.kind().noun + " status unknown",
+                                            "etcd didn't confirm the write, so the request"
+                                                    + " may be stored; check /cluster before you try"
+                                                    + " again"));
                         }
                     }
                     return null;
                 });
     }
 
-    /** Looks often at first, because a switchover is over within a second or two. */
+    /** Polls often at first, because a switchover usually takes a second or two. */
     private Future<Answer> outcome(
-            FailoverWish wish, ClusterView before, ClusterSettings settings) {
+            FailoverBody change, ClusterView before, ClusterSettings settings) {
         long seconds = 2 * Math.max(10, settings.timing().loopWait().toSeconds());
         Watch watch =
                 new Watch(
-                        wish,
+                        change,
                         before.leader(),
                         view.nowNanos(),
                         Duration.ofSeconds(seconds).toNanos(),
                         Promise.promise());
-        look(watch);
+        poll(watch);
         return watch.answer().future();
     }
 
     private record Watch(
-            FailoverWish wish,
+            FailoverBody change,
             Optional<MemberName> oldLeader,
             long startedNanos,
             long limitNanos,
             Promise<Answer> answer) {
 
-        /** Empty as long as nothing is decided. */
-        Optional<Answer> judge(ClusterView seen) {
+        /** Empty while the outcome is open. */
+        Optional<Answer> outcome(ClusterView seen) {
             Optional<MemberName> leader = seen.leader();
             if (leader.isPresent() && !leader.equals(oldLeader)) {
                 return Optional.of(changed(leader.get()));
@@ -139,14 +139,14 @@ final class FailoverHandler {
         }
 
         private Answer changed(MemberName leader) {
-            Optional<MemberName> wanted = wish.candidateName();
-            String done = wish.kind().verb.toLowerCase(Locale.ROOT);
+            Optional<MemberName> wanted = change.candidateName();
+            String done = change.kind().verb.toLowerCase(Locale.ROOT);
             if (wanted.isEmpty() || wanted.get().equals(leader)) {
                 return Answer.text(200, "Successfully " + done + " over to \"" + leader + "\"");
             }
             return Answer.text(
                     200,
-                    wish.kind().verb
+                    change.kind().verb
                             + " over to \""
                             + leader
                             + "\" instead of \""
@@ -155,11 +155,11 @@ final class FailoverHandler {
         }
 
         String name() {
-            return wish.kind().noun;
+            return change.kind().noun;
         }
     }
 
-    private void look(Watch watch) {
+    private void poll(Watch watch) {
         long spent = view.nowNanos() - watch.startedNanos();
         if (spent > watch.limitNanos()) {
             watch.answer().complete(Answer.text(503, watch.name() + " status unknown"));
@@ -170,11 +170,11 @@ final class FailoverHandler {
                 pauseMillis,
                 _ ->
                         control.readCluster()
-                                .map(watch::judge)
-                                .otherwise(Optional.empty()) // no answer: this look is used up
+                                .map(watch::outcome)
+                                .otherwise(Optional.empty()) // the next poll tries again
                                 .onSuccess(answer ->
                                         answer.ifPresentOrElse(
-                                                watch.answer()::complete, () -> look(watch))));
+                                                watch.answer()::complete, () -> poll(watch))));
     }
 
     Future<Answer> deleteSwitchover(Endpoint.Call call) {
@@ -195,12 +195,12 @@ final class FailoverHandler {
         return switch (outcome) {
             case WriteOutcome.Applied _ -> Answer.text(200, "scheduled switchover deleted");
             case WriteOutcome.Rejected _ ->
-                    Answer.page(409, "the request was changed by somebody else just now");
+                    Answer.page(409, "another client has just changed the request");
             case WriteOutcome.Unknown _ ->
                     Answer.text(
                             503,
-                            "the store gave no answer to the write: the scheduled switchover may"
-                                    + " have been deleted; look before the next try");
+                            "etcd didn't confirm the write, so the scheduled switchover"
+                                    + " may have been deleted; check /cluster before you try again");
         };
     }
 

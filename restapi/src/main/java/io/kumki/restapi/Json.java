@@ -26,7 +26,7 @@ final class Json {
                     .enable(DeserializationFeature.FAIL_ON_TRAILING_TOKENS)
                     .build();
 
-    /** {@code ", "} and {@code ": "}, as the contract has it; all on one line. */
+    /** Writes one line with Patroni's separators, {@code ", "} and {@code ": "}. */
     private static final ObjectWriter WRITER = MAPPER.writer(new Separators());
 
     private static final TypeReference<Map<String, @Nullable Object>> OBJECT =
@@ -42,7 +42,7 @@ final class Json {
         }
     }
 
-    /** The object in {@code text}; empty if it holds none, or none that can be read. */
+    /** The object in {@code text}; empty if the text isn't a valid JSON object. */
     static Optional<Map<String, @Nullable Object>> object(Buffer text) {
         try {
             return Optional.ofNullable(MAPPER.readValue(text.getBytes(), OBJECT));
@@ -51,7 +51,7 @@ final class Json {
         }
     }
 
-    /** Whether reading {@code text} into memory could end the agent; see {@link ConfigSize}. */
+    /** Whether parsing {@code text} could exhaust the heap; see {@link ConfigSize}. */
     static boolean hasTooManyValues(Buffer text) {
         try (JsonParser parser = MAPPER.createParser(text.getBytes())) {
             return ConfigSize.hasTooManyValues(parser);

@@ -7,7 +7,7 @@ import java.util.Map;
 /**
  * A leader's right to lead.
  *
- * @param left until it ends, unless it is renewed; by the leader's own reckoning
+ * @param left the time until it expires, by the leader's clock
  * @param ttl its whole length
  */
 public record Lease(Duration left, Duration ttl) {

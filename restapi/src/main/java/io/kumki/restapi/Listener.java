@@ -18,24 +18,27 @@ final class Listener {
 
     private static final long SWEEP_MILLIS = 1_000;
 
-    /** Balancers connect in bursts; {@code request_queue_size} limits work, not knocking. */
+    /**
+     * Load balancers connect in bursts. {@code request_queue_size} limits requests, not
+     * connections.
+     */
     private static final int BACKLOG = 256;
 
     private static final int MAX_REQUEST_LINE = 8 << 10;
 
     private static final int MAX_HEADERS = 16 << 10;
 
-    /** A handshake that takes longer isn't a client's. */
+    /** Real clients finish a handshake much sooner. */
     private static final int HANDSHAKE_SECONDS = 5;
 
     private static final long LAG_MILLIS = 500;
 
-    /** A socket is closed at once; a thread that hangs isn't waited for. */
+    /** The longest wait for the listener's thread when closing. */
     private static final long CLOSE_MILLIS = 2_000;
 
-    private final Vertx own;
+    private final Vertx vertx;
     private final HttpServer server;
-    private final ServerSocketGrip socket;
+    private final ListeningSocket socket;
     private final Routes routes;
     private final EventStreams streams;
     private volatile Prepared prepared;
@@ -44,13 +47,13 @@ final class Listener {
     record Prepared(RestConfig config, Optional<TlsMaterial> tls, Networks allowlist) {}
 
     private Listener(
-            Vertx own,
+            Vertx vertx,
             HttpServer server,
-            ServerSocketGrip socket,
+            ListeningSocket socket,
             Routes routes,
             EventStreams streams,
             Prepared prepared) {
-        this.own = own;
+        this.vertx = vertx;
         this.server = server;
         this.socket = socket;
         this.routes = routes;
@@ -69,30 +72,30 @@ final class Listener {
     }
 
     /**
-     * Opens the socket, on a thread of its own: whatever keeps the loop busy or hangs, probes are
-     * answered.
+     * Opens the socket on a separate thread, so that probes are answered even if the loop hangs.
      *
-     * @param port in place of the configured one
+     * @param port overrides the configured port
      */
     static Future<Listener> open(RestServer.Ports ports, Prepared prepared, int port) {
         Promise<Listener> opened = Promise.promise();
-        // making one takes a while: not on the caller's thread, which may be the loop's
+        // creating a Vert.x instance is slow, and the caller's thread may be the loop's
         Thread.startVirtualThread(() -> {
             try {
-                ServerSocketGrip socket = new ServerSocketGrip();
+                ListeningSocket socket = new ListeningSocket();
                 Connections connections = new Connections(ports.meter());
-                Vertx own =
+                Vertx vertx =
                         Vertx.builder()
-                                .with(small())
+                                .with(singleThreadOptions())
                                 .withTransport(
                                         new WatchedTransport(
                                                 socket::listening, connections::accepted))
                                 .build();
-                // whatever binding throws fails the future: nobody must wait for ever
-                own.runOnContext(_ ->
+                // an exception must fail the future, or the caller would wait indefinitely
+                vertx.runOnContext(_ ->
                         Future.succeededFuture()
-                                .compose(_ -> bind(own, ports, prepared, port, socket, connections))
-                                .onFailure(_ -> own.close())
+                                .compose(_ ->
+                                        bind(vertx, ports, prepared, port, socket, connections))
+                                .onFailure(_ -> vertx.close())
                                 .onComplete(opened));
             } catch (RuntimeException e) {
                 opened.fail(e);
@@ -101,7 +104,7 @@ final class Listener {
         return opened.future();
     }
 
-    private static VertxOptions small() {
+    private static VertxOptions singleThreadOptions() {
         return new VertxOptions()
                 .setEventLoopPoolSize(1)
                 .setWorkerPoolSize(2)
@@ -113,37 +116,37 @@ final class Listener {
     }
 
     private static Future<Listener> bind(
-            Vertx own,
+            Vertx vertx,
             RestServer.Ports ports,
             Prepared prepared,
             int port,
-            ServerSocketGrip socket,
+            ListeningSocket socket,
             Connections connections) {
         NodeView view = ports.view();
-        EventStreams streams = new EventStreams(own, view, ports.clock(), ports.meter());
-        HttpServer server = own.createHttpServer(options(prepared).setPort(port));
+        EventStreams streams = new EventStreams(vertx, view, ports.clock(), ports.meter());
+        HttpServer server = vertx.createHttpServer(options(prepared).setPort(port));
         Endpoints endpoints =
-                new Endpoints(own, view, ports.control(), ports.clock(), ports.meter(), streams);
-        Routes routes = new Routes(own, ports, endpoints, connections, access(prepared));
+                new Endpoints(vertx, view, ports.control(), ports.clock(), ports.meter(), streams);
+        Routes routes = new Routes(vertx, ports, endpoints, connections, access(prepared));
         server.connectionHandler(connection -> connections.opened(connection, view.nowNanos()));
         server.requestHandler(routes);
         server.invalidRequestHandler(routes::invalid);
         return server.listen()
                 .map(listening -> {
-                    own.setPeriodic(SWEEP_MILLIS, _ -> connections.closeSilent(view.nowNanos()));
-                    measureLag(own, ports);
+                    vertx.setPeriodic(SWEEP_MILLIS, _ -> connections.closeSilent(view.nowNanos()));
+                    measureLag(vertx, ports);
                     streams.begin();
-                    return new Listener(own, listening, socket, routes, streams, prepared);
+                    return new Listener(vertx, listening, socket, routes, streams, prepared);
                 });
     }
 
-    private static void measureLag(Vertx own, RestServer.Ports ports) {
+    private static void measureLag(Vertx vertx, RestServer.Ports ports) {
         long dueNanos = ports.view().nowNanos() + LAG_MILLIS * 1_000_000;
-        own.setTimer(
+        vertx.setTimer(
                 LAG_MILLIS,
                 _ -> {
                     ports.meter().lagged(ports.view().nowNanos() - dueNanos);
-                    measureLag(own, ports);
+                    measureLag(vertx, ports);
                 });
     }
 
@@ -178,7 +181,7 @@ final class Listener {
         tls.getEnabledCipherSuites().forEach(options::addEnabledCipherSuite);
     }
 
-    /** The wildcard takes IPv6 too where the system has it. */
+    /** The wildcard address includes IPv6 if the system supports it. */
     static String bindHost(String host) {
         if (host.isEmpty() || host.equals("*")) {
             return "0.0.0.0";
@@ -196,15 +199,15 @@ final class Listener {
         return server.actualPort();
     }
 
-    /** The next requests follow another configuration, on the same socket. */
+    /** Applies another configuration to later requests on the same socket. */
     void adopt(Prepared next) {
         prepared = next;
         routes.adopt(access(next));
     }
 
     /**
-     * Closes the socket and all connections; never fails. Nothing of it waits for this listener's
-     * thread, which may hang.
+     * Closes the socket and all connections. Completes successfully even if the listener's thread
+     * hangs.
      */
     Future<Void> close() {
         streams.end();
@@ -212,6 +215,6 @@ final class Listener {
         socket.close().compose(_ -> server.close()).onComplete(_ -> closed.tryComplete());
         CompletableFuture.delayedExecutor(CLOSE_MILLIS, TimeUnit.MILLISECONDS)
                 .execute(closed::tryComplete);
-        return closed.future().onComplete(_ -> own.close());
+        return closed.future().onComplete(_ -> vertx.close());
     }
 }

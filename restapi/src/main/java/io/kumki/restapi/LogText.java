@@ -2,14 +2,14 @@ package io.kumki.restapi;
 
 import org.jspecify.annotations.Nullable;
 
-/** What strangers send, made fit for a log line: one line, printable, short. */
+/** Makes a client's input safe to log: one short, printable line. */
 final class LogText {
 
     private static final int LIMIT = 200;
 
     private LogText() {}
 
-    /** Also what turns the writing direction or is invisible would make a line look another. */
+    /** Invisible characters and changes of writing direction could disguise a log line too. */
     private static boolean printable(char c) {
         return switch (Character.getType(c)) {
             case Character.CONTROL,

@@ -12,10 +12,9 @@ import java.util.SortedMap;
  * @param decisionsByRule decisions since start by rule name
  * @param storeFailures reads or renewals of the store that got no usable answer
  * @param leaseLeftNanos lease left when the last renewal was sent; empty if not leader
- * @param slotsReady logical slot of this standby to whether a promotion now would lose nothing of
- *     it
+ * @param slotsReady for each logical slot of this standby, whether it would survive a promotion now
  * @param watchdog empty if it is switched off
- * @param timings how long things took
+ * @param timings the loop's timers
  */
 public record LoopMetrics(
         long turns,

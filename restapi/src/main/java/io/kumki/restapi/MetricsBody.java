@@ -5,16 +5,15 @@ import java.util.EnumMap;
 import java.util.Map;
 
 /**
- * The metrics' bytes, kept for a moment: writing them takes a hundred times as long as sending
- * them, and whoever asks twice a second gets what has changed since.
+ * Caches the metrics briefly, because writing them takes far longer than sending them.
  *
- * <p>Who leads and what the node's state is are never kept past their time.
+ * <p>A change of leadership or of the node's state invalidates the cache at once.
  *
  * <p>Used on one event loop.
  */
 final class MetricsBody {
 
-    /** Scrapers come every some seconds; nobody can tell so short a time from the way there. */
+    /** Much shorter than any usual scrape interval. */
     static final long KEPT_NANOS = 500_000_000;
 
     private final NodeView view;
@@ -32,7 +31,7 @@ final class MetricsBody {
         Kept now = kept.get(format);
         if (now == null
                 || probes.nowNanos() - now.writtenNanos() > KEPT_NANOS
-                || !now.moment().isStill(probes)) {
+                || !now.moment().matches(probes)) {
             Buffer bytes = meter.registry().scrape(probes, view.loopMetrics(), format);
             now = new Kept(probes.moment(), probes.nowNanos(), bytes);
             kept.put(format, now);

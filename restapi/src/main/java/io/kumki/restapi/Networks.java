@@ -38,8 +38,8 @@ record Networks(List<Network> networks) {
     }
 
     /**
-     * Resolves the allowlist's entries; blocks on name resolution. What can't be understood or
-     * resolved is logged and left out: a list of which nothing is left lets nobody in.
+     * Resolves the allowlist's entries, and blocks while it does. Invalid or unknown entries are
+     * logged and skipped. If none remains, every client is refused.
      */
     static Networks resolve(List<String> entries) {
         List<Network> networks = new ArrayList<>();

@@ -18,8 +18,7 @@ import java.util.OptionalLong;
 import java.util.SortedMap;
 
 /**
- * What the API lets its callers do. Calls may come from any thread, and futures may complete on
- * any.
+ * The commands that the API passes to the agent. Calls and completions may happen on any thread.
  */
 public interface NodeControl {
 
@@ -27,28 +26,28 @@ public interface NodeControl {
     Future<ClusterView> readCluster();
 
     /**
-     * Asks members for their state over REST, in parallel; the answer says for each why it may not
-     * lead, if so.
+     * Asks members for their state over REST, in parallel. The result says which can't lead, and
+     * why.
      */
     Future<List<Candidacy>> askCandidates(Collection<MemberName> members);
 
-    /** Asks the leader over REST for its lease; empty if it doesn't say. Never fails. */
+    /** Asks the leader over REST for its lease; empty if it reports none. Never fails. */
     Future<Optional<Lease>> askLease(Member leader);
 
     /** Writes the failover key. */
     Future<WriteOutcome> requestFailover(FailoverRequest request, OptionalLong expectedRevision);
 
     /**
-     * Compares the data here with the remote that a changed {@code standby_cluster} names, before
-     * anything is written. Fails only with the store.
+     * Compares the local data with the remote server of a changed {@code standby_cluster}, before
+     * anything is written. Fails only if etcd is unavailable.
      */
     Future<RemoteCheck> check(StandbyCluster remote, ClusterView cluster);
 
-    /** What speaks against following a remote. */
+    /** A reason not to follow a remote server. */
     sealed interface RemoteCheck {
         record Fine() implements RemoteCheck {}
 
-        /** Data would be lost that only this cluster has, and nobody has agreed to that. */
+        /** Data that only this cluster has would be lost, and the operator hasn't accepted that. */
         record AsksFirst(String why) implements RemoteCheck {}
 
         record Impossible(String why) implements RemoteCheck {}
@@ -69,7 +68,10 @@ public interface NodeControl {
     /** False if none was scheduled. */
     Future<Boolean> deleteScheduledRestart();
 
-    /** Clones this member anew; completes when it is accepted or refused, before the work. */
+    /**
+     * Clones this member again. Completes when the request is accepted or refused, before the work
+     * starts.
+     */
     Future<ReinitializeResult> reinitialize(boolean force, boolean fromLeader);
 
     /** Reads the local configuration again before the next turn. */
@@ -87,7 +89,7 @@ public interface NodeControl {
     /** The failsafe key as last read. */
     Optional<SortedMap<MemberName, String>> failsafeMembers();
 
-    /** A leader that lost the store says that it lives. */
+    /** Handles the call of a leader that is alive but can't reach etcd. */
     Future<FailsafeAnswer> failsafe(FailsafeCall call);
 
     /**
@@ -110,7 +112,7 @@ public interface NodeControl {
         record Failed(String reason) implements RestartResult {}
     }
 
-    /** How a reinitialize was taken. */
+    /** Whether a request to reinitialize was accepted. */
     sealed interface ReinitializeResult {
         record Started() implements ReinitializeResult {}
 
@@ -135,7 +137,7 @@ public interface NodeControl {
         record RunningAsLeader() implements FailsafeAnswer {}
 
         /**
-         * @param promised for so long this member won't run for leader
+         * @param promised how long this member will stay out of elections
          */
         record Accepted(Optional<Lsn> ownLsn, Duration promised) implements FailsafeAnswer {}
     }

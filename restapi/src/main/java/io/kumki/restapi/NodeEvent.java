@@ -9,10 +9,10 @@ import org.jspecify.annotations.Nullable;
 /** Something that changed at this node, or in the cluster as this node sees it. */
 public sealed interface NodeEvent {
 
-    /** What it is called on the wire. */
+    /** The event's type in the stream. */
     String type();
 
-    /** Its own part of the JSON document. */
+    /** The fields that are specific to this type. */
     Map<String, @Nullable Object> fields();
 
     /** The server's role, as in {@code /patroni}. */
@@ -42,9 +42,9 @@ public sealed interface NodeEvent {
     }
 
     /**
-     * Who holds the leader key.
+     * The holder of the leader key.
      *
-     * @param known false: the store is silent, the last leader may still lead
+     * @param known false if etcd is unreachable, in which case the last leader may still lead
      */
     record LeaderChanged(Optional<String> leader, Optional<String> before, boolean known)
             implements NodeEvent {
@@ -62,7 +62,7 @@ public sealed interface NodeEvent {
         }
     }
 
-    /** What became of a member's key. */
+    /** How a member's key changed. */
     enum Membership {
         JOINED,
         CHANGED,
@@ -96,7 +96,7 @@ public sealed interface NodeEvent {
         }
     }
 
-    /** A decision that doesn't only repeat the one before. */
+    /** A decision that differs from the previous one. */
     record Decided(DecisionEntry decision) implements NodeEvent {
         @Override
         public String type() {
@@ -131,7 +131,7 @@ public sealed interface NodeEvent {
         }
     }
 
-    /** How far a copy has come. */
+    /** The progress of a base backup. */
     record OperationProgressed(String operation, NodeSnapshot.CloneProgress progress)
             implements NodeEvent {
         @Override
@@ -156,7 +156,7 @@ public sealed interface NodeEvent {
         }
     }
 
-    /** How it ended. */
+    /** The outcome of an operation. */
     record OperationEnded(String operation, String outcome, Duration took) implements NodeEvent {
         @Override
         public String type() {

@@ -51,7 +51,7 @@ final class NodeHandler {
         return Future.succeededFuture(Answer.text(202, "reload scheduled"));
     }
 
-    /** Without effect, as the contract says: it acted on Windows in tests only. */
+    /** Has no effect. Patroni acts on it only in its tests on Windows. */
     Future<Answer> sigterm(Endpoint.Call call) {
         return Future.succeededFuture(Answer.text(202, "shutdown scheduled"));
     }
@@ -72,7 +72,7 @@ final class NodeHandler {
         return Future.succeededFuture(Answer.json(200, members));
     }
 
-    /** Whether failsafe calls are taken at all; looked at before the body. */
+    /** Refuses failsafe calls while the mode is off, before the body is read. */
     Optional<Answer> failsafeOff() {
         return view.snapshot().settings().failsafeMode()
                 ? Optional.empty()
@@ -132,7 +132,7 @@ final class NodeHandler {
         slots.forEach((name, value) -> {
             OptionalLong position = LenientValues.integer(value);
             if (position.isEmpty() || position.getAsLong() < 0) {
-                throw Refusal.page(400, "a position in \"slots\" is no positive integer");
+                throw Refusal.page(400, "a position in \"slots\" isn't a positive integer");
             }
             positions.put(String.valueOf(name), new Lsn(position.getAsLong()));
         });

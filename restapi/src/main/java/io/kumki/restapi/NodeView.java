@@ -13,20 +13,18 @@ public interface NodeView {
     NodeSnapshot snapshot();
 
     /**
-     * The node with its server observed now: for {@code GET /patroni}, whose answer decides
-     * elections. Callers that come while an observation runs share it. Completes within about two
-     * seconds; with the last snapshot if the server can't be observed.
+     * Observes the server now, for {@code GET /patroni}, whose answer decides elections. Concurrent
+     * callers share one observation. Completes within about two seconds, with the last snapshot if
+     * the server can't be observed.
      *
-     * @param maxAge how old a snapshot may be to be given at once instead: probes of people and
-     *     peers without {@code ?fresh=true} get one of up to a second while the cluster has a
-     *     leader, and none without
+     * @param maxAge a snapshot up to this age is returned at once instead
      */
     Future<NodeSnapshot> fresh(Duration maxAge);
 
     /**
-     * Up to where the server's data can be read now: what a standby has replayed, what a primary
-     * has written. Asks the server, with a limit of some seconds; completes on any thread. Empty if
-     * it doesn't run or doesn't answer.
+     * The WAL position that a standby has replayed or a primary has written. Queries the server
+     * with a timeout of a few seconds, and completes on any thread. Empty if the server is down or
+     * doesn't answer.
      */
     Future<Optional<Lsn>> walPosition();
 
@@ -44,6 +42,6 @@ public interface NodeView {
     /** What changed, for {@code /events}. */
     EventJournal events();
 
-    /** Counters and gauges of our own, for {@code /metrics}. */
+    /** The loop's measurements, for {@code /metrics}. */
     LoopMetrics loopMetrics();
 }

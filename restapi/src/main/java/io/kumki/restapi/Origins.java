@@ -8,23 +8,22 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Keeps pages of other sites from sending unsafe requests by the browser of somebody who may.
+ * Prevents cross-site request forgery through an operator's browser.
  *
- * <p>A browser adds name and password that it knows, and may stand in an allowed network, whoever
- * wrote the page. But it says where the page is from: in {@code Sec-Fetch-Site} (over https and on
- * localhost), and in {@code Origin} with every unsafe request. Programs send neither, and are let
- * by.
+ * <p>A browser may add saved credentials to any page's request, and may be on an allowed network.
+ * But it names the page's origin in {@code Sec-Fetch-Site} (over https and on localhost) and in
+ * {@code Origin}. Other programs send neither header, and pass.
  *
- * <p>A page can also have its own name point at this member, so that the browser takes both for one
- * site. Such a name isn't ours: a browser must have asked for an address, for localhost, or for a
- * host that the configuration names.
+ * <p>With DNS rebinding, a foreign host name points to this member, and the browser sees only one
+ * site. A browser must therefore use an IP address, localhost, or a host name from the
+ * configuration.
  */
 final class Origins {
 
-    /** What the dashboard sends with its requests. Pages of other sites can't: it takes CORS. */
-    static final String OWN_PAGE_HEADER = "X-Requested-With";
+    /** The dashboard sends this header. Other sites can't, because that requires CORS. */
+    static final String DASHBOARD_HEADER = "X-Requested-With";
 
-    static final String OWN_PAGE = "kumki-ui";
+    static final String DASHBOARD = "kumki-ui";
 
     private Origins() {}
 
@@ -37,7 +36,7 @@ final class Origins {
                 site == null
                         ? origin != null && !sameAuthority(origin, host)
                         : !site.equals("same-origin") && !site.equals("none");
-        if (!foreign && (origin != null || site != null) && !ours(host, config)) {
+        if (!foreign && (origin != null || site != null) && !namesThisMember(host, config)) {
             return Optional.of(
                     Answer.text(
                             403,
@@ -58,10 +57,8 @@ final class Origins {
                 : Optional.empty();
     }
 
-    /**
-     * Whether a {@code Host} header names this member, and not whatever somebody made point here.
-     */
-    static boolean ours(@Nullable String header, RestConfig config) {
+    /** Whether a {@code Host} header is an address or a configured name of this member. */
+    static boolean namesThisMember(@Nullable String header, RestConfig config) {
         if (header == null) {
             return false;
         }
@@ -91,23 +88,22 @@ final class Origins {
             return end < 0 ? authority : authority.substring(1, end);
         }
         int colon = authority.indexOf(':');
-        // more than one: an IPv6 address as people write it
+        // several colons mean an IPv6 address without brackets
         return colon < 0 || authority.indexOf(':', colon + 1) >= 0
                 ? authority
                 : authority.substring(0, colon);
     }
 
     /** Whether the request comes from the page that this API serves. */
-    static boolean ownPage(HttpServerRequest request) {
-        return OWN_PAGE.equals(request.getHeader(OWN_PAGE_HEADER));
+    static boolean fromDashboard(HttpServerRequest request) {
+        return DASHBOARD.equals(request.getHeader(DASHBOARD_HEADER));
     }
 
-    /** The scheme may differ: where a proxy ends TLS it isn't ours. */
+    /** Ignores the scheme, which differs if a proxy terminates TLS. */
     static boolean sameAuthority(String origin, @Nullable String host) {
         int authority = origin.indexOf("://");
         if (host == null || authority < 0) {
-            return false; // "null" too: a sandboxed frame, a file, a page that hides where it's
-            // from
+            return false; // includes "null", which sandboxed frames and local files send
         }
         String defaultPort = origin.startsWith("https:") ? ":443" : ":80";
         return without(defaultPort, origin.substring(authority + 3))

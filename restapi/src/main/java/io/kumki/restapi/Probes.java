@@ -19,16 +19,16 @@ import java.util.TreeMap;
 import java.util.stream.Stream;
 
 /**
- * What this node says to health checks at one moment: pure, from memory.
+ * Computes the results of health checks from one snapshot, without I/O.
  *
- * <p>Who leads is decided by the lease's deadline alone, at the moment of the request: past it
- * {@code /primary} is 503, loop or no loop.
+ * <p>Leadership depends only on the lease's deadline at the time of the request. After the deadline
+ * {@code /primary} is 503, even if the loop hangs.
  *
  * @param nowNanos monotonic
  */
 record Probes(NodeSnapshot node, long nowNanos, Optional<CitusStatus> citus) {
 
-    /** Of a node without Citus. */
+    /** For a node without Citus. */
     Probes(NodeSnapshot node, long nowNanos) {
         this(node, nowNanos, Optional.empty());
     }
@@ -37,7 +37,7 @@ record Probes(NodeSnapshot node, long nowNanos, Optional<CitusStatus> citus) {
         return new Probes(view.snapshot(), view.nowNanos(), view.citus());
     }
 
-    /** The health checks by the names that are documented; other paths may count as one of them. */
+    /** The documented health checks. Other paths may be treated as one of them. */
     static final List<String> CHECKS =
             List.of(
                     "/",
@@ -62,7 +62,7 @@ record Probes(NodeSnapshot node, long nowNanos, Optional<CitusStatus> citus) {
     private static final Set<String> SYNCHRONOUS =
             Set.of("/sync", "/synchronous", "/quorum", "/async", "/asynchronous");
 
-    /** What an answer was made from; the same moment gives the same answer, but for times left. */
+    /** The inputs of an answer. Equal inputs give the same answer, except for remaining times. */
     record Moment(
             NodeSnapshot node,
             boolean clusterKnown,
@@ -71,10 +71,10 @@ record Probes(NodeSnapshot node, long nowNanos, Optional<CitusStatus> citus) {
             Optional<List<String>> citusProblems) {
 
         /**
-         * A snapshot is published whole: another one is another object, and comparing all is slow.
+         * Compares snapshots by identity, because they are immutable and {@code equals} is slow.
          */
         @SuppressWarnings("ReferenceEquality")
-        boolean isStill(Probes probes) {
+        boolean matches(Probes probes) {
             return node == probes.node
                     && clusterKnown == probes.cluster().isPresent()
                     && failsafe == probes.failsafeActive()
@@ -235,7 +235,7 @@ record Probes(NodeSnapshot node, long nowNanos, Optional<CitusStatus> citus) {
                         .orElse(true);
     }
 
-    /** One that lasts too long. */
+    /** Present if the standby has been stalled for too long. */
     Optional<NodeSnapshot.Standstill> standstill() {
         return node.server().standstill().filter(NodeSnapshot.Standstill::unhealthy);
     }
@@ -249,7 +249,7 @@ record Probes(NodeSnapshot node, long nowNanos, Optional<CitusStatus> citus) {
         return leaderPosition() > 0 && leaderPosition() - replayed > limit.getAsLong();
     }
 
-    /** {@code GET /liveness}: the loop turns. */
+    /** {@code GET /liveness}: the loop is running. */
     boolean live() {
         NodeSnapshot.LoopState loop = node.loop();
         return node.settings().pause()

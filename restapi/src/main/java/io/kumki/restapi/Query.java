@@ -7,14 +7,14 @@ import java.util.Map;
 import java.util.Optional;
 
 /**
- * The query string of a request, read as form data: of a repeated parameter the first value counts,
- * one without value counts as absent.
+ * A query string, read as form data. The first value of a repeated parameter is used. A parameter
+ * without a value counts as absent.
  */
 record Query(Map<String, String> parameters) {
 
     static final Query NONE = new Query(Map.of());
 
-    /** More parameters than any probe has are not looked at. */
+    /** More than any probe needs. Further parameters are ignored. */
     private static final int MAX_PARAMETERS = 50;
 
     static Query parse(String text) {
@@ -54,7 +54,7 @@ record Query(Map<String, String> parameters) {
         try {
             return URLDecoder.decode(text, StandardCharsets.UTF_8);
         } catch (IllegalArgumentException e) {
-            return text; // a lone percent sign stands for itself
+            return text; // a lone percent sign is taken literally
         }
     }
 }

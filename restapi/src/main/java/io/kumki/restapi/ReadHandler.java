@@ -11,17 +11,17 @@ import java.util.Map;
 import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
-/** What can be read: the node, the cluster, decisions, metrics. */
+/** The read-only endpoints: node, cluster, decisions and metrics. */
 final class ReadHandler {
 
-    /** Age of a status that peers and people get while the cluster has a leader. */
+    /** The maximum age of a status while the cluster has a leader. */
     private static final Duration RECENT = Duration.ofSeconds(1);
 
     /**
-     * A look at the server takes less, unless the loop hangs. Peers don't wait longer than two
+     * Observing the server takes less, unless the loop hangs. Other members wait at most two
      * seconds.
      */
-    private static final long LOOK_MILLIS = 3_000;
+    private static final long OBSERVE_MILLIS = 3_000;
 
     private final Vertx vertx;
     private final NodeView view;
@@ -41,29 +41,26 @@ final class ReadHandler {
         return Probes.of(view);
     }
 
-    /** Decides elections: observed anew while there is no leader. */
+    /** This answer decides elections, so it is always fresh while there is no leader. */
     Future<Answer> status(Endpoint.Call call) {
         boolean led = probes().cluster().flatMap(ClusterView::leader).isPresent();
         boolean recentIsEnough = led && call.query().get("fresh").isEmpty();
-        return lookAtServer(recentIsEnough ? RECENT : Duration.ZERO)
+        return observeServer(recentIsEnough ? RECENT : Duration.ZERO)
                 .map(node -> new Probes(node, view.nowNanos(), view.citus()))
                 .map(probes -> Answer.json(200, body.withLease(probes)));
     }
 
-    /**
-     * A loop that hangs can't lead: then the short form is given, which keeps this node out of
-     * elections.
-     */
-    private Future<NodeSnapshot> lookAtServer(Duration maxAge) {
-        Future<NodeSnapshot> look = view.fresh(maxAge);
-        if (look.isComplete()) {
-            return look;
+    /** If the loop hangs, this returns the short form, which keeps this node out of elections. */
+    private Future<NodeSnapshot> observeServer(Duration maxAge) {
+        Future<NodeSnapshot> observation = view.fresh(maxAge);
+        if (observation.isComplete()) {
+            return observation;
         }
         Promise<NodeSnapshot> first = Promise.promise();
         long timer =
                 vertx.setTimer(
-                        LOOK_MILLIS, _ -> first.tryComplete(view.snapshot().withoutAnswer()));
-        look.onComplete(result -> {
+                        OBSERVE_MILLIS, _ -> first.tryComplete(view.snapshot().withoutAnswer()));
+        observation.onComplete(result -> {
             vertx.cancelTimer(timer);
             if (result.succeeded()) {
                 first.tryComplete(result.result());
@@ -103,7 +100,7 @@ final class ReadHandler {
         return Answer.json(200, document);
     }
 
-    /** Only the leader knows; a member that isn't it asks. */
+    /** Only the leader has the deadline, so other members ask it. */
     private Future<Optional<Lease>> lease(ClusterView cluster) {
         Optional<Lease> own = probes().lease();
         return own.isPresent()

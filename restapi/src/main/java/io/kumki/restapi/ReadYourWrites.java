@@ -7,30 +7,35 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
 /**
- * What {@code ?min_lsn=0/5A3F1C8&timeout=200ms} asks of a health check for reading.
+ * The parameters {@code ?min_lsn=0/5A3F1C8&timeout=200ms} of a health check.
  *
- * @param position that must be replayed here
+ * @param position the position that this node must have replayed
  * @param limit how long to wait for it
  */
 record ReadYourWrites(Lsn position, Duration limit) {
 
-    /** Usual lags are far below; who waits longer had better read from the primary. */
+    /**
+     * Far above the usual lag. Instead of waiting longer, a client should read from the primary.
+     */
     static final Duration USUAL = Duration.ofSeconds(1);
 
-    /** As long as connections may be silent. */
+    /** Equal to the idle timeout of connections. */
     static final Duration LONGEST = Duration.ofSeconds(10);
 
     private static final Pattern LIMIT = Pattern.compile("(\\d{1,6})(ms|s)");
 
-    /** Whether a query asks for it: looked at with each probe, so without parsing it. */
+    /**
+     * Whether a query may have {@code min_lsn}. This runs for every probe, so it doesn't parse the
+     * query.
+     */
     static boolean asked(String query) {
         return query.contains("min_lsn")
                 || query.indexOf('%') >= 0 && Query.names(query, "min_lsn");
     }
 
     /**
-     * @param query all of it, undecoded: a parameter without a value must not be overlooked here
-     * @return empty if it isn't asked for
+     * @param query the raw query, so that a parameter without a value is noticed
+     * @return empty if the query has no {@code min_lsn}
      * @throws Refusal 400, if a value can't be used
      */
     static Optional<ReadYourWrites> parse(String query) {
@@ -61,8 +66,9 @@ record ReadYourWrites(Lsn position, Duration limit) {
                 400,
                 "min_lsn=\""
                         + Answer.shown(text)
-                        + "\" is no position: it must be two hexadecimal numbers with a slash"
-                        + " between, such as 16/B374D848, as pg_current_wal_flush_lsn() gives it");
+                        + "\" isn't a WAL position: it must be two hexadecimal numbers"
+                        + " separated by a slash, such as 16/B374D848 from"
+                        + " pg_current_wal_flush_lsn()");
     }
 
     private static Duration limit(String text) {

@@ -1,6 +1,6 @@
 package io.kumki.restapi;
 
-/** Ends the handling of a request with an answer: the caller asked for what can't be. */
+/** Aborts a request with the given answer. */
 final class Refusal extends RuntimeException {
 
     private static final long serialVersionUID = 1L;

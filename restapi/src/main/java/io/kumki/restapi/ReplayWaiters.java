@@ -13,20 +13,20 @@ import java.util.Optional;
 import java.util.Set;
 
 /**
- * Those who wait until this node has replayed a position. While there are any, one look at the
- * server follows the other; it serves all of them. A look that hangs holds up nobody's time-out.
+ * The requests that wait until this node has replayed a WAL position. One poll of the server serves
+ * all of them. A poll that hangs doesn't delay their timeouts.
  *
  * <p>Used on the listener's event loop.
  */
 final class ReplayWaiters {
 
-    /** Each holds a connection that isn't cut for being silent. */
+    /** Each holds a connection that is exempt from the idle timeout. */
     static final int LIMIT = 200;
 
-    /** From one look to the next: what a read waits longer than it must, at most. */
+    /** The polling interval, and thus the longest needless wait of a read. */
     static final Duration PAUSE = Duration.ofMillis(5);
 
-    /** After a look that found no position: the server starts or is down. */
+    /** The polling interval while the server is starting or down. */
     private static final Duration PAUSE_AFTER_FAILURE = Duration.ofMillis(200);
 
     private final Vertx own;
@@ -34,7 +34,7 @@ final class ReplayWaiters {
     private final NodeView view;
     private final RestMeter meter;
     private final Set<Waiter> waiters = new LinkedHashSet<>();
-    private boolean looking;
+    private boolean polling;
 
     ReplayWaiters(Vertx own, NodeView view, RestMeter meter) {
         this.own = own;
@@ -46,15 +46,15 @@ final class ReplayWaiters {
     private record Waiter(Lsn position, Promise<Boolean> reached) {}
 
     /**
-     * Whether the position was reached in time; false at once if nobody waits for it any more.
+     * Whether the position was reached in time; false as soon as the client disconnects.
      *
-     * @throws Refusal 503, if too many wait already
+     * @throws Refusal 503, if too many requests are waiting
      */
-    Future<Boolean> await(ReadYourWrites wish, HttpServerResponse response) {
-        if (reached(wish.position(), known(view.snapshot()))) {
+    Future<Boolean> await(ReadYourWrites request, HttpServerResponse response) {
+        if (reached(request.position(), known(view.snapshot()))) {
             return Future.succeededFuture(true);
         }
-        if (wish.limit().isZero()) {
+        if (request.limit().isZero()) {
             return Future.succeededFuture(false);
         }
         if (waiters.size() >= LIMIT) {
@@ -64,14 +64,14 @@ final class ReplayWaiters {
                             + LIMIT
                             + "); read from the primary, or from another standby");
         }
-        Waiter waiter = new Waiter(wish.position(), Promise.promise());
+        Waiter waiter = new Waiter(request.position(), Promise.promise());
         waiters.add(waiter);
         meter.waiters(waiters.size());
         long timer =
-                own.setTimer(wish.limit().toMillis(), _ -> waiter.reached().tryComplete(false));
+                own.setTimer(request.limit().toMillis(), _ -> waiter.reached().tryComplete(false));
         response.closeHandler(_ -> waiter.reached().tryComplete(false));
-        if (!looking) {
-            look();
+        if (!polling) {
+            poll();
         }
         return waiter.reached()
                 .future()
@@ -82,22 +82,22 @@ final class ReplayWaiters {
                 });
     }
 
-    private void look() {
-        looking = true;
+    private void poll() {
+        polling = true;
         Future.succeededFuture()
                 .compose(_ -> view.walPosition())
-                .otherwise(_ -> Optional.empty()) // it's looked at again soon
-                .onSuccess(position -> OwnThread.run(context, () -> looked(position)));
+                .otherwise(_ -> Optional.empty()) // the next poll tries again
+                .onSuccess(position -> ListenerThread.run(context, () -> polled(position)));
     }
 
-    private void looked(Optional<Lsn> position) {
+    private void polled(Optional<Lsn> position) {
         for (Waiter waiter : List.copyOf(waiters)) {
             if (reached(waiter.position(), position)) {
                 waiter.reached().tryComplete(true);
             }
         }
         if (waiters.isEmpty()) {
-            looking = false;
+            polling = false;
             return;
         }
         Duration pause = position.isPresent() ? PAUSE : PAUSE_AFTER_FAILURE;
@@ -105,9 +105,9 @@ final class ReplayWaiters {
                 pause.toMillis(),
                 _ -> {
                     if (waiters.isEmpty()) {
-                        looking = false;
+                        polling = false;
                     } else {
-                        look();
+                        poll();
                     }
                 });
     }

@@ -87,7 +87,7 @@ final class RequestLimiter {
             promise.complete(answer.result(), answer.cause());
         } else {
             answer.onComplete(result ->
-                    OwnThread.run(
+                    ListenerThread.run(
                             context, () -> promise.complete(result.result(), result.cause())));
         }
         return promise.future();

@@ -16,10 +16,12 @@ import java.util.Map;
 /** Turns answers into bytes. Used on one event loop. */
 final class Responder {
 
-    /** How long a client that is still sending may take to see why it's being cut off. */
+    /**
+     * How long a client that is still sending has to read the error before the connection closes.
+     */
     private static final long LINGER_MILLIS = 2_000;
 
-    /** Bytes already: they go out with each answer. */
+    /** Encoded once, because every answer has one of them. */
     private static final CharSequence ORIGINAL =
             HttpHeaders.createOptimized("Kumki/" + Versions.own());
 
@@ -28,7 +30,7 @@ final class Responder {
     private static final CharSequence PRODUCT = HttpHeaders.createOptimized("Patroni");
     private static final CharSequence JSON = HttpHeaders.createOptimized(Answer.JSON);
 
-    /** As RFC 9110 5.6.7 has it; Java's own RFC 1123 format writes days below 10 with one digit. */
+    /** The format of RFC 9110 5.6.7. Java's RFC 1123 format writes days below 10 with one digit. */
     private static final DateTimeFormatter HTTP_DATE =
             DateTimeFormatter.ofPattern("EEE, dd MMM yyyy HH:mm:ss 'GMT'", Locale.ROOT);
 
@@ -42,7 +44,7 @@ final class Responder {
         this.clock = clock;
     }
 
-    /** Completes when the answer is handed to the network, or can't be any more. */
+    /** Completes when the answer has been written or the connection has closed. */
     Future<Void> send(HttpServerRequest request, Answer answer, RestConfig config) {
         HttpServerResponse response = request.response();
         if (response.ended() || response.closed()) {

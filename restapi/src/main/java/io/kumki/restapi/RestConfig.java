@@ -9,7 +9,7 @@ import java.util.SortedMap;
 import java.util.TreeMap;
 
 /**
- * The effective {@code restapi} section. Immutable; its text shows no secret.
+ * The effective {@code restapi} section. Immutable. {@code toString} hides secrets.
  *
  * @param authentication empty: unsafe requests need no password
  * @param tls empty: plain HTTP
@@ -90,14 +90,14 @@ public record RestConfig(
     /** Whether clients must show a certificate. */
     public enum VerifyClient {
         NONE,
-        /** Asked for; unsafe requests need one. */
+        /** A certificate is requested, and unsafe requests need one. */
         OPTIONAL,
-        /** No handshake without. */
+        /** The handshake fails without a certificate. */
         REQUIRED
     }
 
     /**
-     * Who may send unsafe requests.
+     * The hosts that may send unsafe requests.
      *
      * @param entries networks in CIDR notation, addresses, host names
      * @param includeMembers also the hosts of all members' REST addresses
@@ -111,10 +111,10 @@ public record RestConfig(
     }
 
     /**
-     * How answers look. A header that can't be sent is refused with a message that names it.
+     * The configurable response headers. An invalid header is refused with a message that names it.
      *
      * @param httpHeaders added to every document
-     * @param httpsHeaders added too when TLS is on; they win over {@code httpHeaders}
+     * @param httpsHeaders added when TLS is on; they override {@code httpHeaders}
      */
     public record Appearance(
             SortedMap<String, String> httpHeaders,
@@ -147,7 +147,7 @@ public record RestConfig(
         }
     }
 
-    /** What the {@code Server} header tells. */
+    /** What the {@code Server} header reveals. */
     public enum ServerTokens {
         ORIGINAL,
         MINIMAL,
@@ -155,8 +155,8 @@ public record RestConfig(
     }
 
     /**
-     * How many requests that need the store or the server may be under way: the sum of both. Probes
-     * never wait and aren't counted.
+     * The sum of both values limits the requests that wait for etcd or PostgreSQL. Probes aren't
+     * counted.
      *
      * @param requestQueueSize 0 to 4096
      * @param threadPoolSize at least 5

@@ -11,10 +11,12 @@ import java.util.Locale;
 import java.util.SortedMap;
 import java.util.TreeMap;
 
-/** What the listener counts about itself; outlives each socket. On any thread. */
+/**
+ * The REST API's metrics about itself. They outlive each listener, and are usable from any thread.
+ */
 final class RestMeter {
 
-    /** Why a connection was ended by this side. */
+    /** Why the API closed a connection. */
     enum Cut {
         /** It was silent for too long. */
         SILENT,
@@ -22,11 +24,11 @@ final class RestMeter {
         PIPELINED,
         /** It made room for a newer one. */
         CROWDED,
-        /** No other could make room. */
+        /** No other connection could be closed to make room for it. */
         REFUSED,
         /** Its TLS handshake made room for a newer one. */
         HANDSHAKE,
-        /** It didn't take the events that it had asked for. */
+        /** It didn't read its events. */
         SLOW
     }
 
@@ -119,8 +121,8 @@ final class RestMeter {
         return (long) reopened.count();
     }
 
-    /** A probe was answered with bytes that were prepared. */
-    void answeredPrepared() {
+    /** Counts an answer from the cached status document. */
+    void answeredFromCache() {
         prepared.increment();
     }
 

@@ -14,8 +14,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The REST API of a node. Its methods may be called from any thread. Sockets are opened and closed
- * one after the other; the API calls itself, and opens its socket anew when it gets no answer.
+ * The REST API of a node. Its methods may be called from any thread. The API checks itself
+ * regularly, and reopens its socket if it gets no answer.
  */
 public final class RestServer {
 
@@ -30,7 +30,7 @@ public final class RestServer {
     private @Nullable SelfProbe probe;
 
     /**
-     * What every listener is made from.
+     * The dependencies of every listener.
      *
      * @param vertx where files are read, and where the caller's futures complete
      */
@@ -108,9 +108,9 @@ public final class RestServer {
     }
 
     /**
-     * Takes over another configuration. The listener is reopened if its address or TLS changed, or
-     * a TLS file's content; requests under way end then. If the new one can't be opened, the old
-     * one is opened again and the future fails as {@link #start} does.
+     * Applies another configuration. If the address, the TLS settings or a TLS file changed, the
+     * listener reopens and running requests end. If that fails, the old listener is restored and
+     * the future fails as in {@link #start}.
      */
     public Future<Void> reconfigure(RestConfig config) {
         return on(
@@ -122,7 +122,7 @@ public final class RestServer {
                                         Future.failedFuture(explained(config, failure)))));
     }
 
-    /** Changes wait for each other, whoever asks for them; a failed one doesn't stop the next. */
+    /** Runs changes one at a time. A failed change doesn't stop the next. */
     private synchronized Future<Void> next(Supplier<Future<Void>> change) {
         changes =
                 changes.otherwise((Void) null)
@@ -158,7 +158,7 @@ public final class RestServer {
                 });
     }
 
-    /** Nobody answered at the own socket. */
+    /** Called when the self-check got no answer. */
     private synchronized void reopen(String failure) {
         if (reopening) {
             return;
@@ -189,8 +189,8 @@ public final class RestServer {
                     .addKeyValue("address", target())
                     .addKeyValue("error", String.valueOf(failure.getMessage()))
                     .log(
-                            "can't reopen the REST API; trying again until that works. Until then"
-                                    + " probes fail here");
+                            "can't reopen the REST API, so health checks of this node"
+                                    + " fail; the agent keeps trying");
         }
     }
 
@@ -218,7 +218,7 @@ public final class RestServer {
         String why =
                 Optional.ofNullable(failure.getMessage())
                         .filter(_ -> !(failure instanceof BindException))
-                        .orElse("the port is taken, or the address isn't one of this host");
+                        .orElse("the port is taken, or the address doesn't belong to this host");
         return new IllegalStateException(
                 "Couldn't start a service on '"
                         + address

@@ -14,7 +14,7 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** {@code /restart}: of the local server, now or at a time, if conditions hold. */
+/** {@code /restart}: restarts the local server now or later, if the given conditions hold. */
 final class RestartHandler {
 
     private static final Logger LOG = LoggerFactory.getLogger(RestartHandler.class);
@@ -32,8 +32,8 @@ final class RestartHandler {
     }
 
     Future<Answer> post(Endpoint.Call call) {
-        // The pause may be newer than our last look. And without the store the loop takes up no
-        // wishes: the restart would come when the store is back, and nobody expects it any more.
+        // Maintenance mode may have begun since the last read. Also, the loop runs no commands
+        // without etcd, so the restart would happen unexpectedly when etcd returns.
         return control.readCluster()
                 .compose(cluster ->
                         call.body().containsKey("schedule")
@@ -89,7 +89,7 @@ final class RestartHandler {
                                 : Answer.text(404, "no restarts are scheduled"));
     }
 
-    /** Keys are looked at in the order of the body; the first bad one answers. */
+    /** Checks the keys in the body's order, and reports the first invalid one. */
     private ScheduledRestart parse(Map<String, @Nullable Object> body) {
         String schedule = "";
         Optional<String> role = Optional.empty();
@@ -100,7 +100,7 @@ final class RestartHandler {
             Object value = entry.getValue();
             switch (entry.getKey()) {
                 case "schedule" ->
-                        schedule = FailoverWish.schedule(value, "restart", clock.instant());
+                        schedule = FailoverBody.schedule(value, "restart", clock.instant());
                 case "role" -> role = Optional.of(role(value));
                 case "postgres_version" -> version = Optional.of(version(value));
                 case "timeout" -> timeout = OptionalInt.of(timeout(value));

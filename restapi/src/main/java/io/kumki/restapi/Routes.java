@@ -214,6 +214,6 @@ final class Routes implements Handler<HttpServerRequest> {
     }
 
     private static Channel channel(HttpServerRequest request) {
-        return ServerSocketGrip.channel(request.connection());
+        return ListeningSocket.channel(request.connection());
     }
 }

@@ -26,9 +26,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Calls {@code GET /liveness} of the own listener over a real socket, as a load balancer would, on
- * a thread that nothing else uses. Any answer will do, also 503 and a refused certificate: it shows
- * that somebody listens. When none comes several times in a row, the listener is deaf.
+ * Calls the local {@code GET /liveness} over a real socket from a separate thread. Any answer shows
+ * that the listener works, even 503 or a refused certificate. After several calls without an
+ * answer, the listener counts as unresponsive.
  */
 final class SelfProbe implements AutoCloseable {
 
@@ -45,13 +45,13 @@ final class SelfProbe implements AutoCloseable {
             });
     private final Supplier<Target> target;
     private final Pace pace;
-    private final Consumer<String> deaf;
+    private final Consumer<String> unresponsive;
     private int failures;
 
     /**
      * @param interval from one call to the next
-     * @param patience how long one may take
-     * @param failures so many in a row and the listener counts as deaf
+     * @param patience the timeout of one call
+     * @param failures after this many consecutive failures the listener counts as unresponsive
      */
     record Pace(Duration interval, Duration patience, int failures) {
         static final Pace USUAL = new Pace(Duration.ofSeconds(5), Duration.ofSeconds(3), 3);
@@ -60,17 +60,18 @@ final class SelfProbe implements AutoCloseable {
     /** Where the listener should be. */
     record Target(String host, int port, boolean tls) {}
 
-    private SelfProbe(Supplier<Target> target, Pace pace, Consumer<String> deaf) {
+    private SelfProbe(Supplier<Target> target, Pace pace, Consumer<String> unresponsive) {
         this.target = target;
         this.pace = pace;
-        this.deaf = deaf;
+        this.unresponsive = unresponsive;
     }
 
     /**
-     * @param deaf told each time that the listener counts as deaf, with the last failure
+     * @param unresponsive called with the last failure each time the listener counts as
+     *     unresponsive
      */
-    static SelfProbe start(Supplier<Target> target, Pace pace, Consumer<String> deaf) {
-        SelfProbe probe = new SelfProbe(target, pace, deaf);
+    static SelfProbe start(Supplier<Target> target, Pace pace, Consumer<String> unresponsive) {
+        SelfProbe probe = new SelfProbe(target, pace, unresponsive);
         long millis = pace.interval().toMillis();
         Future<?> _ =
                 probe.thread.scheduleWithFixedDelay(
@@ -78,21 +79,21 @@ final class SelfProbe implements AutoCloseable {
         return probe;
     }
 
-    /** Mustn't throw: the executor would never look again. */
+    /** Must not throw, or the executor would stop scheduling it. */
     private void look() {
         try {
             Optional<String> failure = failure(target.get(), pace.patience());
             failures = failure.isPresent() ? failures + 1 : 0;
             if (failures >= pace.failures()) {
                 failures = 0;
-                deaf.accept(failure.orElse(""));
+                unresponsive.accept(failure.orElse(""));
             }
         } catch (RuntimeException e) {
-            LOG.atError().setCause(e).log("the REST API's check of itself failed");
+            LOG.atError().setCause(e).log("the REST API's self-check failed");
         }
     }
 
-    /** Why nobody answers there; empty if somebody does. */
+    /** Why the target doesn't answer; empty if it does. */
     static Optional<String> failure(Target target, Duration patience) {
         int millis = (int) patience.toMillis();
         try (Socket socket = new Socket()) {
@@ -116,14 +117,14 @@ final class SelfProbe implements AutoCloseable {
     private static Optional<String> secure(Socket socket, Target target)
             throws IOException, GeneralSecurityException {
         SSLContext context = SSLContext.getInstance("TLS");
-        context.init(null, new TrustManager[] {ANYBODY}, null);
+        context.init(null, new TrustManager[] {TRUST_ALL}, null);
         try (SSLSocket tls =
                 (SSLSocket)
                         context.getSocketFactory()
                                 .createSocket(socket, target.host(), target.port(), true)) {
             return answer(tls);
         } catch (SSLException e) {
-            // an alert, such as for the certificate that we don't show, is an answer
+            // a TLS alert, such as for the missing client certificate, is an answer
             return silence(e) ? Optional.of(e.toString()) : Optional.empty();
         }
     }
@@ -137,7 +138,7 @@ final class SelfProbe implements AutoCloseable {
         return false;
     }
 
-    /** Whoever listens on all interfaces also does on loopback. */
+    /** A listener on all interfaces is reachable on loopback. */
     private static InetAddress address(String host) throws IOException {
         InetAddress address = InetAddress.getByName(host);
         if (!address.isAnyLocalAddress()) {
@@ -151,8 +152,8 @@ final class SelfProbe implements AutoCloseable {
         thread.shutdownNow();
     }
 
-    /** It's ourselves that we call; nothing is told and nothing believed. */
-    private static final X509TrustManager ANYBODY =
+    /** Trusts any certificate, because the check sends no secret and ignores the content. */
+    private static final X509TrustManager TRUST_ALL =
             new X509TrustManager() {
                 @Override
                 public void checkClientTrusted(X509Certificate[] chain, String type) {}

@@ -4,8 +4,7 @@ import io.vertx.core.buffer.Buffer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The status document's bytes, kept as long as nothing in them changes: probes come by the
- * thousand, snapshots once a turn.
+ * Caches the status document's bytes, because probes are far more frequent than new snapshots.
  *
  * <p>Used on one event loop.
  */
@@ -26,22 +25,22 @@ final class StatusBody {
     /** The body of health checks. */
     Buffer of(Probes probes) {
         Kept now = kept;
-        if (now == null || !now.moment().isStill(probes)) {
+        if (now == null || !now.moment().matches(probes)) {
             now = new Kept(probes.moment(), Json.write(StatusDocument.of(probes)));
             kept = now;
         } else {
-            meter.answeredPrepared();
+            meter.answeredFromCache();
         }
         return now.bytes();
     }
 
-    /** With the time left of the lease, the one field that changes all the time, at its end. */
+    /** Appends the time left on the lease, the only field that changes constantly. */
     Buffer withLease(Probes probes) {
         Buffer document = of(probes);
         return probes.lease().map(lease -> withLease(document, lease)).orElse(document);
     }
 
-    @SuppressWarnings("ReferenceEquality") // the same document is the same object here
+    @SuppressWarnings("ReferenceEquality") // a cached document is the same object
     private Buffer withLease(Buffer document, Lease lease) {
         WithLease now = withLease;
         if (now == null

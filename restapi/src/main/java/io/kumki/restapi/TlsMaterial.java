@@ -22,11 +22,11 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The contents of the TLS files at one moment, so that a renewed certificate shows as a difference.
- * Its text shows none of it.
+ * The contents of the TLS files, compared at a reload to detect a renewed certificate. {@code
+ * toString} hides them.
  *
  * @param key PEM, not encrypted
- * @param suites none: the JDK chooses
+ * @param suites empty for the JDK's defaults
  */
 record TlsMaterial(
         RestConfig.Tls config,
@@ -37,8 +37,11 @@ record TlsMaterial(
 
     private static final Logger LOG = LoggerFactory.getLogger(TlsMaterial.class);
 
-    /** Without {@code cafile} no client can be verified; the JDK's own list isn't ours. */
-    private static final X509TrustManager NOBODY =
+    /**
+     * Without {@code cafile} no client is trusted. The JDK's default authorities must not grant
+     * access.
+     */
+    private static final X509TrustManager TRUST_NONE =
             new X509TrustManager() {
                 @Override
                 public void checkClientTrusted(X509Certificate[] chain, String type)
@@ -81,7 +84,7 @@ record TlsMaterial(
                 new PemKeyCertOptions().addCertValue(certificates).addKeyValue(key));
         options.setTrustOptions(
                 trusted.<TrustOptions>map(pem -> new PemTrustOptions().addCertValue(pem))
-                        .orElse(TrustOptions.wrap(NOBODY)));
+                        .orElse(TrustOptions.wrap(TRUST_NONE)));
         options.setClientAuth(
                 switch (config.verifyClient()) {
                     case NONE -> ClientAuth.NONE;
@@ -92,7 +95,7 @@ record TlsMaterial(
         return options;
     }
 
-    /** None, and the JDK chooses by itself. */
+    /** Empty for the JDK's defaults. */
     private static List<String> suites(RestConfig.Tls tls) {
         if (tls.ciphers().isEmpty()) {
             return List.of();
@@ -104,8 +107,8 @@ record TlsMaterial(
                     .addKeyValue("unknown", list.unknown())
                     .addKeyValue("used", list.suites())
                     .log(
-                            "cipher suites left out: the JDK doesn't have them; give OpenSSL or"
-                                    + " IANA names");
+                            "ignoring cipher suites that the JDK doesn't have; use"
+                                    + " OpenSSL or IANA names");
         }
         return list.suites();
     }

@@ -15,8 +15,8 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The JDK's sockets as Vert.x uses them, with a view of the listening socket: Vert.x tells of a
- * connection only when its TLS handshake is complete, and of the socket itself never.
+ * Vert.x's NIO transport with two callbacks. Vert.x itself never exposes the listening socket, and
+ * reports a connection only after its TLS handshake.
  */
 final class WatchedTransport implements io.vertx.core.transport.Transport {
 
@@ -25,8 +25,8 @@ final class WatchedTransport implements io.vertx.core.transport.Transport {
     private final Consumer<Channel> accepted;
 
     /**
-     * @param listening told each listening socket before it is bound
-     * @param accepted told each connection before anything is read from it, on its own thread
+     * @param listening called with each listening socket before it is bound
+     * @param accepted called with each connection on its event loop, before anything is read
      */
     WatchedTransport(Consumer<Channel> listening, Consumer<Channel> accepted) {
         this.listening = listening;

@@ -19,7 +19,10 @@ final class WireTime {
                             + "\\s*(Z|UTC|GMT|[+-]\\d\\d(?::?\\d\\d)?)?",
                     Pattern.CASE_INSENSITIVE);
 
-    /** {@code 2026-07-01 10:00:00.123456+00:00}: a blank between, no fraction when it is zero. */
+    /**
+     * {@code 2026-07-01 10:00:00.123456+00:00}: with a space, and without a fraction if that is
+     * zero.
+     */
     private static final DateTimeFormatter BLANK =
             DateTimeFormatter.ofPattern("uuuu-MM-dd HH:mm:ss", Locale.ROOT);
 
@@ -37,7 +40,9 @@ final class WireTime {
         record Unreadable() implements Given {}
     }
 
-    /** Reads ISO 8601 in its usual forms: blank or T, with or without seconds and minutes. */
+    /**
+     * Reads the usual forms of ISO 8601: with a space or T, with or without seconds and minutes.
+     */
     static Given parse(@Nullable Object value) {
         if (!(value instanceof String text)) {
             return new Given.Unreadable();

@@ -5,7 +5,7 @@ info:
   summary: Health checks, status, control and events of one member of a PostgreSQL cluster
   description: >-
     Every member serves it, on port 8008 by default. Paths, parameters, status codes and texts are those of Patroni 4.1, whose version
-    stands above; what goes beyond is marked as Kumki's. Objects may get more fields: overlook those that you don't know. A path that isn't
+    is given above. Extensions are marked as Kumki's. Objects may get more fields, so ignore unknown ones. A path that isn't
     here answers GET, HEAD and OPTIONS as a health check that fails, with 503.
 servers:
   - url: http://localhost:8008
@@ -513,7 +513,7 @@ paths:
   /liveness:
     get:
       tags: [health]
-      summary: 200 while the loop turns
+      summary: 200 while the agent's loop is running
       description: >-
         For an orchestrator that restarts what hangs; always 200 in maintenance mode.
       responses:
@@ -539,7 +539,7 @@ paths:
         - $ref: '#/components/parameters/Fresh'
       responses:
         '200':
-          description: what this member knows of itself
+          description: the state of this member
           content:
             application/json:
               schema: {$ref: '#/components/schemas/Status'}
@@ -576,7 +576,7 @@ paths:
       summary: "Kumki's: the last 100 decisions of the loop, newest first"
       responses:
         '200':
-          description: what was decided, why, and what became of it
+          description: what was decided, why, and the outcome
           content:
             application/json:
               schema: {$ref: '#/components/schemas/Decisions'}
@@ -596,7 +596,7 @@ paths:
             text/event-stream:
               schema: {type: string}
         '503':
-          description: 64 subscribers listen already
+          description: there are already 64 subscribers
           content:
             text/html:
               schema: {type: string}
@@ -665,7 +665,7 @@ paths:
       summary: The dynamic configuration
       responses:
         '200':
-          description: as members know it
+          description: as last read from etcd
           content:
             application/json:
               schema: {$ref: '#/components/schemas/Config'}
@@ -683,7 +683,7 @@ paths:
             schema: {$ref: '#/components/schemas/Config'}
       responses:
         '200':
-          description: all of it, after the change
+          description: the whole configuration after the change
           content:
             application/json:
               schema: {$ref: '#/components/schemas/Config'}
@@ -727,7 +727,7 @@ paths:
   /switchover:
     post:
       tags: [control]
-      summary: Hand the lead over from a healthy leader, now or at a time
+      summary: Transfer leadership from a healthy leader, now or later
       security: [{basic: []}, {}]
       requestBody:
         required: true
@@ -751,7 +751,7 @@ paths:
         '408': {$ref: '#/components/responses/SlowBody'}
         '411': {$ref: '#/components/responses/NoLength'}
         '412':
-          description: "it is not possible; the text says why, the header Kumki-Reason more"
+          description: "it is not possible; the text says why, and the header Kumki-Reason has details"
           content:
             text/html:
               schema: {type: string}
@@ -762,11 +762,11 @@ paths:
                   message: {type: string, description: the text of the other form}
                   candidates:
                     type: object
-                    description: what speaks against each member
+                    description: why each member can't take over
                     additionalProperties: {type: string}
         '413': {$ref: '#/components/responses/LargeBody'}
         '422':
-          description: scheduled_at cannot be read or is over
+          description: scheduled_at cannot be read or is in the past
           content:
             text/html:
               schema: {type: string}
@@ -823,7 +823,7 @@ paths:
         '408': {$ref: '#/components/responses/SlowBody'}
         '411': {$ref: '#/components/responses/NoLength'}
         '412':
-          description: "it is not possible; the text says why, the header Kumki-Reason more"
+          description: "it is not possible; the text says why, and the header Kumki-Reason has details"
           content:
             text/html:
               schema: {type: string}
@@ -834,11 +834,11 @@ paths:
                   message: {type: string, description: the text of the other form}
                   candidates:
                     type: object
-                    description: what speaks against each member
+                    description: why each member can't take over
                     additionalProperties: {type: string}
         '413': {$ref: '#/components/responses/LargeBody'}
         '422':
-          description: scheduled_at cannot be read or is over
+          description: scheduled_at cannot be read or is in the past
           content:
             text/html:
               schema: {type: string}
@@ -851,7 +851,7 @@ paths:
   /restart:
     post:
       tags: [control]
-      summary: Restart the server of this member, now or at a time, if conditions hold
+      summary: Restart the server of this member, now or later, if conditions hold
       security: [{basic: []}, {}]
       requestBody:
         required: false
@@ -881,7 +881,7 @@ paths:
         '411': {$ref: '#/components/responses/NoLength'}
         '413': {$ref: '#/components/responses/LargeBody'}
         '422':
-          description: schedule cannot be read or is over
+          description: schedule cannot be read or is in the past
           content:
             text/html:
               schema: {type: string}
@@ -917,7 +917,7 @@ paths:
   /reinitialize:
     post:
       tags: [control]
-      summary: Copy the data of this member anew
+      summary: Copy the data of this member again
       security: [{basic: []}, {}]
       requestBody:
         required: false
@@ -926,7 +926,7 @@ paths:
             schema: {$ref: '#/components/schemas/Reinitialize'}
       responses:
         '200':
-          description: "it has begun; the state in /patroni and the events tell how it goes"
+          description: "it has begun; the state in /patroni and the events show the progress"
           content:
             text/html:
               schema: {type: string}
@@ -937,7 +937,7 @@ paths:
         '411': {$ref: '#/components/responses/NoLength'}
         '413': {$ref: '#/components/responses/LargeBody'}
         '503':
-          description: there is no leader, this is it, or another operation runs
+          description: there is no leader, this member is the leader, or another operation runs
           content:
             text/html:
               schema: {type: string}
@@ -968,7 +968,7 @@ paths:
       security: [{basic: []}, {}]
       responses:
         '202':
-          description: nothing follows
+          description: accepted and ignored
           content:
             text/html:
               schema: {type: string}
@@ -1058,7 +1058,7 @@ paths:
   /failsafe:
     get:
       tags: [members]
-      summary: Whom a leader asks while etcd is silent
+      summary: The members that a leader asks while etcd is silent
       responses:
         '200':
           description: "name and address of each, as last read; also while the mode is off"
@@ -1069,7 +1069,7 @@ paths:
         default: {$ref: '#/components/responses/Refused'}
     post:
       tags: [members]
-      summary: A leader tells, while etcd is silent, that it goes on
+      summary: A leader that can't reach etcd reports that it is still running
       security: [{basic: []}, {}]
       requestBody:
         required: true
@@ -1089,7 +1089,7 @@ paths:
         '411': {$ref: '#/components/responses/NoLength'}
         '413': {$ref: '#/components/responses/LargeBody'}
         '500':
-          description: this member leads itself
+          description: this member is itself a leader
           content:
             text/html:
               schema: {type: string}
@@ -1142,7 +1142,7 @@ components:
     Fresh:
       name: fresh
       in: query
-      description: Kumki's. With any value the server is looked at for this answer; else it may be a second old
+      description: Kumki's. With any value the server is queried for this answer; otherwise the status may be a second old
       schema: {type: string}
     LastEventId:
       name: Last-Event-ID
@@ -1157,7 +1157,7 @@ components:
         text/html:
           schema: {type: string}
     RemoteAsksFirst:
-      description: "following that remote would discard data that only this cluster has; nothing was changed. standby_cluster.overwrite_from agrees to it"
+      description: "following that remote would discard data that only this cluster has; nothing was changed. standby_cluster.overwrite_from accepts the loss"
       content:
         text/html:
           schema: {type: string}
@@ -1195,7 +1195,7 @@ components:
         text/html:
           schema: {type: string}
     NotWritten:
-      description: etcd did not take it
+      description: etcd refused the write
       content:
         text/html:
           schema: {type: string}
@@ -1205,7 +1205,7 @@ components:
         text/html:
           schema: {type: string}
     Conflict:
-      description: somebody else changed it just now
+      description: another client changed it first
       content:
         text/html:
           schema: {type: string}
@@ -1329,7 +1329,7 @@ components:
         multiple_primaries: {type: array, items: {type: string}}
     Lease:
       type: object
-      description: what is left of the leader's lease by its own reckoning, and the lease's length in seconds
+      description: the time left on the lease by the leader's clock, and the lease's length in seconds
       required: [left_ms, ttl]
       properties:
         left_ms: {type: integer}
@@ -1486,7 +1486,7 @@ components:
     Reinitialize:
       type: object
       properties:
-        force: {type: [boolean, string], description: end what runs first}
+        force: {type: [boolean, string], description: cancel a running operation first}
         from_leader: {type: [boolean, string], description: copy the leader by pg_basebackup}
     Group: {type: object, additionalProperties: true}
     Failsafe: {type: object, additionalProperties: {type: string}}

@@ -139,13 +139,12 @@ class ReadYourWritesTest {
     @CsvSource(
             delimiter = ';',
             value = {
-                "min_lsn=0/XYZ; min_lsn=\"0/XYZ\" is no position: it must be two hexadecimal"
-                        + " numbers with a slash between, such as 16/B374D848, as"
-                        + " pg_current_wal_flush_lsn() gives it",
-                "min_lsn=; min_lsn=\"\" is no position",
-                "min_lsn; min_lsn=\"\" is no position",
-                "lag=5&min_lsn; min_lsn=\"\" is no position",
-                "min_lsn=<b>; min_lsn=\"&lt;b&gt;\" is no position",
+                "min_lsn=0/XYZ; min_lsn=\"0/XYZ\" isn't a WAL position: it must be two hexadecimal"
+                        + " numbers separated by a slash, such as 16/B374D848 from pg_current_wal_flush_lsn()",
+                "min_lsn=; min_lsn=\"\" isn't a WAL position",
+                "min_lsn; min_lsn=\"\" isn't a WAL position",
+                "lag=5&min_lsn; min_lsn=\"\" isn't a WAL position",
+                "min_lsn=<b>; min_lsn=\"&lt;b&gt;\" isn't a WAL position",
                 "min_lsn=0/1&timeout=5; timeout=\"5\" can't be used: it must be a whole number with"
                         + " the unit ms or s, from 0ms to 10s, such as 200ms",
                 "min_lsn=0/1&timeout=-1s; timeout=\"-1s\" can't be used",

@@ -141,7 +141,7 @@ class EffectiveConfigTest {
                         "maximum_lag_on_failover: -1 (allowed: a whole number, at least 0):"
                                 + " members take 0",
                         "pause: maybe (allowed: true or false (on, off, yes, no, 1, 0)): members"
-                                + " take it for false",
+                                + " treat it as false",
                         "ttl=1000000000000 can't be larger than 316224000, adjusting...");
     }
 

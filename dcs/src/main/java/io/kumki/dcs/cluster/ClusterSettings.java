@@ -18,7 +18,7 @@ import java.util.Optional;
  * @param checkTimeline refuse candidates on an older timeline
  * @param standbyCluster the remote this cluster follows as a whole
  * @param memberSlotsTtl how long the slot of an absent member is kept; zero: not at all
- * @param crashLoop when crashes of a primary count as one that will go on
+ * @param crashLoop when repeated crashes of a primary count as a crash loop
  */
 public record ClusterSettings(
         Timing timing,
@@ -38,7 +38,7 @@ public record ClusterSettings(
         CrashLoop crashLoop) {
 
     /**
-     * {@code crash_loop_limit} and {@code crash_loop_window}: so many crashes within so long.
+     * {@code crash_loop_limit} crashes within {@code crash_loop_window}.
      *
      * @param crashes 0: crashes are never counted
      */
@@ -79,7 +79,7 @@ public record ClusterSettings(
             java.util.List<String> createReplicaMethods,
             Optional<String> overwriteFrom) {
 
-        /** {@code HOST:PORT}; empty if the log comes from an archive only. */
+        /** {@code HOST:PORT}; empty if WAL comes only from an archive. */
         public Optional<String> address() {
             return host.isEmpty() && port.isEmpty()
                     ? Optional.empty()

@@ -18,12 +18,12 @@ final class ClusterSettingsReader {
     static final long MIN_LOOP_WAIT_SECONDS = 1;
     static final long MIN_RETRY_TIMEOUT_SECONDS = 3;
 
-    /** Ten years: nobody waits longer, and in nanoseconds it leaves room for sums. */
+    /** Ten years. Sums of such durations still fit into a long as nanoseconds. */
     static final long MAX_SECONDS = 10L * 366 * 24 * 3600;
 
     private static final Duration MAX = Duration.ofSeconds(MAX_SECONDS);
 
-    /** More than a member remembers would never be reached. */
+    /** A member records only this many crashes, so a higher limit would never be reached. */
     static final long MAX_CRASHES = 20;
 
     private ClusterSettingsReader() {}
@@ -68,9 +68,8 @@ final class ClusterSettingsReader {
     }
 
     /**
-     * The three times, each at least its minimum, with {@code loop_wait + 2 * retry_timeout <=
-     * ttl}: one turn may need one budget to read and one to renew before the lease of the previous
-     * turn runs out.
+     * Adjusts the three times to their minimums and to {@code loop_wait + 2 * retry_timeout <=
+     * ttl}. A turn may need one timeout to read and one to renew before the previous lease expires.
      */
     static Timing timing(Map<String, ?> values) {
         long ttl = Math.clamp(integer(values, "ttl", 30), MIN_TTL_SECONDS, MAX_SECONDS);

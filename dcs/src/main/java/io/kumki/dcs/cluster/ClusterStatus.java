@@ -7,17 +7,17 @@ import java.util.SortedMap;
 import java.util.TreeMap;
 
 /**
- * What the leader publishes about its log.
+ * What the leader publishes about its WAL.
  *
  * @param leaderLsn the leader's last position; empty if never written
  * @param slots slot name to position as the leader sees it, with the leader's own slot name at its
  *     current position
  * @param retainSlots physical slots of members that must be kept although the member may be gone
- * @param lostSlots permanent logical slots that the leader can't serve, with the position that
- *     their consumer has confirmed: a new slot would begin later, and the consumer would miss what
- *     lies between without an error
- * @param remote the remote ({@code HOST:PORT}) from which this standby cluster has streamed, so
- *     that its log is a part of the remote's
+ * @param lostSlots permanent logical slots that the leader can't serve, with their consumers'
+ *     confirmed positions. A new slot would start later, and its consumer would silently miss
+ *     changes
+ * @param remote the remote server ({@code HOST:PORT}) that this standby cluster has streamed from,
+ *     and whose WAL it therefore shares
  */
 public record ClusterStatus(
         Optional<Lsn> leaderLsn,
@@ -26,7 +26,7 @@ public record ClusterStatus(
         SortedMap<String, Lsn> lostSlots,
         Optional<String> remote) {
 
-    /** Of a cluster that follows no other one, with no slot lost. */
+    /** For an ordinary cluster without lost slots. */
     public ClusterStatus(
             Optional<Lsn> leaderLsn, SortedMap<String, Lsn> slots, List<String> retainSlots) {
         this(leaderLsn, slots, retainSlots, new TreeMap<>(), Optional.empty());
@@ -41,7 +41,7 @@ public record ClusterStatus(
         lostSlots = Collections.unmodifiableSortedMap(new TreeMap<>(lostSlots));
     }
 
-    /** The same slots with another position of the leader. */
+    /** Returns a copy with another leader position. */
     public ClusterStatus withLeaderLsn(Lsn lsn) {
         return new ClusterStatus(Optional.of(lsn), slots, retainSlots, lostSlots, remote);
     }

@@ -54,8 +54,7 @@ public record ClusterView(
                     0);
 
     /**
-     * The same view when the lead itself is in doubt: everything as last seen, but who leads is not
-     * known.
+     * Returns a copy in which the leader is unknown because leadership itself is in doubt.
      *
      * @param why see {@link Leadership.Unknown}
      */
@@ -63,7 +62,7 @@ public record ClusterView(
         return withLeadership(new Leadership.Unknown(why, false));
     }
 
-    /** The same view while etcd doesn't answer. */
+    /** Returns a copy in which the leader is unknown because etcd doesn't answer. */
     public ClusterView silent() {
         return withLeadership(new Leadership.Unknown("etcd silent", true));
     }

@@ -3,10 +3,11 @@ package io.kumki.dcs.cluster;
 import java.util.Optional;
 
 /**
- * An operator's wish for another leader, as stored.
+ * An operator's request for another leader, as stored.
  *
- * @param leader who should step down; present makes it a switchover, absent a manual failover
- * @param candidate who should take over; empty: whoever is best
+ * @param leader the member that should step down. With it the request is a switchover, without it a
+ *     manual failover
+ * @param candidate the member that should take over; empty for the best one
  * @param scheduledAt ISO 8601 with offset, as entered; switchover only
  * @param modRevision the key's revision, 0 if it has none
  * @param requestedBy for people, such as {@code admin from 10.0.0.7}; Patroni ignores it
@@ -30,9 +31,7 @@ public record FailoverRequest(
     public static final FailoverRequest NONE =
             new FailoverRequest(Optional.empty(), Optional.empty(), Optional.empty(), 0);
 
-    /**
-     * Whether somebody asks for something: an object without leader and candidate is no request.
-     */
+    /** Whether this is a request at all. It needs a leader or a candidate. */
     public boolean present() {
         return leader.isPresent() || candidate.isPresent();
     }

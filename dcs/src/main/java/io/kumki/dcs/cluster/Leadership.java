@@ -1,6 +1,6 @@
 package io.kumki.dcs.cluster;
 
-/** Who may lead, as far as this member knows. */
+/** The state of the leader key, as last read by this member. */
 public sealed interface Leadership {
 
     /**
@@ -10,14 +10,14 @@ public sealed interface Leadership {
      * @param createRevision etcd revision at which this term of leadership began; it changes with
      *     each new acquisition
      * @param modRevision the key's last revision
-     * @param leaseId the etcd lease the key hangs on; 0 if none
+     * @param leaseId the etcd lease that the key is attached to; 0 if none
      */
     record Held(MemberName holder, long createRevision, long modRevision, long leaseId)
             implements Leadership {}
 
     /**
-     * The key has this member's name and hangs on a lease that no agent of this machine has had.
-     * Either that agent is gone, and the key goes with its lease, or another node has the name.
+     * The key has this member's name, but no agent on this machine has held its lease. Either its
+     * agent has ended and the key will expire, or another node uses the same name.
      *
      * @param leaseId the lease
      */
@@ -29,14 +29,13 @@ public sealed interface Leadership {
     /**
      * The last holder may still lead. Never the same as {@link Vacant}.
      *
-     * @param why what hides it, for the decision log: "etcd silent", or what made the last view
-     *     worthless
-     * @param storeSilent whether only the store's silence hides it; else the lead itself is in
-     *     doubt
+     * @param why the cause, for the decision log: "etcd silent", or what invalidated the last view
+     * @param storeSilent true if only etcd's silence hides the leader; false if leadership itself
+     *     is in doubt
      */
     record Unknown(String why, boolean storeSilent) implements Leadership {}
 
-    /** Whether {@code name} holds the leader key for sure. */
+    /** Whether {@code name} is confirmed to hold the leader key. */
     default boolean heldBy(MemberName name) {
         return this instanceof Held held && held.holder().equals(name);
     }

@@ -58,7 +58,7 @@ public final class LenientValues {
         };
     }
 
-    /** Truth of a YAML value: any text but the empty one is true, {@code "false"} too. */
+    /** The truth of a YAML value. Every non-empty string is true, even {@code "false"}. */
     public static boolean truth(@Nullable Object value) {
         return switch (value) {
             case null -> false;

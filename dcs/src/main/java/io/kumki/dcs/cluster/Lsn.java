@@ -4,7 +4,7 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
 /**
- * A position in the write-ahead log: an offset in bytes from the start of the log.
+ * A position in the write-ahead log (WAL): an offset in bytes from its start.
  *
  * <p>Comparable only within one timeline history. Positions are far below 2^63 in practice, so a
  * signed {@code long} holds them.
@@ -13,7 +13,7 @@ import java.util.regex.Pattern;
  */
 public record Lsn(long bytes) implements Comparable<Lsn> {
 
-    /** The start of the log; PostgreSQL calls it the invalid position. */
+    /** The start of the WAL. PostgreSQL calls it the invalid position. */
     public static final Lsn ZERO = new Lsn(0);
 
     private static final Pattern TEXT = Pattern.compile("([0-9A-Fa-f]{1,8})/([0-9A-Fa-f]{1,8})");

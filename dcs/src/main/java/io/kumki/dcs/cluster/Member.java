@@ -11,10 +11,10 @@ import java.util.TreeMap;
  * @param name unique in the cluster
  * @param addresses where its server and its REST API are reached
  * @param status what its server does
- * @param wal how far its server's log is; missing values are normal
+ * @param wal its server's WAL positions; missing values are normal
  * @param tags effective tags
- * @param leaseId the etcd lease its key hangs on; 0 if it isn't stored yet
- * @param volumes the room it has, roughly; unknown for members of other software
+ * @param leaseId the etcd lease that its key is attached to; 0 if it isn't stored yet
+ * @param volumes its approximate free space; unknown for Patroni members
  */
 public record Member(
         MemberName name,
@@ -25,7 +25,7 @@ public record Member(
         long leaseId,
         Volumes volumes) {
 
-    /** One that says nothing about its volumes. */
+    /** A member that doesn't report its volumes. */
     public Member(
             MemberName name,
             Addresses addresses,
@@ -36,7 +36,7 @@ public record Member(
         this(name, addresses, status, wal, tags, leaseId, Volumes.UNKNOWN);
     }
 
-    /** The same with these volumes. */
+    /** Returns a copy with these volumes. */
     public Member withVolumes(Volumes other) {
         return new Member(name, addresses, status, wal, tags, leaseId, other);
     }
@@ -54,16 +54,15 @@ public record Member(
     }
 
     /**
-     * @param state one of the state texts of the wire contract, such as {@code running}; empty if
-     *     unknown
+     * @param state one of Patroni's state texts, such as {@code running}; empty if unknown
      * @param role {@code primary}, {@code standby_leader}, {@code replica}, {@code promoted},
      *     {@code demoted}, {@code uninitialized}; empty if unknown ({@code master} is read as
      *     {@code primary})
      * @param version the agent's version, dotted integers; empty if unknown
-     * @param checkpointAfterPromoteDue a leader that hasn't completed a checkpoint on its timeline
-     *     yet: no source for pg_rewind
+     * @param checkpointAfterPromoteDue whether this leader has yet to complete a checkpoint on its
+     *     timeline, so pg_rewind can't use it
      * @param pendingRestart parameters that wait for a restart. Empty if none does
-     * @param pause whether this member has seen the pause
+     * @param pause whether this member has entered maintenance mode
      */
     public record Status(
             String state,
@@ -104,7 +103,7 @@ public record Member(
                         Optional.empty(), Optional.empty(), Optional.empty(), Optional.empty(), 0);
     }
 
-    /** The same at this position of its log. */
+    /** Returns a copy with this WAL position. */
     public Member at(Lsn location) {
         return new Member(
                 name,

@@ -4,11 +4,11 @@ import java.util.Optional;
 import java.util.OptionalInt;
 
 /**
- * A restart that waits for its time.
+ * A restart that is scheduled for later.
  *
  * @param schedule ISO 8601 with offset, as entered
- * @param postmasterStartTime the server's start time when the restart was scheduled; another one
- *     voids it
+ * @param postmasterStartTime the server's start time when the restart was scheduled. Any other
+ *     restart cancels this one
  */
 public record ScheduledRestart(
         String schedule, Optional<String> postmasterStartTime, Conditions conditions) {

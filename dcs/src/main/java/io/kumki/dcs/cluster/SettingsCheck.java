@@ -16,15 +16,15 @@ import java.util.OptionalLong;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Says what of a dynamic configuration the members will not take as it is written. The store and
- * its clients accept anything, as the wire contract demands; who changes it should hear at once
- * what {@link ClusterSettings} makes of it, and not find out at the next failover.
+ * Finds the values of a dynamic configuration that members won't apply as written. As in Patroni,
+ * such values can be stored. The operator should learn at once how {@link ClusterSettings} reads
+ * them, not at the next failover.
  */
 public final class SettingsCheck {
 
-    /** What a member does with a value out of its kind or range. */
+    /** What a member does with a value of the wrong type or outside its range. */
     private enum Remedy {
-        WHOLE_REFUSED("members refuse the whole new configuration and keep the one before"),
+        WHOLE_REFUSED("members refuse the whole new configuration and keep the previous one"),
         RAISED("members take the smallest allowed"),
         LOWERED("members take the largest allowed"),
         DEFAULT("members take the default");
@@ -45,8 +45,7 @@ public final class SettingsCheck {
 
     /**
      * @param values a whole dynamic configuration as nested maps
-     * @return one line a finding: key, value, what is allowed, what members do with it; empty if
-     *     all is taken as written
+     * @return one line per finding, with the key, the value, what is allowed, and what members do
      */
     public static List<String> findings(Map<String, ? extends @Nullable Object> values) {
         SettingsCheck check = new SettingsCheck(values);
@@ -61,8 +60,8 @@ public final class SettingsCheck {
     }
 
     /**
-     * @return the findings about what steers the loop, without the three times and the server's
-     *     parameters: of those a member tells itself what it made of them
+     * @return the findings about the loop's settings. Members report timing and server parameters
+     *     separately
      */
     public static List<String> findingsOfLoop(Map<String, ? extends @Nullable Object> values) {
         SettingsCheck check = new SettingsCheck(values);
@@ -98,7 +97,7 @@ public final class SettingsCheck {
         }
     }
 
-    /** Only if each of the three is right by itself; else its own line says enough. */
+    /** Checked only if each of the three is valid, since an invalid one has its own finding. */
     private void timing() {
         if (!findings.isEmpty()) {
             return;
@@ -205,7 +204,7 @@ public final class SettingsCheck {
                 List.of("pause", "failsafe_mode", "check_timeline", "synchronous_mode_strict")) {
             Object value = values.get(key);
             if (value != null && LenientValues.bool(value).isEmpty()) {
-                find(key, value, allowed, "members take it for false");
+                find(key, value, allowed, "members treat it as false");
             }
         }
         Object synchronous = values.get("synchronous_mode");
@@ -226,7 +225,8 @@ public final class SettingsCheck {
         }
         StandbySection.mistake(values)
                 .ifPresent(mistake ->
-                        findings.add(mistake.text() + ": members keep the standby_cluster before"));
+                        findings.add(
+                                mistake.text() + ": members keep the previous standby_cluster"));
         Object ignored = values.get("ignore_slots");
         if (ignored != null && !(ignored instanceof List)) {
             find("ignore_slots", ignored, "a list of mappings", "members ignore it");

@@ -7,7 +7,7 @@ import java.util.Optional;
 import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
-/** What members leave out of the permanent slots in a dynamic configuration. */
+/** Finds the permanent slots of a dynamic configuration that members ignore. */
 final class SlotChecks {
 
     /** Older names first; members take the first that isn't empty. */
@@ -21,7 +21,7 @@ final class SlotChecks {
     private SlotChecks() {}
 
     /**
-     * @return one line a finding, as {@link SettingsCheck#findings}
+     * @return one line per finding, as in {@link SettingsCheck#findings}
      */
     static List<String> findings(Map<String, ? extends @Nullable Object> config) {
         List<String> findings = new ArrayList<>();

@@ -9,17 +9,16 @@ import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The section {@code standby_cluster} as it is written. Without it a site takes writes, so only an
- * absent or empty section may mean that: a section with a typing error is a mistake, never "no
- * standby cluster".
+ * Reads the section {@code standby_cluster}. A site without it accepts writes, so a section with a
+ * typo is an error and never means "no standby cluster".
  */
 public final class StandbySection {
 
     public static final String KEY = "standby_cluster";
 
     /**
-     * The HTTP status (Precondition Required) of a change by which data would be lost that only
-     * this cluster has: {@code overwrite_from} must name the remote.
+     * The HTTP status (Precondition Required) for a change that would lose data that only this
+     * cluster has. To accept the loss, {@code overwrite_from} must name the remote server.
      */
     public static final int ASKS_FIRST = 428;
 
@@ -35,7 +34,7 @@ public final class StandbySection {
                     "overwrite_from");
 
     /** Keys that no other section of a dynamic configuration has. */
-    private static final List<String> TELLING =
+    private static final List<String> DISTINCTIVE_KEYS =
             List.of("host", "port", "primary_slot_name", "restore_command");
 
     private static final Pattern SIMILAR = Pattern.compile("(?i)stan|clu");
@@ -72,15 +71,15 @@ public final class StandbySection {
     }
 
     /**
-     * Why members don't take the section over.
+     * Why members refuse the section.
      *
-     * @param key where the mistake stands
-     * @param value what stands there
-     * @param allowed what could stand there instead
+     * @param key the key with the mistake
+     * @param value its value
+     * @param allowed what is allowed instead
      */
     public record Mistake(String key, Object value, String allowed) {
 
-        /** For people. */
+        /** The message for the operator. */
         public String text() {
             return "%s: %s (allowed: %s)".formatted(key, value, allowed);
         }
@@ -88,8 +87,8 @@ public final class StandbySection {
 
     /**
      * @param config a whole dynamic configuration as nested maps
-     * @return the mistake that keeps the section before in force; empty if the section can be used,
-     *     or if the cluster is to have none
+     * @return the mistake that keeps the previous section in force; empty if the section is valid
+     *     or absent
      */
     public static Optional<Mistake> mistake(Map<String, ? extends @Nullable Object> config) {
         Object value = config.get(KEY);
@@ -105,12 +104,12 @@ public final class StandbySection {
             if (value == null || entry.getKey().equals(KEY)) {
                 continue;
             }
-            if (TELLING.contains(entry.getKey())) {
+            if (DISTINCTIVE_KEYS.contains(entry.getKey())) {
                 return Optional.of(new Mistake(entry.getKey(), value, "only below " + KEY));
             }
             if (value instanceof Map<?, ?> map
                     && SIMILAR.matcher(entry.getKey()).find()
-                    && TELLING.stream().anyMatch(map::containsKey)) {
+                    && DISTINCTIVE_KEYS.stream().anyMatch(map::containsKey)) {
                 return Optional.of(new Mistake(entry.getKey(), value, "only as " + KEY));
             }
         }
@@ -128,7 +127,7 @@ public final class StandbySection {
         if (map.get("port") != null && remote.get().port().isEmpty()) {
             return Optional.of("with a port from 1 to 65535");
         }
-        // a port alone means this machine: hardly what "hosts" beside it was to say
+        // a port alone means this machine, which isn't intended beside a typo like "hosts"
         boolean unknown = map.keySet().stream().anyMatch(key -> !KEYS.contains(key));
         return unknown && remote.get().host().isEmpty()
                 ? Optional.of("with these keys only: " + String.join(", ", KEYS))
@@ -140,7 +139,7 @@ public final class StandbySection {
         return !absent(config.get(KEY));
     }
 
-    /** What JSON and YAML have for "nothing"; a mapping of empty texts isn't among them. */
+    /** Whether a JSON or YAML value is empty. A mapping of empty strings isn't. */
     private static boolean absent(@Nullable Object value) {
         return switch (value) {
             case Map<?, ?> map -> map.isEmpty();

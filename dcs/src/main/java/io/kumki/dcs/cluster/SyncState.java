@@ -16,7 +16,7 @@ public record SyncState(
 
     public static final SyncState NONE = new SyncState(Optional.empty(), 0, List.of(), 0);
 
-    /** In place of a leader; no member is called so. */
+    /** A placeholder for the leader that matches no member's name. */
     private static final MemberName UNREADABLE = new MemberName("(unreadable)");
 
     public SyncState {
@@ -40,8 +40,7 @@ public record SyncState(
     }
 
     /**
-     * Whether {@code name} is the leader or a standby of this state; the wire compares names
-     * ignoring case.
+     * Whether {@code name} is the leader or a standby of this state. Like Patroni, it ignores case.
      */
     public boolean names(MemberName name) {
         return leader.filter(other -> same(other, name)).isPresent() || namesStandby(name);

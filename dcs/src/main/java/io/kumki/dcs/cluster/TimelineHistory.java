@@ -23,7 +23,7 @@ public record TimelineHistory(boolean known, List<Entry> entries) {
      * @param switchLsn where it ended
      * @param reason PostgreSQL's text
      * @param time when, ISO 8601
-     * @param newLeader who promoted
+     * @param newLeader the member that was promoted
      */
     public record Entry(
             int timeline,

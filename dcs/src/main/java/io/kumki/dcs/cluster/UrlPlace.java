@@ -7,8 +7,8 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
 /**
- * Host and port of a URL, also of one whose host name has an underscore, as many containers have:
- * {@link URI#getHost} knows no such name.
+ * The host and port of a URL. Unlike {@link URI#getHost}, it accepts host names with an underscore,
+ * which many containers have.
  *
  * @param host as written; an IPv6 address without brackets
  * @param port empty if the URL names none
@@ -23,7 +23,7 @@ public record UrlPlace(String host, OptionalInt port) {
 
     /** Empty if the URL names no host, or several. */
     public static Optional<UrlPlace> of(URI url) {
-        if (url.getHost() != null && url.getPort() <= MAX_PORT) { // as nearly all have it
+        if (url.getHost() != null && url.getPort() <= MAX_PORT) { // the usual case
             String host = url.getHost();
             return Optional.of(
                     new UrlPlace(

@@ -6,12 +6,12 @@ import java.nio.charset.StandardCharsets;
 import java.util.Optional;
 
 /**
- * User and password of a URL, also of one whose host name has an underscore: {@link
- * URI#getUserInfo} finds none there. The text shows no password.
+ * The user and password of a URL. Unlike {@link URI#getUserInfo}, it accepts host names with an
+ * underscore. {@code toString} hides the password.
  */
 public record UrlUser(String name, String password) {
 
-    /** Empty if the URL doesn't name both. Percent signs are decoded after the two are divided. */
+    /** Empty unless the URL has both. They are split before percent escapes are decoded. */
     public static Optional<UrlUser> of(URI url) {
         String authority = url.getRawAuthority() == null ? "" : url.getRawAuthority();
         int end = authority.lastIndexOf('@');

@@ -20,9 +20,9 @@ import java.util.TreeMap;
  * that a secret needn't stand in the environment.
  *
  * @param values by the name with {@code PATRONI_}
- * @param origins the same names to the variable that was really set
+ * @param origins for each name, the variable that was actually set
  * @param problems what can't be used
- * @param warnings what was decided among several, one sentence each
+ * @param warnings one sentence for each variable that overrides another
  */
 public record OwnVariables(
         SortedMap<String, String> values,
@@ -34,7 +34,7 @@ public record OwnVariables(
     private static final String OWN_PREFIX = "KUMKI_";
     private static final String FILE = "_FILE";
 
-    /** Editors on Windows write it at a file's beginning, and nobody sees it. */
+    /** Windows editors write this invisible character at the start of a file. */
     private static final String BYTE_ORDER_MARK = "\ufeff";
 
     /** Set in the container image: where its PostgreSQL programs are. */
@@ -57,7 +57,7 @@ public record OwnVariables(
      */
     public record Problem(String variable, String value, String message) {}
 
-    // not the compact form: NullAway knows the components' types of this one
+    // NullAway can't infer the components' types from a compact constructor
     public OwnVariables(
             SortedMap<String, String> values,
             SortedMap<String, String> origins,
@@ -69,7 +69,7 @@ public record OwnVariables(
         this.warnings = List.copyOf(warnings);
     }
 
-    /** Reads the files that the variables name; others than ours are left out. */
+    /** Reads Kumki's variables and the files that they name. */
     public static OwnVariables of(Map<String, String> environment) {
         SortedMap<String, String> variables = new TreeMap<>(environment);
         if (environment.containsKey(IMAGE)) {

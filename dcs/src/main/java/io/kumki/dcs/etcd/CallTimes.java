@@ -4,12 +4,12 @@ import io.kumki.dcs.cluster.ClusterSettings.Timing;
 import java.time.Duration;
 
 /**
- * How long one try may take. The first round gives every endpoint a short chance, so that one that
- * hangs costs little; later rounds give more, so that an etcd that is only slow gets its answer in.
+ * The timeout of one attempt. It is short in the first round, so that a hanging endpoint costs
+ * little. It grows in later rounds, so that a slow etcd can still answer.
  */
 final class CallTimes {
 
-    /** Nothing is started with less left. */
+    /** No attempt starts with less time left. */
     static final Duration MINIMUM = Duration.ofMillis(20);
 
     private static final Duration LONGEST_FIRST_TRY = Duration.ofSeconds(1);
@@ -20,7 +20,7 @@ final class CallTimes {
     private static final Duration LONGEST_PAUSE = Duration.ofSeconds(1);
     private static final Duration SHORTEST_PAUSE = Duration.ofMillis(100);
 
-    /** A lookup of a host takes milliseconds as a rule. */
+    /** A DNS lookup usually takes milliseconds. */
     private static final Duration SHORTEST_WAIT = Duration.ofMillis(10);
 
     private CallTimes() {}
@@ -49,7 +49,7 @@ final class CallTimes {
     /**
      * How long to wait for the first address of any host.
      *
-     * @param waits how often this was waited for already
+     * @param waits the number of earlier waits
      */
     static Duration waitForAddress(int waits) {
         return shorter(LONGEST_PAUSE, SHORTEST_WAIT.multipliedBy(1L << Math.min(waits, 9)));

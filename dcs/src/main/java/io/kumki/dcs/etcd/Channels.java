@@ -15,13 +15,13 @@ import java.net.InetSocketAddress;
 import java.net.URI;
 import java.util.concurrent.TimeUnit;
 
-/** Makes gRPC channels on Vert.x' own event loops, so that no second set of threads is needed. */
+/** Creates gRPC channels on Vert.x's event loops, so that no second set of threads is needed. */
 final class Channels {
 
     /** An answer with thousands of members is still far below this. */
     private static final int MAX_ANSWER_BYTES = 64 << 20;
 
-    /** Between two attempts to connect there is always another endpoint, or the same once more. */
+    /** Short, because a failed attempt is followed by another one. */
     private static final int CONNECT_TIMEOUT_MILLIS = 1_000;
 
     /** gRPC's minimum; finds a peer that died silently under an idle watch. */
@@ -37,7 +37,7 @@ final class Channels {
         this.tls = tls;
     }
 
-    /** For all channels from now on. */
+    /** Applies to all later channels. */
     void use(TlsFiles newTls) {
         tls = newTls;
     }

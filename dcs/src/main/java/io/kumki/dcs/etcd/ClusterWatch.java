@@ -20,12 +20,11 @@ import org.slf4j.LoggerFactory;
 /**
  * Keeps one watch on the cluster's keys alive.
  *
- * <p>A watch starts at the revision of the last full read, and what happened at that revision is
- * ignored. (Starting right after it would be simpler, but current versions of etcd give no sign of
- * life to a watch that starts in the future.) When its stream ends, is cancelled, or is silent
- * although it was asked for a sign of life, it is given up. Then the store's revision is read from
- * any endpoint that answers, and a new watch starts there. What lay between isn't known, so {@link
- * Change#ANY} is reported. Store's context only.
+ * <p>A watch starts at the revision of the last full read, and ignores that revision's events. It
+ * can't start one later, because current etcd versions report no progress on a future revision. If
+ * the stream ends, is cancelled, or ignores a progress request, a new watch starts at the current
+ * revision. Changes in between are unknown, so {@link Change#ANY} is reported. Used only on the
+ * store's context.
  */
 final class ClusterWatch implements WatchStream.Receiver {
 
@@ -33,10 +32,10 @@ final class ClusterWatch implements WatchStream.Receiver {
 
     private static final Duration PROGRESS_INTERVAL = Duration.ofSeconds(5);
 
-    /** From the question for a sign of life to its answer. */
+    /** The timeout of a progress request. */
     private static final Duration SILENCE_LIMIT = Duration.ofSeconds(2);
 
-    /** What etcd says to a watch whose token it doesn't know any more. */
+    /** etcd's errors for a watch whose token has expired. */
     private static final Pattern STALE_TOKEN =
             Pattern.compile("permission denied|invalid auth token|user name is empty|auth store");
 
@@ -88,7 +87,7 @@ final class ClusterWatch implements WatchStream.Receiver {
         listener = newListener;
         listenerContext = newListenerContext;
         if (stream != null || timer >= 0) {
-            return; // only another listener
+            return; // only the listener changes
         }
         timer = vertx.setPeriodic(SILENCE_LIMIT.toMillis() / 2, _ -> checkAlive());
         Optional<Endpoint> endpoint = endpoints.preferred();
@@ -110,7 +109,7 @@ final class ClusterWatch implements WatchStream.Receiver {
         }
     }
 
-    /** Somebody got no answer from this endpoint: is the watch on it still alive? */
+    /** Checks the watch after another request to this endpoint got no answer. */
     void suspect(Endpoint endpoint) {
         if (stream != null && stream.endpoint() == endpoint && !asked) {
             ask();
@@ -189,15 +188,15 @@ final class ClusterWatch implements WatchStream.Receiver {
             if (lost) {
                 lost = false;
                 LOG.atInfo().addKeyValue("endpoint", endpoint).log("watch on etcd resumed");
-                tell(Change.ANY, Optional.empty());
+                report(Change.ANY, Optional.empty());
             }
         }
         response.getEventsList().stream()
                 .filter(event -> event.getKv().getModRevision() > startRevision)
-                .forEach(this::tell);
+                .forEach(this::report);
     }
 
-    private void tell(Event event) {
+    private void report(Event event) {
         String name = event.getKv().getKey().toStringUtf8().substring(prefix.length());
         Change change = change(name);
         boolean knownMember =
@@ -208,7 +207,7 @@ final class ClusterWatch implements WatchStream.Receiver {
             change = Change.OTHER;
         }
         boolean leaderGone = change == Change.LEADER && event.getType() == Event.EventType.DELETE;
-        tell(
+        report(
                 change,
                 leaderGone
                         ? Optional.of(event.getPrevKv().getValue().toStringUtf8())
@@ -217,10 +216,10 @@ final class ClusterWatch implements WatchStream.Receiver {
                         : Optional.empty());
     }
 
-    private void tell(Change change, Optional<MemberName> leaderGone) {
-        ChangeListener told = listener;
-        if (told != null && listenerContext != null) {
-            listenerContext.runOnContext(_ -> told.changed(change, leaderGone));
+    private void report(Change change, Optional<MemberName> leaderGone) {
+        ChangeListener receiver = listener;
+        if (receiver != null && listenerContext != null) {
+            listenerContext.runOnContext(_ -> receiver.changed(change, leaderGone));
         }
     }
 

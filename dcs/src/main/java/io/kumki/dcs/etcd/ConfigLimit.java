@@ -12,10 +12,10 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Reads the key {@code config}. An agent that tried to hold a configuration beyond {@link
- * ConfigSize} would end, again after each start, and so would every other member. So the one before
- * stays in force, under the revision of the one that is refused: the key isn't missing, and no
- * leader writes over it by itself. Store's context only.
+ * Reads the key {@code config}. A configuration beyond {@link ConfigSize} would exhaust the heap of
+ * every agent, at every start. So the previous one stays in force, under the revision of the
+ * refused one. The key then doesn't look missing, and no leader overwrites it. Used only on the
+ * store's context.
  */
 final class ConfigLimit {
 
@@ -24,7 +24,7 @@ final class ConfigLimit {
     private boolean limited;
     private Map<String, Object> inForce = Map.of();
 
-    /** From now on {@code before} stays in force instead of what is too large. */
+    /** From now on {@code before} stays in force if the stored configuration is too large. */
     void refuseTooLarge(Map<String, Object> before) {
         limited = true;
         inForce = new LinkedHashMap<>(before);
@@ -37,7 +37,9 @@ final class ConfigLimit {
                     .addKeyValue("revision", modRevision)
                     .addKeyValue("reason", problem.get())
                     .addKeyValue("remedy", "make it smaller with \"kumkictl edit-config\"")
-                    .log("the dynamic configuration is too large, the one before stays in force");
+                    .log(
+                            "the dynamic configuration is too large, so the previous one stays in"
+                                    + " force");
             return new Parsed<>(Optional.of(new DynamicConfig(inForce, modRevision)), List.of());
         }
         Parsed<Optional<DynamicConfig>> parsed = ConfigJson.read(text, modRevision);

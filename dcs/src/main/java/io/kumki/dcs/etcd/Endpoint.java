@@ -10,21 +10,21 @@ import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One etcd server at one address, with its channel. The channel is made at the first use, and made
- * again after each connection that ended or never came about. Store's context only.
+ * One etcd server at one address. Its channel is created at first use, and again after each closed
+ * or failed connection. Used only on the store's context.
  */
 final class Endpoint {
 
     /**
-     * From connecting to the server's first word. gRPC itself would wait without end for a server
-     * that accepts a connection and then says nothing.
+     * The timeout for the server's first frame. gRPC would wait indefinitely for a server that
+     * accepts a connection and stays silent.
      */
     private static final Duration LONGEST_CONNECT = Duration.ofSeconds(3);
 
     /** Makes a channel. */
     interface Connector {
         /**
-         * @param uri how the server is called, and whether it speaks TLS
+         * @param uri the server's name, and whether it uses TLS
          */
         ManagedChannel connect(URI uri, InetAddress address);
     }
@@ -71,7 +71,7 @@ final class Endpoint {
     /** A channel that is connected, or connects at once. */
     Channel channel() {
         ManagedChannel open = channel;
-        if (open != null && isWorn(open)) {
+        if (open != null && needsNewChannel(open)) {
             retire(open);
             open = null;
         }
@@ -87,7 +87,7 @@ final class Endpoint {
      * gRPC would connect again by itself, but after a pause that grows to two minutes, and with the
      * certificates that were read for the first connection.
      */
-    private boolean isWorn(ManagedChannel open) {
+    private boolean needsNewChannel(ManagedChannel open) {
         return switch (open.getState(false)) {
             case READY -> false;
             case IDLE, CONNECTING -> nanoClock.getAsLong() - madeNanos >= LONGEST_CONNECT.toNanos();
@@ -99,7 +99,7 @@ final class Endpoint {
         if (worn.getState(false) == ConnectivityState.CONNECTING) {
             worn.shutdownNow();
         } else {
-            worn.shutdown(); // a server that ends may still answer what it was asked before
+            worn.shutdown(); // a server that is shutting down may still answer earlier requests
         }
     }
 

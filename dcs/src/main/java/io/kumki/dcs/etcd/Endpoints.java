@@ -15,7 +15,7 @@ import java.util.stream.Stream;
 
 /**
  * The known etcd servers and in which order to ask them: the one that answered last comes first. A
- * name with several addresses stands for several servers. Store's context only.
+ * name with several addresses stands for several servers. Used only on the store's context.
  */
 final class Endpoints {
 
@@ -91,8 +91,8 @@ final class Endpoints {
     }
 
     /**
-     * Takes over the client URLs that etcd's members advertise. The configured ones stay: what is
-     * advertised may be of no use from here, such as localhost.
+     * Adds the client URLs that etcd's members advertise. The configured ones stay, because an
+     * advertised one, such as localhost, may be unreachable.
      */
     void discovered(Collection<String> advertised) {
         boolean local = configured.stream().allMatch(MemberUrls::isLoopback);
@@ -109,7 +109,7 @@ final class Endpoints {
         arrange();
     }
 
-    /** Makes endpoints for new addresses and closes those that aren't wanted any more. */
+    /** Creates endpoints for new addresses and closes obsolete ones. */
     private void arrange() {
         Map<Place, URI> places = new LinkedHashMap<>();
         for (URI uri : wanted) {
@@ -123,7 +123,7 @@ final class Endpoints {
         known.entrySet()
                 .removeIf(entry -> {
                     Endpoint endpoint = entry.getValue();
-                    // resolvers may give a part of the addresses, so one that answers stays
+                    // a resolver may return only some addresses, so a working one stays
                     boolean stays =
                             places.containsKey(entry.getKey())
                                     || wanted.contains(endpoint.uri()) && endpoint.answers();
@@ -162,7 +162,7 @@ final class Endpoints {
     @Override
     public String toString() {
         if (wanted.isEmpty()) {
-            return "an unknown place (no SRV record was found yet)";
+            return "an unknown address (no SRV record was found yet)";
         }
         Stream<String> unknown =
                 wanted.stream()

@@ -1,9 +1,9 @@
 package io.kumki.dcs.etcd;
 
 /**
- * A request that got no answer to build on.
+ * A request that got no usable answer.
  *
- * <p>The message names the endpoints asked and the last trouble.
+ * <p>The message names the endpoints and the last error.
  */
 final class EtcdCallException extends RuntimeException {
 

@@ -25,10 +25,9 @@ import org.slf4j.LoggerFactory;
 /**
  * Sends requests to etcd until one endpoint answers or the budget is used up.
  *
- * <p>Steps of one call: take the endpoints, best first; ask each in turn with a deadline of its
- * own; after a round pause, and ask all again. What a failed try means is said by {@link Trouble}:
- * a request that may not be repeated ends with the first try that is in doubt. The property kept: a
- * request sent {@link Repeat#ONCE} is applied at most once.
+ * <p>A call tries each endpoint, best first, each with its own deadline. Then it pauses and starts
+ * another round. {@link Trouble} classifies each failure. A request sent {@link Repeat#ONCE} ends
+ * at the first attempt that may have been applied, so it is applied at most once.
  *
  * <p>All state belongs to one context; gRPC's threads only hand over to it.
  */
@@ -36,7 +35,7 @@ final class EtcdCalls {
 
     private static final Logger LOG = LoggerFactory.getLogger(EtcdCalls.class);
 
-    /** A fresh token that is refused twice isn't out of date: the user lacks the right. */
+    /** If a fresh token is refused twice, the user lacks the permission. */
     private static final int MAX_AUTHENTICATIONS = 2;
 
     private static final int MAX_JITTER_MILLIS = 100;
@@ -47,7 +46,7 @@ final class EtcdCalls {
         FREELY
     }
 
-    /** Who stands behind an answer. */
+    /** Which servers confirmed an answer. */
     enum Backing {
         /** A majority of etcd's members confirmed that the answer is as new as the cluster. */
         MAJORITY,
@@ -60,7 +59,7 @@ final class EtcdCalls {
             MethodDescriptor<Q, A> grpc, Function<A, ResponseHeader> header, Backing backing) {}
 
     /**
-     * @param endpoint who answered
+     * @param endpoint the endpoint that answered
      * @param sentAtNanos just before the request that was answered was sent
      * @param inDoubtBefore whether an earlier try may have been applied as well
      */
@@ -80,8 +79,7 @@ final class EtcdCalls {
     private volatile String lastError = "";
 
     /**
-     * @param suspicion told of each endpoint that failed, so that others who rely on it look as
-     *     well
+     * @param suspicion called with each endpoint that failed, so that its other users check it too
      */
     EtcdCalls(
             Vertx vertx,
@@ -185,7 +183,7 @@ final class EtcdCalls {
                     });
         }
 
-        /** Nobody can be asked yet. */
+        /** No endpoint has an address yet. */
         private long waitForAddress() {
             endpoints.lookUpMissing();
             if (waits > 0) {
@@ -196,7 +194,7 @@ final class EtcdCalls {
             return CallTimes.waitForAddress(waits++).toMillis();
         }
 
-        /** Nobody gave a usable answer. */
+        /** No endpoint gave a usable answer. */
         private long loseRound() {
             rounds++;
             endpoints.lookUpMissing();
@@ -230,12 +228,14 @@ final class EtcdCalls {
                                             : unusable(failure)));
         }
 
-        /** No channel could be made to it, such as for want of a TLS file: others may do. */
+        /**
+         * No channel could be created, for example without a TLS file. Another endpoint may work.
+         */
         private Trouble unusable(Throwable failure) {
             return new Trouble(Trouble.Kind.NOT_APPLIED, text(failure));
         }
 
-        /** Trouble with authenticating leaves the request itself unsent. */
+        /** If authentication fails, the request itself hasn't been sent. */
         private Trouble notApplied(Trouble trouble) {
             return trouble.kind() == Trouble.Kind.IN_DOUBT
                     ? new Trouble(Trouble.Kind.NOT_APPLIED, trouble.text())

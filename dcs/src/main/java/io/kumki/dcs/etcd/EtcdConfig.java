@@ -83,8 +83,8 @@ public record EtcdConfig(
     /**
      * Files in PEM form.
      *
-     * @param caCert who may have signed the server's certificate; without it the server isn't
-     *     verified (as the wire contract has it), which is logged as a warning
+     * @param caCert the authorities that may sign the server's certificate. Without it the server
+     *     isn't verified, as in Patroni, and a warning is logged
      * @param cert our certificate, if etcd asks for one
      * @param key its key (PKCS#8, PKCS#1 or SEC 1); without it the key is looked for in {@code
      *     cert}

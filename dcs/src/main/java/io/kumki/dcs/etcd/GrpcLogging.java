@@ -5,11 +5,14 @@ import java.util.logging.Level;
 import java.util.logging.Logger;
 
 /**
- * Keeps gRPC's own log quiet: an outage is reported once by us, not twice a second by each channel.
+ * Silences gRPC's log. The store reports an outage once, while each channel would report it twice a
+ * second.
  */
 final class GrpcLogging {
 
-    /** Held here because java.util.logging forgets loggers, and their levels, that nobody holds. */
+    /**
+     * A strong reference, because java.util.logging drops unreferenced loggers and their levels.
+     */
     private static final List<Logger> QUIET =
             List.of(Logger.getLogger("io.grpc"), Logger.getLogger("io.etcd.jetcd"));
 
@@ -17,7 +20,7 @@ final class GrpcLogging {
 
     static void quiet() {
         QUIET.forEach(logger -> {
-            if (logger.getLevel() == null) { // somebody's explicit wish stays
+            if (logger.getLevel() == null) { // an explicit setting wins
                 logger.setLevel(Level.SEVERE);
             }
         });

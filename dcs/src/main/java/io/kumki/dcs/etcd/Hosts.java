@@ -10,13 +10,13 @@ import java.util.function.Consumer;
 import java.util.function.LongSupplier;
 
 /**
- * The addresses of etcd's hosts. A host is looked up when it is first wanted, and again after one
- * of its addresses failed. Until the resolver answers, and while it knows nothing, the addresses
- * stay as they were. Store's context only.
+ * The addresses of etcd's hosts. A host is looked up at first use, and again after one of its
+ * addresses fails. The old addresses stay until a lookup succeeds. Used only on the store's
+ * context.
  */
 final class Hosts {
 
-    /** Between two lookups of one host. */
+    /** The minimum time between two lookups of one host. */
     private static final Duration INTERVAL = Duration.ofSeconds(1);
 
     /** Finds the addresses of a host. */
@@ -40,7 +40,7 @@ final class Hosts {
     private final Map<String, Host> wanted = new LinkedHashMap<>();
 
     /**
-     * @param changed called whenever {@link #addresses} gives another answer than before
+     * @param changed called whenever the result of {@link #addresses} changes
      */
     Hosts(Resolver resolver, LongSupplier nanoClock, Runnable changed) {
         this.resolver = resolver;

@@ -11,8 +11,8 @@ import java.time.Duration;
 import java.util.OptionalLong;
 
 /**
- * The member's lease: refreshed, or granted anew. Repeating either is harmless; a grant whose
- * answer was lost leaves a lease behind that ends by itself. Store's context only.
+ * Refreshes or grants the member's lease. Both can be repeated safely, because a lease whose grant
+ * was lost simply expires. Used only on the store's context.
  */
 final class Leases {
 

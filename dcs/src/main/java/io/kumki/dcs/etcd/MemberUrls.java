@@ -6,7 +6,9 @@ import java.net.URISyntaxException;
 import java.util.Locale;
 import java.util.Optional;
 
-/** The client URLs that etcd's members advertise; they are what somebody typed. */
+/**
+ * The client URLs that etcd's members advertise. They come from configuration and may be malformed.
+ */
 final class MemberUrls {
 
     private MemberUrls() {}

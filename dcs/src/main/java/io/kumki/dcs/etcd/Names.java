@@ -29,7 +29,7 @@ final class Names implements Hosts.Resolver {
      * container restarts, so that would delay its return. The options of the JVM can't change it.
      */
     static void forgetUnknownHostsSoon() {
-        if ("10".equals(Security.getProperty(NEGATIVE_TTL))) { // somebody's explicit wish stays
+        if ("10".equals(Security.getProperty(NEGATIVE_TTL))) { // an explicit setting wins
             Security.setProperty(NEGATIVE_TTL, "1");
         }
     }
@@ -50,7 +50,7 @@ final class Names implements Hosts.Resolver {
                     try {
                         context.runOnContext(_ -> answer.accept(found));
                     } catch (RejectedExecutionException closed) {
-                        // the process ends: nobody waits for the answer
+                        // the process is ending, so the answer isn't needed
                     }
                 });
     }
@@ -63,7 +63,7 @@ final class Names implements Hosts.Resolver {
         }
     }
 
-    /** gRPC would take the name from it, and refuses some that resolvers know. */
+    /** Drops the host name, because gRPC refuses some names that resolvers accept. */
     private static InetAddress withoutName(InetAddress address) {
         try {
             return address instanceof Inet6Address local && local.getScopeId() != 0

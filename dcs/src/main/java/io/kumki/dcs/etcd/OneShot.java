@@ -21,7 +21,7 @@ import org.jspecify.annotations.Nullable;
  */
 final class OneShot<A> extends ClientCall.Listener<A> {
 
-    /** Told exactly once, on a gRPC thread: hand over, don't work here. */
+    /** Called exactly once, on a gRPC thread. It must hand over all work. */
     interface Outcome<A> {
         void answered(A answer);
 
@@ -63,7 +63,9 @@ final class OneShot<A> extends ClientCall.Listener<A> {
         call.halfClose();
     }
 
-    /** What every request carries: the token, and the wish for "no leader" as a quick answer. */
+    /**
+     * The metadata of every request: the token, and the flag to fail fast if etcd has no leader.
+     */
     static Metadata headers(Optional<String> token) {
         Metadata headers = new Metadata();
         headers.put(HAS_LEADER, "true");

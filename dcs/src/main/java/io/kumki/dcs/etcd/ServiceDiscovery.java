@@ -13,7 +13,7 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Takes the configured endpoints from DNS SRV records: at the start, and when no endpoint gave an
- * answer. Store's context only.
+ * answer. Used only on the store's context.
  */
 final class ServiceDiscovery {
 
@@ -61,7 +61,7 @@ final class ServiceDiscovery {
                 told.run();
             });
         } catch (RejectedExecutionException closed) {
-            // the process ends: nobody waits for the answer
+            // the process is ending, so the answer isn't needed
         }
     }
 

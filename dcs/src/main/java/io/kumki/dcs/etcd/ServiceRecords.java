@@ -20,7 +20,7 @@ import javax.naming.directory.InitialDirContext;
 @SuppressWarnings({"BanJNDI", "JdkObsolete"})
 final class ServiceRecords {
 
-    /** In the order of the wire contract ({@code dcs.md} 10); the first that has records counts. */
+    /** In Patroni's order. The first service that has records is used. */
     private static final List<String> CLIENT_SERVICES =
             List.of("_etcd-client-ssl", "_etcd-client", "_etcd-ssl", "_etcd");
 
@@ -41,11 +41,11 @@ final class ServiceRecords {
     /**
      * Asks the system's name servers, which may take seconds.
      *
-     * @return the best first, never none
-     * @throws NamingException if there is no record, or no answer; the message tells what to do
+     * @return at least one endpoint, the best first
+     * @throws NamingException if there is no record or no answer; the message says what to do
      */
     static List<URI> find(Srv srv) throws NamingException {
-        Hashtable<String, String> settings = new Hashtable<>(); // as JNDI wants it
+        Hashtable<String, String> settings = new Hashtable<>(); // JNDI requires this type
         settings.put(Context.INITIAL_CONTEXT_FACTORY, "com.sun.jndi.dns.DnsContextFactory");
         settings.put("com.sun.jndi.dns.timeout.initial", "1000");
         settings.put("com.sun.jndi.dns.timeout.retries", "2");
@@ -84,7 +84,8 @@ final class ServiceRecords {
             for (int i = 0; records != null && i < records.size(); i++) {
                 targets.add(Target.parse(String.valueOf(records.get(i))));
             }
-            targets.removeIf(target -> target.host().isEmpty()); // "." says: not offered here
+            targets.removeIf(
+                    target -> target.host().isEmpty()); // "." means that the service isn't offered
         } catch (NameNotFoundException none) {
             // the next service may have some
         }

@@ -9,8 +9,8 @@ import org.slf4j.LoggerFactory;
  * the cluster has. Such a server may still renew leases that the others let end.
  *
  * <p>Only answers that a majority confirmed set the term, downwards too: an etcd that was restored
- * from a backup, or made again, has the same cluster id as before and starts with a low term.
- * Store's context only.
+ * from a backup, or made again, has the same cluster id as before and starts with a low term. Used
+ * only on the store's context.
  */
 final class Terms {
 
@@ -32,7 +32,7 @@ final class Terms {
         if (known && !sameCluster) {
             LOG.atWarn()
                     .addKeyValue("endpoint", endpoint)
-                    .log("answer from another etcd cluster than before");
+                    .log("the answer comes from a different etcd cluster than before");
         }
         boolean overtaken = sentAtNanos - knownSinceNanos < 0;
         if (sameCluster && header.getRaftTerm() < term) {

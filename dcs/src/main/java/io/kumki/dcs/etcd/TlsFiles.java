@@ -23,7 +23,7 @@ import org.slf4j.LoggerFactory;
 
 /**
  * The TLS context of the configured PEM files. They are read for each connection, so renewed
- * certificates need no restart. Store's context only.
+ * certificates need no restart. Used only on the store's context.
  */
 final class TlsFiles {
 
@@ -39,10 +39,11 @@ final class TlsFiles {
     }
 
     /**
-     * The context of the files as they are now, or of those read before if these can't be used:
-     * they may be changing right now.
+     * The context for the current files. If they are unusable, perhaps in mid-renewal, it returns
+     * the previous one.
      *
-     * @throws IllegalArgumentException naming the file that can't be used, if none could before
+     * @throws IllegalArgumentException if a file is unusable and there is no previous context; the
+     *     message names the file
      */
     SslContext current() {
         SslContext known = context;
@@ -100,7 +101,7 @@ final class TlsFiles {
 
     private static X509Certificate[] certificates(Path file) {
         try {
-            // only the certificates: the key may stand in the same file
+            // only the certificates, as the key may be in the same file
             List<X509Certificate> certificates = Pem.certificates(read(file));
             if (certificates.isEmpty()) {
                 throw new IllegalArgumentException(

@@ -17,12 +17,11 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The token that etcd gives for user and password. Kept until etcd refuses it; asked for once even
- * if several calls need it.
+ * etcd's authentication token. It is kept until etcd refuses it, and concurrent calls share one
+ * request for it.
  *
- * <p>A changed user or password is tried at once. While etcd refuses it, the ones from before are
- * used on: so it doesn't matter whether a password is changed in etcd first or here. Store's
- * context only.
+ * <p>A changed user or password is tried at once. While etcd refuses it, the previous one is used.
+ * So a password can be changed in etcd and here in either order. Used only on the store's context.
  */
 final class Tokens {
 
@@ -44,7 +43,7 @@ final class Tokens {
         this.context = context;
     }
 
-    /** Takes over a changed user or password. */
+    /** Applies a changed user or password. */
     void use(Optional<Credentials> changed) {
         if (!changed.equals(credentials)) {
             former = changed.isPresent() ? former.or(() -> credentials) : Optional.empty();
@@ -59,7 +58,7 @@ final class Tokens {
         return credentials.isPresent() && !off;
     }
 
-    /** The token at hand. */
+    /** The cached token. */
     Optional<String> current() {
         return Optional.ofNullable(token);
     }
@@ -74,7 +73,7 @@ final class Tokens {
         off = false;
     }
 
-    /** The token, asked from {@code endpoint} if there is none. */
+    /** The token, requested from {@code endpoint} if none is cached. */
     Future<String> token(Endpoint endpoint, Duration tryTime) {
         if (token != null) {
             return Future.succeededFuture(token);

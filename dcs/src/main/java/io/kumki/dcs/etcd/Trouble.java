@@ -5,8 +5,7 @@ import java.util.List;
 import java.util.Locale;
 
 /**
- * What a failed try means for the request: by etcd's status code and text (contract {@code dcs.md}
- * 8 and 10).
+ * Classifies a failed attempt by etcd's status code and text.
  *
  * @param kind what may be done next
  * @param text code and description, for people
@@ -20,7 +19,7 @@ record Trouble(Kind kind, String text) {
         IN_DOUBT,
         /** The token is missing, old or unknown: authenticate again, then repeat. Not applied. */
         AUTHENTICATION,
-        /** etcd refused it for good; asking again gives the same answer. Not applied. */
+        /** Not applied, and etcd would refuse it again. */
         REFUSED
     }
 
@@ -35,9 +34,8 @@ record Trouble(Kind kind, String text) {
                     "revision of auth store is old");
 
     /**
-     * What etcd says before it looks at the request, and only about the server that was asked. "No
-     * leader" is among them because we ask for that by metadata ("hasleader"). The code differs by
-     * etcd's version.
+     * Errors about one server, which etcd returns before it processes the request. The metadata
+     * "hasleader" makes "no leader" one of them. Their status codes differ between versions.
      */
     private static final List<String> OTHER_SERVER_MAY =
             List.of(
@@ -53,7 +51,7 @@ record Trouble(Kind kind, String text) {
         return kind == Kind.REFUSED && text.contains(LEASE_NOT_FOUND);
     }
 
-    /** Its time was over before there was a connection: an earlier reason says more. */
+    /** It timed out before it was connected, so an earlier error is more informative. */
     boolean ranOutOfTime() {
         return kind == Kind.NOT_APPLIED && text.startsWith(Status.Code.DEADLINE_EXCEEDED.name());
     }
@@ -103,7 +101,7 @@ record Trouble(Kind kind, String text) {
         };
     }
 
-    /** Everything else, such as a connection's end, is told by gRPC or by a proxy. */
+    /** Every other error, such as a closed connection, comes from gRPC or a proxy. */
     private static boolean isFromEtcd(String description) {
         return description.startsWith("etcdserver: ") || description.startsWith("auth: ");
     }

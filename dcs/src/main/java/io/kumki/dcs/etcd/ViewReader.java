@@ -32,8 +32,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Makes a view of the keys of one range read. What makes no sense is left out and reported once for
- * each revision of its key. Store's context only.
+ * Builds a view from one range read. An invalid key is ignored and reported once per revision. Used
+ * only on the store's context.
  */
 final class ViewReader {
 
@@ -133,7 +133,7 @@ final class ViewReader {
         return key.getKey().toStringUtf8().substring(prefix.length());
     }
 
-    /** Whose key this is; deeper keys and other names are nobody's. */
+    /** The member that this key belongs to; empty for all other keys. */
     static Optional<MemberName> memberName(String name) {
         String member = name.substring(MEMBERS.length());
         return member.isBlank() || member.indexOf('/') >= 0
@@ -148,8 +148,8 @@ final class ViewReader {
     }
 
     /**
-     * A leader key that names nobody is still held: taking it fails. So it isn't vacant, but held
-     * by a member that doesn't exist.
+     * A leader key with an invalid name still can't be taken. It therefore counts as held by a
+     * member that doesn't exist.
      */
     private Leadership leadership(Map<String, KeyValue> keys) {
         KeyValue key = keys.get("leader");
@@ -164,8 +164,8 @@ final class ViewReader {
                             report(
                                     "leader",
                                     key,
-                                    "not a member name, so nobody can lead or take the lead; delete the key, as"
-                                            + " with etcdctl del "
+                                    "not a member name, so no member can become leader;"
+                                            + " delete the key with etcdctl del "
                                             + prefix
                                             + "leader");
                             return new MemberName("(unreadable leader key)");

@@ -71,7 +71,7 @@ final class WatchStream extends ClientCall.Listener<WatchResponse> {
         return endpoint;
     }
 
-    /** Asks for a sign of life; the answer comes as a response without events. */
+    /** Sends a progress request. The answer is a response without events. */
     void askProgress() {
         call.sendMessage(PROGRESS);
     }

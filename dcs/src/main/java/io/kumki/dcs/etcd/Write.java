@@ -18,8 +18,7 @@ import java.util.function.Predicate;
  * @param transaction reads the key back when the condition doesn't hold, as its last answer
  * @param key the key's name below the cluster's prefix, for people
  * @param repeatable whether the condition makes repetition harmless
- * @param doneBefore given the key's present state: it is what this write makes, and nobody else's
- *     write would make it so
+ * @param doneBefore whether the key's current state can only be the result of this write
  */
 record Write(
         TxnRequest transaction,
@@ -27,7 +26,7 @@ record Write(
         boolean repeatable,
         Predicate<Optional<KeyValue>> doneBefore) {
 
-    /** Puts a key whatever it holds; repeating that could overwrite somebody's later value. */
+    /** Puts a key unconditionally. Repeating that could overwrite a later value. */
     static Write put(ClusterPath path, String key, String value, long leaseId) {
         return new Write(
                 TxnRequest.newBuilder().addSuccess(putOp(path.key(key), value, leaseId)).build(),
@@ -84,7 +83,7 @@ record Write(
                                 .isPresent());
     }
 
-    /** Deletes a key that must hold this value since this revision created it. */
+    /** Deletes a key that must have this value and create revision. */
     static Write deleteTerm(ClusterPath path, String key, String value, long createRevision) {
         return guarded(
                         path,
@@ -130,7 +129,7 @@ record Write(
                 _ -> false);
     }
 
-    /** The same, only if that key was not changed after this revision. */
+    /** Adds the condition that the given key hasn't changed after this revision. */
     Write unlessNewer(String otherKey, long revision) {
         Compare seen =
                 compare(otherKey)

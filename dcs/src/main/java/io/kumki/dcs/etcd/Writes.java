@@ -11,9 +11,9 @@ import io.vertx.core.Future;
 import java.util.Optional;
 
 /**
- * Carries out writes and says what became of them. A repeatable write whose answer was lost is
- * repeated: that reads the key back, and either applies it or shows whether the lost try was
- * applied. Store's context only.
+ * Carries out writes and reports their outcome. A repeatable write is sent again if its answer is
+ * lost. The repetition either applies it or shows whether the first attempt did. Used only on the
+ * store's context.
  */
 final class Writes {
 

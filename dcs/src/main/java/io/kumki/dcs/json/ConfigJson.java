@@ -6,7 +6,7 @@ import java.util.Map;
 import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
-/** {@code config} (contract {@code dcs.md} 4.2): everything in it is kept. */
+/** The key {@code config}. Unknown entries are kept. */
 public final class ConfigJson {
 
     private ConfigJson() {}

@@ -11,10 +11,10 @@ import org.jspecify.annotations.Nullable;
  * Changes to the dynamic configuration as {@code PATCH /config} and {@code kumkictl edit-config}
  * make them.
  *
- * <p>Objects are merged level by level, {@code null} removes an entry that exists, anything else
- * replaces it if the <em>text</em> differs: {@code "5"} and {@code 5} are the same, and the stored
- * type stays. An object that replaces a scalar, or is new, is stored as given, nulls included. All
- * of this is the wire contract, odd parts too.
+ * <p>Objects are merged level by level, and {@code null} removes an existing entry. Any other value
+ * replaces the entry if its <em>text</em> differs, so {@code "5"} doesn't replace {@code 5}. An
+ * object that is new or replaces a scalar is stored as given, nulls included. All of this matches
+ * Patroni.
  */
 public final class ConfigPatch {
 
@@ -24,7 +24,7 @@ public final class ConfigPatch {
      * The configuration after the patch; neither argument is changed.
      *
      * @param current nested maps, lists and scalars
-     * @param patch the same, with nulls for what is to go
+     * @param patch the changes, with nulls for entries to remove
      */
     public static Map<String, @Nullable Object> apply(
             Map<String, ? extends @Nullable Object> current,
@@ -50,8 +50,7 @@ public final class ConfigPatch {
     }
 
     /**
-     * Whether two configurations have the same keys at every level and leaves of the same text;
-     * then none needs to be written over the other.
+     * Whether two configurations have the same keys at every level, and leaves with the same text.
      */
     public static boolean same(@Nullable Object a, @Nullable Object b) {
         if (a instanceof Map<?, ?> left && b instanceof Map<?, ?> right) {
@@ -66,9 +65,7 @@ public final class ConfigPatch {
         return text(a).equals(text(b));
     }
 
-    /**
-     * A leaf's text: a string is its own; inside a list it is quoted, so it differs from a number.
-     */
+    /** A leaf as text. A string is quoted only inside a list, where it differs from a number. */
     private static String text(@Nullable Object value) {
         return value instanceof String string ? string : quoted(value);
     }

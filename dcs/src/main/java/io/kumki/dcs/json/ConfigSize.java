@@ -13,7 +13,7 @@ import java.util.Optional;
  */
 public final class ConfigSize {
 
-    /** Of its JSON text. */
+    /** The limit for the JSON text. */
     public static final int MAX_BYTES = 1 << 20;
 
     /** Texts, numbers, mappings and lists; the names of keys aren't counted. */
@@ -25,14 +25,12 @@ public final class ConfigSize {
 
     private ConfigSize() {}
 
-    /** What is too large about a configuration, and what is allowed; empty if members take it. */
+    /** Describes the exceeded limit; empty if the configuration fits. */
     public static Optional<String> problem(Map<String, ?> values) {
         return problem(ConfigJson.write(values));
     }
 
-    /**
-     * The same about its JSON text. Text that isn't JSON has no problem here: its reader names it.
-     */
+    /** Checks a JSON text. Syntax errors are left to the parser to report. */
     public static Optional<String> problem(String json) {
         if (json.length() > MAX_BYTES) {
             return Optional.of("it has %,d bytes; %s".formatted(json.length(), ALLOWED));
@@ -46,7 +44,7 @@ public final class ConfigSize {
         }
     }
 
-    /** Reads on until the end or the limit, and keeps nothing. */
+    /** Counts up to the limit without keeping any value. */
     public static boolean hasTooManyValues(JsonParser parser) throws IOException {
         int values = 0;
         for (JsonToken token = parser.nextToken(); token != null; token = parser.nextToken()) {

@@ -7,7 +7,7 @@ import java.util.LinkedHashMap;
 import java.util.Map;
 import java.util.Optional;
 
-/** {@code failover} (contract {@code dcs.md} 4.3). */
+/** The key {@code failover}. */
 public final class FailoverJson {
 
     private FailoverJson() {}

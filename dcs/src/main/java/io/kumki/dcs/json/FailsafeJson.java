@@ -8,7 +8,7 @@ import java.util.Optional;
 import java.util.SortedMap;
 import java.util.TreeMap;
 
-/** {@code failsafe} (contract {@code dcs.md} 4.7). */
+/** The key {@code failsafe}. */
 public final class FailsafeJson {
 
     private FailsafeJson() {}

@@ -8,7 +8,7 @@ import java.util.Optional;
 import java.util.OptionalLong;
 import org.jspecify.annotations.Nullable;
 
-/** {@code history} (contract {@code dcs.md} 4.6). */
+/** The key {@code history}. */
 public final class HistoryJson {
 
     private HistoryJson() {}
@@ -29,7 +29,7 @@ public final class HistoryJson {
         return JsonText.write(lines);
     }
 
-    /** Reads the history; a line without sense makes all of it unknown. */
+    /** Reads the history. One invalid entry makes all of it unknown. */
     public static Parsed<TimelineHistory> read(String text) {
         try {
             if (!(JsonText.parse(text) instanceof List<?> lines)) {

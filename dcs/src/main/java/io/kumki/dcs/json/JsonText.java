@@ -38,9 +38,9 @@ public final class JsonText {
     private JsonText() {}
 
     /**
-     * Parses one JSON value; of a name that stands twice in an object the last value counts.
+     * Parses one JSON value. If an object has a name twice, the last value is used.
      *
-     * @throws IllegalArgumentException if the text is no JSON, or something follows the value
+     * @throws IllegalArgumentException if the text isn't JSON, or something follows the value
      */
     public static @Nullable Object parse(String text) {
         try (JsonParser parser = FACTORY.createParser(text)) {
@@ -97,7 +97,7 @@ public final class JsonText {
         return text.toString();
     }
 
-    /** For a look at the text that builds no tree. */
+    /** A streaming parser, which builds no tree. */
     static JsonParser parser(String text) throws IOException {
         return FACTORY.createParser(text);
     }
@@ -134,7 +134,7 @@ public final class JsonText {
         return array;
     }
 
-    /** A double where it says the same as the text, else the exact decimal number. */
+    /** A double if that loses no precision, else the exact decimal number. */
     private static Number fraction(String text) {
         BigDecimal exact = new BigDecimal(text);
         double near = exact.doubleValue();

@@ -23,12 +23,12 @@ import java.util.SortedMap;
 import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
-/** {@code members/NAME} (contract {@code dcs.md} 4.1). */
+/** The keys {@code members/NAME}. */
 public final class MemberJson {
 
     private MemberJson() {}
 
-    /** The member's key as text, fields in the contract's order. */
+    /** The member's key as text, with the fields in Patroni's order. */
     public static String write(Member member) {
         return JsonText.write(tree(member));
     }
@@ -71,7 +71,7 @@ public final class MemberJson {
     }
 
     /**
-     * Reads a member's key; a text without sense gives a member known by name only.
+     * Reads a member's key. Invalid text gives a member that has only a name.
      *
      * @param leaseId of the key, 0 if it hangs on none
      */
@@ -149,7 +149,7 @@ public final class MemberJson {
                 sane ? (int) timeline.orElse(0) : 0);
     }
 
-    /** Ours; members of other software overlook it. */
+    /** An extension that Patroni ignores. */
     private static Map<String, @Nullable Object> volumesTree(Volumes volumes) {
         Map<String, @Nullable Object> fields = new LinkedHashMap<>();
         volumes.data().ifPresent(volume -> fields.put("data", volumeTree(volume)));
@@ -226,7 +226,7 @@ public final class MemberJson {
                                         isSet(fields.object().get("restart_pending")))));
     }
 
-    /** A filter as its request had it: {@code false} and null are no filter. */
+    /** A restart condition as it was requested. {@code false} and null mean no condition. */
     private static boolean isSet(@Nullable Object filter) {
         return filter != null && !filter.equals(false);
     }

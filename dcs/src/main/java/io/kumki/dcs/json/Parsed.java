@@ -3,7 +3,7 @@ package io.kumki.dcs.json;
 import java.util.List;
 
 /**
- * What could be made of a stored text. Reading never fails: nonsense is left out, and named.
+ * The result of parsing a stored text. Parsing never fails. Invalid parts are skipped and reported.
  *
  * @param value as much as could be read
  * @param problems what was left out and why, for the log; empty if all was well

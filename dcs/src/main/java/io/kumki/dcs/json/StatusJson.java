@@ -12,10 +12,10 @@ import java.util.SortedMap;
 import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
-/** {@code status}, and the older {@code optime/leader} (contract {@code dcs.md} 4.5). */
+/** The key {@code status}, and the older {@code optime/leader}. */
 public final class StatusJson {
 
-    /** Ours; others ignore it. */
+    /** An extension that Patroni ignores. */
     private static final String LOST = "lost_slots";
 
     private static final String REMOTE = "standby_of";

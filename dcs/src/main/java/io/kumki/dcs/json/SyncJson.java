@@ -10,7 +10,7 @@ import java.util.Optional;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
-/** {@code sync} (contract {@code dcs.md} 4.4). */
+/** The key {@code sync}. */
 public final class SyncJson {
 
     private SyncJson() {}
@@ -30,8 +30,8 @@ public final class SyncJson {
     }
 
     /**
-     * Reads the state; without a leader synchronous replication isn't active. Where leader or
-     * quorum can't be read it is {@link SyncState#unreadable}, so that no member takes over by it.
+     * Reads the state. Without a leader, synchronous replication isn't active. An invalid leader or
+     * quorum gives {@link SyncState#unreadable}, which lets no member take over.
      */
     public static Parsed<SyncState> read(String text, long modRevision) {
         SyncState unreadable = SyncState.unreadable(modRevision);

@@ -8,7 +8,7 @@ public final class WireEquality {
 
     private WireEquality() {}
 
-    /** Compares two JSON texts by content; texts that aren't JSON only by themselves. */
+    /** Compares two JSON texts by content, and other texts literally. */
     public static boolean sameText(String a, String b) {
         if (a.equals(b)) {
             return true;

@@ -1,4 +1,4 @@
-/** The wire's JSON: how the cluster's records are written and read, and how values are merged. */
+/** The JSON in etcd: how the cluster's records are written, read and merged. */
 @NullMarked
 package io.kumki.dcs.json;
 

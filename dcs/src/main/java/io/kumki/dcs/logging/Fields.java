@@ -9,7 +9,7 @@ import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.event.KeyValuePair;
 
-/** The key-value pairs of a log record: who, where, which. Empty ones are left out. */
+/** The key-value pairs of a log record. Empty ones are left out. */
 public final class Fields {
 
     /** A record that carries its fields, until a formatter decides how they look. */

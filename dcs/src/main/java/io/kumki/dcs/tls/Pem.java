@@ -82,8 +82,8 @@ public final class Pem {
         if (!encrypted.isEmpty()) {
             if (password.isEmpty()) {
                 throw new InvalidKeyException(
-                        "the key is encrypted and there is no password for it; set one or write the"
-                                + " key without (openssl pkey -in FILE -out FILE)");
+                        "the key is encrypted and there is no password for it; set one,"
+                                + " or decrypt the key (openssl pkey -in FILE -out FILE)");
             }
             return pkcs8(decrypted(bytes(encrypted.getFirst()), password.get()));
         }
@@ -100,15 +100,15 @@ public final class Pem {
         }
         throw new InvalidKeyException(
                 pem.contains("ENCRYPTED")
-                        ? "the key is encrypted in an old form; write it anew (openssl pkcs8 -topk8"
-                                + " -in FILE -out FILE)"
+                        ? "the key is encrypted in an old format; convert it (openssl pkcs8"
+                                + " -topk8 -in FILE -out FILE)"
                         : "no PRIVATE KEY block in it");
     }
 
     private static byte[] decrypted(byte[] der, String password) throws GeneralSecurityException {
         try {
             EncryptedPrivateKeyInfo info = new EncryptedPrivateKeyInfo(der);
-            // for PBES2 the name that names the functions stands in the parameters
+            // for PBES2 the full algorithm name is in the parameters
             String algorithm = String.valueOf(info.getAlgParameters());
             SecretKey secret =
                     SecretKeyFactory.getInstance(algorithm)
@@ -176,7 +176,7 @@ public final class Pem {
 
     private static int length(byte[] der, int at) throws InvalidKeyException {
         if (at + 1 >= der.length) {
-            throw new InvalidKeyException("the key is cut short");
+            throw new InvalidKeyException("the key is truncated");
         }
         int first = der[at + 1] & 0xff;
         if (first < 0x80) {
@@ -185,19 +185,19 @@ public final class Pem {
         int length = 0;
         for (int i = 0; i < (first & 0x7f); i++) {
             if (at + 2 + i >= der.length) {
-                throw new InvalidKeyException("the key is cut short");
+                throw new InvalidKeyException("the key is truncated");
             }
             length = length << 8 | der[at + 2 + i] & 0xff;
         }
         if (length < 0 || length > der.length) {
-            throw new InvalidKeyException("the key is cut short");
+            throw new InvalidKeyException("the key is truncated");
         }
         return length;
     }
 
     private static int contentStart(byte[] der, int at) throws InvalidKeyException {
         if (at + 1 >= der.length) {
-            throw new InvalidKeyException("the key is cut short");
+            throw new InvalidKeyException("the key is truncated");
         }
         int first = der[at + 1] & 0xff;
         return at + 2 + (first < 0x80 ? 0 : first & 0x7f);

@@ -1,4 +1,4 @@
-/** Keys and certificates in PEM files, for all that speaks TLS. */
+/** Keys and certificates in PEM files, for all TLS connections. */
 @NullMarked
 package io.kumki.dcs.tls;
 

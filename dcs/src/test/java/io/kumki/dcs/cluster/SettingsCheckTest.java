@@ -44,16 +44,16 @@ class SettingsCheckTest {
             value = {
                 "ttl | -5 | ttl: -5 (allowed: a whole number of seconds, at least 5): members take the smallest allowed",
                 "ttl | 4 | ttl: 4 (allowed: a whole number of seconds, at least 5): members take the smallest allowed",
-                "loop_wait | abc | loop_wait: abc (allowed: a whole number of seconds, at least 1): members refuse the whole new configuration and keep the one before",
+                "loop_wait | abc | loop_wait: abc (allowed: a whole number of seconds, at least 1): members refuse the whole new configuration and keep the previous one",
                 "retry_timeout | 2 | retry_timeout: 2 (allowed: a whole number of seconds, at least 3): members take the smallest allowed",
                 "primary_start_timeout | soon | primary_start_timeout: soon (allowed: a whole number, at least 0): members take the default",
                 "member_slots_ttl | -1s | member_slots_ttl: -1s (allowed: seconds, or a number with s, min, h or d, at least 0): members take the default",
                 "crash_loop_limit | 99 | crash_loop_limit: 99 (allowed: a whole number from 0 (off) to 20): members take the nearest allowed",
                 "crash_loop_limit | few | crash_loop_limit: few (allowed: a whole number from 0 (off) to 20): members take the default",
                 "crash_loop_window | 0 | crash_loop_window: 0 (allowed: seconds, or a number with s, min, h or d, more than 0): members take the default",
-                "pause | maybe | pause: maybe (allowed: true or false (on, off, yes, no, 1, 0)): members take it for false",
+                "pause | maybe | pause: maybe (allowed: true or false (on, off, yes, no, 1, 0)): members treat it as false",
                 "synchronous_mode | most | synchronous_mode: most (allowed: true or false (on, off, yes, no, 1, 0), or quorum): members take false",
-                "postgresql | x | postgresql: x (allowed: a mapping): members refuse the whole new configuration and keep the one before",
+                "postgresql | x | postgresql: x (allowed: a mapping): members refuse the whole new configuration and keep the previous one",
                 "ttl | 10000000000 | ttl: 10000000000 (allowed: at most 316224000 seconds): members take the largest allowed",
                 "retry_timeout | 1e999 | retry_timeout: 1e999 (allowed: at most 316224000 seconds): members take the largest allowed",
                 "primary_stop_timeout | 1e10 | primary_stop_timeout: 1e10 (allowed: at most 316224000 seconds): members take the largest allowed",
@@ -116,8 +116,7 @@ class SettingsCheckTest {
         assertThat(SettingsCheck.findings(Map.of("standby_cluster", Map.of("hosts", "10.0.0.1"))))
                 .containsExactly(
                         "standby_cluster: {hosts=10.0.0.1} (allowed: with a host, a port from 1 to"
-                                + " 65535 or a restore_command): members keep the standby_cluster"
-                                + " before");
+                                + " 65535 or a restore_command): members keep the previous standby_cluster");
         assertThat(SettingsCheck.findings(Map.of("standby_cluster", Map.of()))).isEmpty();
     }
 
@@ -159,7 +158,7 @@ class SettingsCheckTest {
         assertThat(SettingsCheck.findings(Map.of("postgresql", Map.of("parameters", 5))))
                 .containsExactly(
                         "postgresql.parameters: 5 (allowed: a mapping): members refuse the whole"
-                                + " new configuration and keep the one before");
+                                + " new configuration and keep the previous one");
     }
 
     @ParameterizedTest

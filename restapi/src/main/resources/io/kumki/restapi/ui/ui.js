@@ -1,4 +1,4 @@
-// The dashboard. What the API says is put in as text, never as HTML (the page's policy forbids that too).
+// The dashboard. Data from the API is inserted as text, never as HTML (the page's policy forbids that too).
 // Facts come from GET /cluster?lease, /patroni and /decisions; GET /events says when it's worth asking again.
 
 const base = new URL(".", location.href);
@@ -6,7 +6,7 @@ const LIVE_MS = 5000;      // positions and the lease make no events
 const POLL_MS = 3000;      // without the stream
 const REOPEN_MS = 10000;   // a stream that the browser has given up
 const ANSWER_MS = 15000;   // longer than the agent waits for the store
-const CLUSTER = "cluster?lease=1"; // with what its leader says of its lease
+const CLUSTER = "cluster?lease=1"; // with the time left on the leader's lease
 const FIRST_DECISIONS = 15;
 
 const ROLES = {
@@ -21,7 +21,7 @@ let node = null;           // the last GET /patroni
 let citus = null;          // the last GET /citus
 let decisions = [];
 let allDecisions = false;
-let lease = null;          // { endsAt, ttlMs } on performance.now()'s clock, if the leader told it
+let lease = null;          // { endsAt, ttlMs } on performance.now()'s clock, if the leader reported it
 let credentials = null;    // the Authorization header's value, in memory only
 let lastAnswer = null;     // when this member last answered
 const problems = new Map();    // path -> what went wrong with it last
@@ -79,7 +79,7 @@ function when(iso) {
   return `${day} ${two(date.getHours())}:${two(date.getMinutes())}:${two(date.getSeconds())}`;
 }
 
-/** The dashboard of the member with this REST address; nothing for what is no web address. */
+/** The dashboard of the member with this REST address; null if it isn't an HTTP URL. */
 function pageOf(apiUrl) {
   try {
     const url = new URL(apiUrl);
@@ -121,7 +121,7 @@ let refreshing = false;
 let again = false;
 let timer = 0;
 
-/** One at a time; what is wished meanwhile is one more. */
+/** Runs one refresh at a time. Calls during it cause one more. */
 async function refresh() {
   if (refreshing) { again = true; return; }
   refreshing = true;
@@ -221,7 +221,7 @@ function closeStream() {
   stream.live = false;
 }
 
-/** A page that nobody sees asks nothing. */
+/** A hidden page sends no requests. */
 document.addEventListener("visibilitychange", () => {
   if (document.hidden) {
     closeStream();
@@ -279,14 +279,14 @@ function renderNotices() {
   const said = [];
   const bad = (...parts) => said.push(["bad", parts.join("")]);
   const warn = (...parts) => said.push(["warn", parts.join("")]);
-  if (problems.get(CLUSTER)) bad("What is shown of the cluster may be old: ", problems.get(CLUSTER));
-  if (away()) bad("This member gives no answer. What is shown may be old; the other members have pages too.");
-  if (cluster && !leaderOf(cluster)) bad("There is no leader: nobody takes writes.");
-  if (node?.multiple_primaries) bad("More than one primary is seen: ", node.multiple_primaries.join(", "));
+  if (problems.get(CLUSTER)) bad("The cluster's state may be out of date: ", problems.get(CLUSTER));
+  if (away()) bad("This member doesn't answer, so this page may be out of date. Try another member's dashboard.");
+  if (cluster && !leaderOf(cluster)) bad("There is no leader, so the cluster accepts no writes.");
+  if (node?.multiple_primaries) bad("There is more than one primary: ", node.multiple_primaries.join(", "));
   if (node?.trouble) bad(selfName(), ": ", node.trouble);
   for (const problem of node?.citus?.problems ?? []) bad("Citus: ", problem);
   if (cluster?.pause) warn("Maintenance mode is on: there is no failover. Resume when the work is done.");
-  if (node?.failsafe_mode_is_active) warn("Failsafe mode is active: the store (etcd) is silent.");
+  if (node?.failsafe_mode_is_active) warn("Failsafe mode is active because etcd is unreachable.");
   const planned = cluster?.scheduled_switchover;
   if (planned) {
     warn("A switchover is scheduled", planned.from ? ` from ${planned.from}` : "", planned.to ? ` to ${planned.to}` : "", ": ", when(planned.at));
@@ -331,11 +331,11 @@ function renderLease() {
     bar.max = lease.ttlMs;
     bar.value = left;
     fill($("lease-text"), [left], () => [
-      left === 0 ? "ended, or not renewed as far as this page knows" : `${(left / 1000).toFixed(1)} s left of ${lease.ttlMs / 1000} s`]);
+      left === 0 ? "expired, or no renewal was reported" : `${(left / 1000).toFixed(1)} s left of ${lease.ttlMs / 1000} s`]);
   } else {
     const page = leader && leader.name !== selfName() ? pageOf(leader.api_url) : null;
     fill($("lease-text"), [leader?.name, page], () => [
-      leader ? "held; the time left isn't told here by " : "held by nobody",
+      leader ? "time left unknown, held by " : "not held",
       page ? el("a", { href: page }, leader.name) : leader ? leader.name : "",
     ]);
   }
@@ -368,7 +368,7 @@ function renderDecisions() {
       el("div", { class: "head" },
         el("time", { dateTime: entry.time, class: "quiet" }, when(entry.time)),
         el("span", { class: "rule mono" }, entry.rule),
-        entry.repeated > 1 ? el("span", { class: "quiet" }, `${entry.repeated} turns in a row`) : null),
+        entry.repeated > 1 ? el("span", { class: "quiet" }, `${entry.repeated} times in a row`) : null),
       el("p", {}, entry.reason),
       entry.actions.length === 0 && entry.outcome === "done" ? null
         : el("p", { class: "quiet" }, [entry.actions.join(", "), entry.outcome].filter(Boolean).join(" – "))));
@@ -440,10 +440,10 @@ function notesOf(member, self) {
     notes.push(["warn", `Restart scheduled: ${when(restart.schedule)}${conditions.length ? ` if ${conditions.join(", ")}` : ""}`]);
   }
   if (self && node) {
-    if (node.rejoin) notes.push(["warn", `On its way back (${node.rejoin.rule}): ${node.rejoin.reason}`]);
-    if (node.standstill) notes.push(["warn", `Stands still: ${node.standstill.reason}`]);
+    if (node.rejoin) notes.push(["warn", `Rejoining (${node.rejoin.rule}): ${node.rejoin.reason}`]);
+    if (node.standstill) notes.push(["warn", `Stalled: ${node.standstill.reason}`]);
     if (node.impaired) notes.push(["warn", `Impaired: ${node.impaired}`]);
-    if (node.watchdog_failed) notes.push(["warn", "The watchdog that is required isn't there."]);
+    if (node.watchdog_failed) notes.push(["warn", "The required watchdog is unavailable."]);
     for (const problem of node.parameter_problems ?? []) notes.push(["warn", problem]);
     if (node.clone && operations.size === 0) {
       notes.push(["", `Copy by ${node.clone.method} from ${node.clone.source}: ${bytes(node.clone.bytes)}${node.clone.percent === undefined ? "" : `, ${node.clone.percent} %`}`]);
@@ -452,7 +452,7 @@ function notesOf(member, self) {
   return notes;
 }
 
-/** Restart and reinitialize are the member's own affair: for another one a link to its page. */
+/** Only a member itself can restart or reinitialize, so other members get a link to their page. */
 function buttonsOf(member, self) {
   const button = (label, action) => el("button", { type: "button", onclick: action, "aria-label": `${label} (${member.name})` }, label);
   if (!self) {
@@ -466,7 +466,7 @@ function buttonsOf(member, self) {
   return buttons;
 }
 
-/** Who follows whom: the tag replicatefrom if it names a member, else the leader. */
+/** Each member's upstream: the tag replicatefrom if it names a member, else the leader. */
 function parents(members) {
   const byName = new Map(members.map((member) => [member.name, member]));
   const leader = members.find(isLeader)?.name ?? null;
@@ -575,7 +575,7 @@ async function send(request, progress) {
       });
       said = await answer.text();
     } catch {
-      return { ok: false, status: 0, text: "No answer. It may have been done all the same: look before you try again." };
+      return { ok: false, status: 0, text: "No answer. The request may still have succeeded, so check before you try again." };
     }
     if (answer.status !== 401) {
       return { ok: answer.ok, status: answer.status, text: readable(said, request) };
@@ -665,9 +665,9 @@ $("pause-button").onclick = () => {
     title: on ? "Pause: maintenance mode on" : "Resume: maintenance mode off",
     go: on ? "Pause" : "Resume",
     says: on
-      ? [`The agents of all members of ${cluster.scope} leave their servers alone.`, "There is no automatic failover until somebody resumes."]
-      : [`The agents of all members of ${cluster.scope} take care of their servers again.`,
-        "What doesn't fit its role by now is put right: servers may be started, restarted or follow another one."],
+      ? [`The agents of all members of ${cluster.scope} leave their servers alone.`, "There is no automatic failover until you resume."]
+      : [`The agents of all members of ${cluster.scope} manage their servers again.`,
+        "A server that doesn't match its role may be started, restarted or made to follow another one."],
     request: () => ({
       method: "PATCH", path: "config", body: { pause: on ? true : null },
       says: (config) => (config.pause ? "Maintenance mode is on" : "Maintenance mode is off"),
@@ -697,7 +697,7 @@ function restart(member) {
   confirmThen({
     title: `Restart PostgreSQL on ${member.name}`, go: "Restart",
     says: [`The server on ${member.name} stops and starts again; all its connections end.`,
-      isLeader(member) ? "It is the leader: nobody takes writes until it is up again. If it doesn't start, another member takes over."
+      isLeader(member) ? "It is the leader, so the cluster accepts no writes until it is up again. If it doesn't start, another member takes over."
         : "It is a standby: the leader goes on."],
     fields: cluster.pause ? [pending.label] : [pending.label, at.label],
     request: () => {
@@ -714,12 +714,12 @@ function reinitialize(member) {
   const check = () => name.setCustomValidity(name.value === member.name ? "" : `Write ${member.name}`);
   name.addEventListener("input", check);
   check();
-  const force = checkField("also if other work is under way on it, which is then cancelled");
+  const force = checkField("cancel any operation that is running on it");
   confirmThen({
-    title: `Reinitialize ${member.name}`, go: "Remove its data and copy anew",
+    title: `Reinitialize ${member.name}`, go: "Replace its data",
     says: [`The server on ${member.name} is stopped and its data directory is removed.`,
-      "Then it is copied from another member. Until that is done there is one standby less."],
-    fields: [el("label", {}, `To go on, write the member's name: ${member.name}`, name), force.label],
+      "Then it is copied from another member. Until that is done there is one standby fewer."],
+    fields: [el("label", {}, `To continue, type the member's name: ${member.name}`, name), force.label],
     request: () => ({ method: "POST", path: "reinitialize", body: force.on() ? { force: true } : {} }),
   });
 }

@@ -5,14 +5,14 @@ import java.util.concurrent.RejectedExecutionException;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** The way from the agent's threads to a listener's, which may have ended meanwhile. */
-final class OwnThread {
+/** Passes work from the agent's threads to a listener's thread, which may have ended. */
+final class ListenerThread {
 
-    private static final Logger LOG = LoggerFactory.getLogger(OwnThread.class);
+    private static final Logger LOG = LoggerFactory.getLogger(ListenerThread.class);
 
-    private OwnThread() {}
+    private ListenerThread() {}
 
-    /** Soon, on the listener's thread; never, if that has ended. Neither waits nor throws. */
+    /** Schedules the task, or drops it if the listener has ended. Neither blocks nor throws. */
     static void run(Context listener, Runnable task) {
         try {
             listener.runOnContext(_ -> task.run());

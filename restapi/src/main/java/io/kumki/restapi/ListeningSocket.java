@@ -10,19 +10,19 @@ import java.util.concurrent.atomic.AtomicReference;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The listening socket itself. Vert.x closes it only after the connections' thread has ended them;
- * when that thread hangs, the port would stay taken by a socket that nobody serves.
+ * Direct access to the listening socket. Vert.x closes it only after the event loop has closed all
+ * connections. If that thread hung, the port would stay in use.
  */
-final class ServerSocketGrip {
+final class ListeningSocket {
 
     private final AtomicReference<@Nullable Channel> socket = new AtomicReference<>();
 
-    /** Told by the transport, before it is bound. */
+    /** Called by the transport before the socket is bound. */
     void listening(Channel listening) {
         socket.set(listening);
     }
 
-    /** At once: a polite close waits until the client has taken what it was sent. */
+    /** Closes at once. A graceful close would wait until the client has read everything. */
     static void cut(HttpConnection connection) {
         cut(channel(connection));
     }
@@ -35,7 +35,7 @@ final class ServerSocketGrip {
         if (connection instanceof HttpServerConnection accepted) {
             return accepted.channelHandlerContext().channel();
         }
-        throw new IllegalStateException("not of Vert.x: " + connection.getClass());
+        throw new IllegalStateException("not a Vert.x connection: " + connection.getClass());
     }
 
     /** Completes at once if there is none. */

@@ -9,10 +9,10 @@ import org.jspecify.annotations.Nullable;
 /**
  * Body of {@code POST /switchover} and {@code /failover}.
  *
- * @param leader present makes it a switchover, whatever the path
- * @param scheduledAt as given; null without
+ * @param leader if present, the request is a switchover, whatever its path
+ * @param scheduledAt as given, or null
  */
-record FailoverWish(
+record FailoverBody(
         Optional<String> leader, Optional<String> candidate, @Nullable Object scheduledAt) {
 
     /** The two kinds of leader change, with the words that Patroni's answers use. */
@@ -33,9 +33,9 @@ record FailoverWish(
         return leader.isPresent() ? Kind.SWITCHOVER : Kind.FAILOVER;
     }
 
-    static FailoverWish parse(Map<String, @Nullable Object> body) {
+    static FailoverBody parse(Map<String, @Nullable Object> body) {
         Object at = body.get("scheduled_at");
-        return new FailoverWish(
+        return new FailoverBody(
                 FailoverHandler.string(body, "leader"),
                 FailoverHandler.string(body, "candidate")
                         .or(() -> FailoverHandler.string(body, "member")),
@@ -43,9 +43,9 @@ record FailoverWish(
     }
 
     /**
-     * The checks that need no look at the cluster, in the contract's order.
+     * Runs the checks that don't need the cluster's state, in Patroni's order.
      *
-     * @return the time to do it at, as it is stored; empty: now
+     * @return the scheduled time in its stored form; empty for an immediate change
      */
     Optional<String> check(Kind route, boolean paused, Instant now) {
         if (route == Kind.FAILOVER && candidate.isEmpty()) {
@@ -80,7 +80,7 @@ record FailoverWish(
         return at;
     }
 
-    /** A time for later, in the form in which it is stored. */
+    /** Converts a future time to its stored form. */
     static String schedule(@Nullable Object given, String action, Instant now) {
         return switch (WireTime.parse(given)) {
             case WireTime.Given.NoZone _ ->
@@ -101,14 +101,14 @@ record FailoverWish(
     }
 
     Optional<MemberName> leaderName() {
-        return leader.flatMap(FailoverWish::name);
+        return leader.flatMap(FailoverBody::name);
     }
 
     Optional<MemberName> candidateName() {
-        return candidate.flatMap(FailoverWish::name);
+        return candidate.flatMap(FailoverBody::name);
     }
 
-    /** Empty for a text that no member can be named by. */
+    /** Empty if the text isn't a valid member name. */
     private static Optional<MemberName> name(String text) {
         return text.isBlank() || text.indexOf('/') >= 0
                 ? Optional.empty()
