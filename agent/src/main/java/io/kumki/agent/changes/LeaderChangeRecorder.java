@@ -1,0 +1,134 @@
+package io.kumki.agent.changes;
+
+import io.kumki.agent.ha.Action;
+import io.kumki.agent.ha.Decision;
+import io.kumki.agent.ha.Situation;
+import io.kumki.dcs.LeaderChangeStore;
+import io.kumki.dcs.WriteOutcome;
+import io.kumki.dcs.cluster.LeaderChanges;
+import io.kumki.dcs.cluster.Leadership;
+import io.kumki.dcs.cluster.Lsn;
+import io.vertx.core.Future;
+import java.util.Optional;
+import java.util.function.Function;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Watches the loop's decisions and records each change of leader. A leader that steps down writes
+ * its reason. Its successor adds the entry once its server has the new role.
+ *
+ * <p>The loop never waits for these writes, and no rule reads them. Loop's context only.
+ */
+public final class LeaderChangeRecorder {
+
+    private static final Logger LOG = LoggerFactory.getLogger(LeaderChangeRecorder.class);
+
+    /** Each try may take a whole {@code retry_timeout}. */
+    private static final int TRIES = 3;
+
+    private final LeaderChangeStore store;
+    private Optional<Leadership.Held> term = Optional.empty();
+    private Optional<Boolean> leaseRanOut = Optional.empty();
+    private Optional<Takeover> takeover = Optional.empty();
+    private Optional<String> stopReason = Optional.empty();
+
+    public LeaderChangeRecorder(LeaderChangeStore store) {
+        this.store = store;
+    }
+
+    /** The same rules, with each decision shown to this recorder. */
+    public Function<Situation, Decision> watching(Function<Situation, Decision> rules) {
+        return s -> {
+            Decision decision = rules.apply(s);
+            observe(s, decision);
+            return decision;
+        };
+    }
+
+    private void observe(Situation s, Decision decision) {
+        followTerm(s);
+        // the last step of a handover only says that a successor is ready; the first one says why
+        if (s.memory().stepDown().isEmpty()) {
+            stopReason = decision.memory().stepDown().map(_ -> decision.reason());
+        }
+        for (Action action : decision.actions()) {
+            if (action instanceof Action.AcquireLeadership) {
+                takeover =
+                        Optional.of(new Takeover(s, term, leaseRanOut.orElse(false)))
+                                .filter(Takeover::changesLeader);
+            } else if (action instanceof Action.ReleaseLeadership(Optional<Lsn> lastLsn)) {
+                takeover = Optional.empty();
+                resign(
+                        s,
+                        s.endingAsked()
+                                ? "its agent was stopped"
+                                : stopReason.orElse(decision.reason()),
+                        lastLsn);
+            }
+        }
+        if (s.iHoldKey() && (s.server().primary() || s.settings().standbyCluster().isPresent())) {
+            takeover.ifPresent(done -> append(done, s, TRIES));
+            takeover = Optional.empty();
+        }
+    }
+
+    private void followTerm(Situation s) {
+        if (s.cluster().leadership() instanceof Leadership.Held held) {
+            term = Optional.of(held);
+            leaseRanOut = Optional.empty();
+            takeover = takeover.filter(_ -> s.iHoldKey());
+        } else if (s.vacant() && leaseRanOut.isEmpty()) {
+            leaseRanOut =
+                    term.map(ended ->
+                            s.cluster()
+                                    .member(ended.holder())
+                                    .filter(member -> member.leaseId() == ended.leaseId())
+                                    .isEmpty());
+        }
+    }
+
+    private void resign(Situation s, String reason, Optional<Lsn> lastLsn) {
+        if (s.cluster().leadership() instanceof Leadership.Held held && s.iHoldKey()) {
+            store.putResignation(
+                            new LeaderChanges.Resignation(
+                                    s.me(), held.createRevision(), reason, lastLsn))
+                    .compose(LeaderChangeRecorder::applied)
+                    .onFailure(LeaderChangeRecorder::warn);
+        }
+    }
+
+    private void append(Takeover done, Situation leading, int triesLeft) {
+        store.readLeaderChanges()
+                .compose(stored -> {
+                    LeaderChanges.Entry entry = done.entry(leading, stored);
+                    // a try whose answer was lost may have been applied
+                    return stored.entries().contains(entry)
+                            ? Future.<Void>succeededFuture()
+                            : store.putLeaderChanges(stored.with(entry))
+                                    .compose(LeaderChangeRecorder::applied);
+                })
+                .onFailure(failure -> {
+                    if (triesLeft > 1) {
+                        append(done, leading, triesLeft - 1);
+                    } else {
+                        warn(failure);
+                    }
+                });
+    }
+
+    private static Future<Void> applied(WriteOutcome outcome) {
+        return switch (outcome) {
+            case WriteOutcome.Applied _ -> Future.succeededFuture();
+            case WriteOutcome.Rejected(String reason) -> Future.failedFuture(reason);
+            case WriteOutcome.Unknown(String reason) -> Future.failedFuture(reason);
+        };
+    }
+
+    private static void warn(Throwable failure) {
+        LOG.atWarn()
+                .addKeyValue("error", failure.getMessage())
+                .log(
+                        "the reason for a change of leader can't be written to etcd, so kumkictl why won't show it");
+    }
+}

@@ -1,0 +1,142 @@
+package io.kumki.agent.changes;
+
+import io.kumki.agent.ha.Situation;
+import io.kumki.dcs.cluster.ClusterSettings;
+import io.kumki.dcs.cluster.FailoverRequest;
+import io.kumki.dcs.cluster.LeaderChanges;
+import io.kumki.dcs.cluster.Leadership;
+import io.kumki.dcs.cluster.Lsn;
+import io.kumki.dcs.cluster.MemberName;
+import io.kumki.dcs.cluster.SyncState;
+import java.time.Instant;
+import java.time.OffsetDateTime;
+import java.time.format.DateTimeParseException;
+import java.time.temporal.ChronoUnit;
+import java.util.Optional;
+
+/**
+ * The facts at the moment when this member took the leader key, and what they mean for an operator.
+ *
+ * @param former the last term that this member saw
+ * @param leaseRanOut whether the former leader's member key vanished together with the leader key
+ */
+record Takeover(Situation election, Optional<Leadership.Held> former, boolean leaseRanOut) {
+
+    /** False if a leader only took its own key back, without a promotion. */
+    boolean changesLeader() {
+        return promotes()
+                || former.filter(term -> !term.holder().equals(election.me())).isPresent();
+    }
+
+    /**
+     * @param leading the first situation in which the server has the leader's role
+     */
+    LeaderChanges.Entry entry(Situation leading, LeaderChanges stored) {
+        Optional<LeaderChanges.Resignation> resignation =
+                stored.resignation().filter(this::endedFormerTerm);
+        return new LeaderChanges.Entry(
+                leading.wallClock().truncatedTo(ChronoUnit.MILLIS),
+                promotes() ? leading.timeline() : 0,
+                former.map(Leadership.Held::holder),
+                election.me(),
+                reason(resignation),
+                request().flatMap(FailoverRequest::requestedBy),
+                loss(resignation.flatMap(LeaderChanges.Resignation::lastLsn)));
+    }
+
+    private boolean promotes() {
+        return election.server().standby() && election.settings().standbyCluster().isEmpty();
+    }
+
+    /** WAL beyond the resignation shows a later leader that this member never saw. */
+    private boolean endedFormerTerm(LeaderChanges.Resignation resignation) {
+        return former.filter(term ->
+                        term.createRevision() == resignation.term()
+                                && term.holder().equals(resignation.member()))
+                        .isPresent()
+                && resignation.lastLsn().filter(last -> published().compareTo(last) > 0).isEmpty();
+    }
+
+    private Lsn published() {
+        return election.cluster().status().leaderLsn().orElse(Lsn.ZERO);
+    }
+
+    /** A switchover needs a leader that steps down, so it doesn't explain a lease that ran out. */
+    private Optional<FailoverRequest> request() {
+        return Optional.of(election.cluster().failover())
+                .filter(FailoverRequest::present)
+                .filter(request -> request.candidate().map(election.me()::equals).orElse(true))
+                .filter(request -> request.leader().isEmpty() || !leaseRanOut)
+                .filter(request -> request.scheduledAt().map(this::isDue).orElse(true));
+    }
+
+    private boolean isDue(String time) {
+        try {
+            // the former leader's clock may be a little ahead
+            Instant latest = election.wallClock().plus(election.settings().timing().loopWait());
+            return OffsetDateTime.parse(time.replace(' ', 'T')).toInstant().isBefore(latest);
+        } catch (DateTimeParseException _) {
+            return false; // no member carries out such a request
+        }
+    }
+
+    private String reason(Optional<LeaderChanges.Resignation> resignation) {
+        Optional<FailoverRequest> request = request();
+        if (request.isPresent()) {
+            return (request.get().scheduledAt().isPresent() ? "scheduled " : "")
+                    + request.get().actionName();
+        }
+        if (former.isEmpty()) {
+            return "the cluster had no leader when the agent of " + election.me() + " started";
+        }
+        MemberName from = former.get().holder();
+        if (resignation.isPresent()) {
+            return from + " stepped down (" + resignation.get().reason() + ")";
+        }
+        return leaseRanOut
+                ? "the lease of "
+                        + from
+                        + " ran out (ttl "
+                        + election.settings().timing().ttl().toSeconds()
+                        + " s)"
+                : "the leader key of " + from + " was released or deleted";
+    }
+
+    private String loss(Optional<Lsn> endOfWal) {
+        if (election.settings().standbyCluster().isPresent()) {
+            return "a standby cluster has no commits of its own to lose";
+        }
+        int timeline = election.timeline();
+        boolean oldTimeline =
+                timeline > 0 && timeline < election.cluster().history().clusterTimeline();
+        long missingBytes = endOfWal.orElseGet(this::published).bytesBeyond(election.position());
+        if (endOfWal.isPresent() && missingBytes <= 0 && !oldTimeline) {
+            return "nothing was lost";
+        }
+        if (synchronous()) {
+            return "no synchronous commit was lost";
+        }
+        if (oldTimeline) {
+            return election.me()
+                    + " was still on timeline "
+                    + timeline
+                    + ", so commits may be lost";
+        }
+        if (missingBytes > 0 && !election.position().isZero()) {
+            return election.me() + " lacked at least " + missingBytes + " bytes of WAL";
+        }
+        return former.filter(term -> term.holder().equals(election.me())).isPresent()
+                ? "it continued with its own data"
+                : "no WAL is known to be missing, but the last commits may be lost";
+    }
+
+    /** In quorum mode only the votes prove it, and a manual failover skips them. */
+    private boolean synchronous() {
+        SyncState sync = election.cluster().sync();
+        boolean manual = request().filter(request -> request.leader().isEmpty()).isPresent();
+        return election.settings().synchronousMode() != ClusterSettings.SynchronousMode.OFF
+                && sync.namesStandby(election.me())
+                && (sync.syncQuorum() == 0 || !manual)
+                && sync.leader().equals(former.map(Leadership.Held::holder).or(sync::leader));
+    }
+}
