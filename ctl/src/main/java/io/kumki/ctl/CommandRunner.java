@@ -4,13 +4,21 @@ import io.kumki.ctl.command.Commands;
 import io.kumki.ctl.console.AbortedException;
 import io.kumki.ctl.console.Console;
 import io.kumki.ctl.console.CtlException;
+import io.kumki.ctl.doctor.Finding;
+import io.kumki.ctl.members.Readiness;
+import io.kumki.ctl.members.RoleFilter;
+import io.kumki.ctl.output.OutputFormat;
 import io.kumki.ctl.session.Kumkictl;
 import io.kumki.ctl.session.Surroundings;
+import io.kumki.dcs.cluster.Spelling;
 import java.io.PrintWriter;
 import java.io.StringWriter;
+import java.util.Collection;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.function.Supplier;
+import java.util.stream.Stream;
 import picocli.CommandLine;
 import picocli.CommandLine.ParameterException;
 import picocli.CommandLine.UnmatchedArgumentException;
@@ -39,13 +47,23 @@ public final class CommandRunner {
         if (line.getSubcommands().isEmpty()) {
             commands.forEach((name, command) -> line.addSubcommand(name, command.get()));
         }
+        line.registerConverter(RoleFilter.class, text -> choice(text, RoleFilter.values()));
+        line.registerConverter(OutputFormat.class, text -> choice(text, OutputFormat.values()));
+        line.registerConverter(Readiness.class, text -> choice(text, Readiness.values()));
+        line.registerConverter(Finding.Check.class, text -> choice(text, Finding.Check.values()));
         line.setOut(surroundings.console().writer());
         line.setParameterExceptionHandler((failure, _) -> usage(failure));
         line.setExecutionExceptionHandler((failure, _, _) -> failed(failure));
         return line.execute(arguments.toArray(String[]::new));
     }
 
-    private int usage(ParameterException failure) {
+    private int usage(ParameterException thrown) {
+        // after an unknown command, picocli reads that command's options as global ones
+        List<String> unknown = thrown.getCommandLine().getUnmatchedArguments();
+        ParameterException failure =
+                unknown.isEmpty()
+                        ? thrown
+                        : new UnmatchedArgumentException(thrown.getCommandLine(), unknown);
         CommandLine command = failure.getCommandLine();
         String name = command.getCommandSpec().qualifiedName();
         Console console = surroundings.console();
@@ -57,16 +75,46 @@ public final class CommandRunner {
     }
 
     private static String text(ParameterException failure) {
-        if (failure instanceof UnmatchedArgumentException unmatched) {
-            String first = unmatched.getUnmatched().getFirst();
-            boolean root = failure.getCommandLine().getParent() == null;
-            return first.startsWith("-")
-                    ? "No such option: " + first
-                    : root
-                            ? "No such command '" + first + "'."
-                            : "Got unexpected extra argument (" + first + ")";
+        if (!(failure instanceof UnmatchedArgumentException unmatched)) {
+            return String.valueOf(failure.getMessage());
         }
-        return String.valueOf(failure.getMessage());
+        String first = unmatched.getUnmatched().getFirst();
+        CommandLine command = failure.getCommandLine();
+        if (first.startsWith("-")) {
+            return "No such option: "
+                    + first
+                    + hint(
+                            first.split("=", 2)[0],
+                            command.getCommandSpec().optionsMap().keySet().stream()
+                                    .filter(name -> name.startsWith("--"))
+                                    .toList());
+        }
+        Set<String> commands =
+                command.getParent() == null
+                        ? Commands.all().keySet()
+                        : command.getSubcommands().keySet();
+        return commands.isEmpty()
+                ? "Got unexpected extra argument (" + first + ")"
+                : "No such command '" + first + "'." + hint(first, commands);
+    }
+
+    private static <T extends Enum<T>> T choice(String text, T[] values) {
+        List<String> names = Stream.of(values).map(String::valueOf).toList();
+        return Stream.of(values)
+                .filter(value -> value.toString().equals(text) || value.name().equals(text))
+                .findFirst()
+                .orElseThrow(() ->
+                        new CommandLine.TypeConversionException(
+                                "'"
+                                        + text
+                                        + "' is not one of "
+                                        + String.join(", ", names)
+                                        + "."
+                                        + hint(text, names)));
+    }
+
+    private static String hint(String word, Collection<String> known) {
+        return Spelling.meant(word, known).map(meant -> " Did you mean " + meant + "?").orElse("");
     }
 
     private int failed(Exception failure) {

@@ -10,6 +10,7 @@ import java.io.FileOutputStream;
 import java.io.InputStreamReader;
 import java.io.PrintStream;
 import java.nio.charset.StandardCharsets;
+import java.nio.file.Path;
 import java.time.Clock;
 import java.time.ZoneId;
 import java.util.List;
@@ -49,7 +50,8 @@ public final class Main {
                                             Clock.system(ZoneId.systemDefault()),
                                             Thread::sleep,
                                             new Random(),
-                                            stores))
+                                            stores,
+                                            Path.of("/etc/kumki/kumki.yml")))
                             .run(List.of(arguments));
         }
         out.flush();

@@ -8,6 +8,7 @@ import java.io.ByteArrayOutputStream;
 import java.io.PrintStream;
 import java.io.StringReader;
 import java.nio.charset.StandardCharsets;
+import java.nio.file.Path;
 import java.time.Clock;
 import java.time.Duration;
 import java.time.Instant;
@@ -16,6 +17,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Random;
+import java.util.Set;
 import java.util.TreeMap;
 
 /** Runs commands in this process, with a fake clock and typed answers. */
@@ -31,6 +33,7 @@ public final class CommandLineUnderTest {
     private final List<Duration> pauses = new ArrayList<>();
     private int allowedPauses = Integer.MAX_VALUE;
     private String typed = "";
+    private Path nodeFile = Path.of("/nonexistent/kumki.yml");
 
     public CommandLineUnderTest(StoreOpener stores) {
         this.stores = stores;
@@ -41,6 +44,13 @@ public final class CommandLineUnderTest {
 
     public CommandLineUnderTest env(String name, String value) {
         environment.put(name, value);
+        return this;
+    }
+
+    /** As on a node: no variables, and this file in the agent's place. */
+    public CommandLineUnderTest onNodeWith(Path file) {
+        environment.keySet().retainAll(Set.of("HOME"));
+        nodeFile = file;
         return this;
     }
 
@@ -78,7 +88,8 @@ public final class CommandLineUnderTest {
                                         Clock.fixed(NOW, ZoneOffset.UTC),
                                         this::pause,
                                         new Random(1),
-                                        stores))
+                                        stores,
+                                        nodeFile))
                         .run(List.of(arguments));
         Thread.interrupted(); // a fake Ctrl-C ends with its command
         return new Result(

@@ -1,7 +1,11 @@
 package io.kumki.ctl;
 
-import io.kumki.dcs.ClusterStore;
+import io.kumki.ctl.session.StoreOpener;
+import io.kumki.dcs.ClusterStore.ChangeListener;
 import io.kumki.dcs.LeaseRenewal;
+import io.kumki.dcs.OperatorStore;
+import io.kumki.dcs.OperatorStore.Scope;
+import io.kumki.dcs.OperatorStore.StoreHealth;
 import io.kumki.dcs.StoreUnavailableException;
 import io.kumki.dcs.WriteOutcome;
 import io.kumki.dcs.cluster.ClusterSettings.Timing;
@@ -9,25 +13,48 @@ import io.kumki.dcs.cluster.ClusterStatus;
 import io.kumki.dcs.cluster.ClusterView;
 import io.kumki.dcs.cluster.DynamicConfig;
 import io.kumki.dcs.cluster.FailoverRequest;
+import io.kumki.dcs.cluster.LeaderChanges;
 import io.kumki.dcs.cluster.Member;
 import io.kumki.dcs.cluster.MemberName;
 import io.kumki.dcs.cluster.SyncState;
 import io.kumki.dcs.cluster.TimelineHistory;
 import io.vertx.core.Future;
+import java.util.List;
 import java.util.Map;
 import java.util.OptionalLong;
 import java.util.SortedMap;
+import java.util.TreeMap;
 import java.util.function.Consumer;
 import java.util.function.UnaryOperator;
 
 /** One cluster's keys in memory; what a client may not write is refused loudly. */
-public final class FakeStore implements ClusterStore {
+public final class FakeStore implements OperatorStore {
 
     private ClusterView view = ClusterView.EMPTY;
     private UnaryOperator<ClusterView> beforeRead = UnaryOperator.identity();
     private Consumer<ClusterView> afterRead = _ -> {};
     private boolean silent;
     private boolean deleted;
+    private final SortedMap<Integer, ClusterView> workers = new TreeMap<>();
+    private LeaderChanges changes = LeaderChanges.NONE;
+    private StoreHealth health = new StoreHealth(3, List.of());
+
+    public void worker(int group, ClusterView other) {
+        workers.put(group, other);
+    }
+
+    public void health(StoreHealth other) {
+        health = other;
+    }
+
+    public void changed(LeaderChanges.Entry entry) {
+        changes = changes.with(entry);
+    }
+
+    /** This store for the cluster batman, and an empty one for other names. */
+    public StoreOpener asBatman() {
+        return (_, _, scope, _) -> scope.equals("batman") ? this : new FakeStore();
+    }
 
     public void set(ClusterView other) {
         view = other;
@@ -172,6 +199,45 @@ public final class FakeStore implements ClusterStore {
     @Override
     public void configure(Timing timing) {
         throw notForClients();
+    }
+
+    @Override
+    public Future<SortedMap<Integer, ClusterView>> readGroups() {
+        return read().map(coordinator -> {
+            SortedMap<Integer, ClusterView> all = new TreeMap<>(workers);
+            all.put(0, coordinator);
+            return all;
+        });
+    }
+
+    @Override
+    public Future<SortedMap<Integer, ClusterView>> readGroupMembers() {
+        throw notForClients();
+    }
+
+    @Override
+    public Future<LeaderChanges> readLeaderChanges() {
+        return Future.succeededFuture(changes);
+    }
+
+    @Override
+    public Future<WriteOutcome> putLeaderChanges(LeaderChanges other) {
+        throw notForClients();
+    }
+
+    @Override
+    public Future<WriteOutcome> putResignation(LeaderChanges.Resignation resignation) {
+        throw notForClients();
+    }
+
+    @Override
+    public Future<List<Scope>> readScopes() {
+        return Future.succeededFuture(List.of(new Scope("batman", !workers.isEmpty())));
+    }
+
+    @Override
+    public Future<StoreHealth> checkHealth() {
+        return Future.succeededFuture(health);
     }
 
     @Override

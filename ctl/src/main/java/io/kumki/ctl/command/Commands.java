@@ -15,6 +15,9 @@ public final class Commands {
         commands.put("list", ListCommand::new);
         commands.put("topology", TopologyCommand::new);
         commands.put("why", WhyCommand::new);
+        commands.put("doctor", DoctorCommand::new);
+        commands.put("rehearse", RehearseCommand::new);
+        commands.put("events", EventsCommand::new);
         commands.put("history", HistoryCommand::new);
         commands.put("switchover", SwitchoverCommand::new);
         commands.put("failover", FailoverCommand::new);
@@ -26,11 +29,14 @@ public final class Commands {
         commands.put("restart", RestartCommand::new);
         commands.put("reinit", ReinitCommand::new);
         commands.put("flush", FlushCommand::new);
+        commands.put("wait", WaitCommand::new);
+        commands.put("query", QueryCommand::new);
         commands.put("dsn", DsnCommand::new);
         commands.put("version", VersionCommand::new);
         commands.put("remove", RemoveCommand::new);
         commands.put("demote-cluster", DemoteClusterCommand::new);
         commands.put("promote-cluster", PromoteClusterCommand::new);
+        commands.put("citus", CitusCommand::new);
         return commands;
     }
 }

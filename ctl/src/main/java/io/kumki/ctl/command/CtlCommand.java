@@ -1,21 +1,25 @@
 package io.kumki.ctl.command;
 
 import io.kumki.ctl.console.Console;
+import io.kumki.ctl.console.CtlException;
 import io.kumki.ctl.members.MemberTable;
 import io.kumki.ctl.output.Timestamps;
 import io.kumki.ctl.rest.ApiAnswer;
 import io.kumki.ctl.session.ClusterAccess;
+import io.kumki.ctl.session.Groups;
 import io.kumki.ctl.session.Kumkictl;
 import io.kumki.ctl.session.Session;
 import io.kumki.dcs.cluster.ClusterSettings;
 import io.kumki.dcs.cluster.ClusterView;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
 import java.util.OptionalInt;
 import java.util.concurrent.Callable;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.ParameterException;
-import picocli.CommandLine.ParentCommand;
 import picocli.CommandLine.Spec;
 
 /** What all commands share; a command returns the exit code. */
@@ -24,8 +28,7 @@ abstract class CtlCommand implements Callable<Integer> {
 
     static final int DONE = 0;
     static final int FAILED = 1;
-
-    @ParentCommand private Kumkictl root;
+    static final String STANDARD_INPUT = "-";
 
     @Spec private CommandSpec spec;
 
@@ -34,7 +37,12 @@ abstract class CtlCommand implements Callable<Integer> {
     private boolean help;
 
     Session session() {
-        return root.session();
+        return ((Kumkictl) spec.root().userObject()).session();
+    }
+
+    /** An error in the command line: exit code 2. */
+    ParameterException wrongUsage(String message) {
+        return new ParameterException(spec.commandLine(), message);
     }
 
     Console console() {
@@ -53,9 +61,7 @@ abstract class CtlCommand implements Callable<Integer> {
         return session()
                 .config()
                 .scope()
-                .orElseThrow(() ->
-                        new ParameterException(
-                                spec.commandLine(), "Missing argument 'CLUSTER_NAME'."));
+                .orElseThrow(() -> wrongUsage("Missing argument 'CLUSTER_NAME'."));
     }
 
     ClusterAccess open(String name, OptionalInt ofGroup) {
@@ -63,7 +69,26 @@ abstract class CtlCommand implements Callable<Integer> {
     }
 
     void printMembers(ClusterAccess cluster, ClusterView view) {
-        print(MemberTable.pretty(cluster, view));
+        printMembers(cluster, Groups.of(cluster.group().orElse(0), view));
+    }
+
+    void printMembers(ClusterAccess cluster, Groups groups) {
+        print(MemberTable.pretty(cluster, groups));
+    }
+
+    /** Reads a cluster that must exist. */
+    static Groups existing(ClusterAccess cluster) {
+        Groups groups = cluster.readGroups();
+        if (!groups.exists()) {
+            throw new CtlException(
+                    "etcd has no cluster "
+                            + cluster.name()
+                            + (cluster.group().isPresent()
+                                    ? " with a group " + cluster.group().getAsInt()
+                                    : "")
+                            + ". kumkictl list --all shows the clusters that it has");
+        }
+        return groups;
     }
 
     /** Now, with five digits of fraction: the start of result lines. */
@@ -72,11 +97,27 @@ abstract class CtlCommand implements Callable<Integer> {
     }
 
     static ClusterSettings settings(ClusterView view) {
-        return view.config().map(ClusterSettings::of).orElse(ClusterSettings.DEFAULT);
+        return Groups.settings(view);
     }
 
     /** The result line of a request that a member refused. */
     static String failed(String what, ApiAnswer answer) {
         return "Failed: %s, status code=%d, (%s)".formatted(what, answer.status(), answer.body());
+    }
+
+    /** The content of the file that an option names. */
+    String readFile(String option, String file) {
+        if (file.equals(STANDARD_INPUT)) {
+            return console().readAll();
+        }
+        try {
+            return Files.readString(Path.of(file));
+        } catch (IOException e) {
+            throw new ParameterException(
+                    spec.commandLine(),
+                    "Invalid value for '%s': '%s': cannot be read (%s)"
+                            .formatted(option, file, e.getClass().getSimpleName()),
+                    e);
+        }
     }
 }

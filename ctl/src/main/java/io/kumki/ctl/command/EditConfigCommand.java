@@ -12,12 +12,10 @@ import io.kumki.dcs.WriteOutcome;
 import io.kumki.dcs.cluster.ClusterSettings;
 import io.kumki.dcs.cluster.ClusterView;
 import io.kumki.dcs.cluster.DynamicConfig;
+import io.kumki.dcs.cluster.DynamicKeys;
 import io.kumki.dcs.cluster.SettingsCheck;
 import io.kumki.dcs.cluster.StandbySection;
 import io.kumki.dcs.json.ConfigSize;
-import java.io.IOException;
-import java.nio.file.Files;
-import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -27,20 +25,12 @@ import java.util.Optional;
 import java.util.OptionalLong;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
-import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;
-import picocli.CommandLine.ParameterException;
 import picocli.CommandLine.Parameters;
-import picocli.CommandLine.Spec;
 
 /** Changes the dynamic configuration, after showing what changes. */
 @Command(name = "edit-config", description = "Change the dynamic configuration.")
-@SuppressWarnings("NullAway.Init") // picocli sets the fields
 final class EditConfigCommand extends ClusterCommand {
-
-    private static final String STANDARD_INPUT = "-";
-
-    @Spec private CommandSpec spec;
 
     @Parameters(arity = "0..1", paramLabel = "CLUSTER_NAME")
     private @Nullable String name;
@@ -110,6 +100,10 @@ final class EditConfigCommand extends ClusterCommand {
         // Before the question, so that it can be answered no; written all the same where somebody
         // insists, as upstream does.
         SettingsCheck.findings(changed)
+                .forEach(finding -> console().printError("Warning: " + finding));
+        List<String> unknownBefore = DynamicKeys.unknown(config.values());
+        DynamicKeys.unknown(changed).stream()
+                .filter(finding -> !unknownBefore.contains(finding))
                 .forEach(finding -> console().printError("Warning: " + finding));
         refuseMistakenRemote(config.values(), changed);
         boolean inputUsedUp = STANDARD_INPUT.equals(apply) || STANDARD_INPUT.equals(replace);
@@ -218,11 +212,13 @@ final class EditConfigCommand extends ClusterCommand {
         }
         Map<String, @Nullable Object> after = ConfigTree.merge(before, Map.of());
         if (replace != null) {
-            after = YamlText.parseMapping(read("--replace", replace), replace);
+            after = YamlText.parseMapping(readFile("--replace", replace), replace);
             after.values().removeIf(Objects::isNull);
         }
         if (apply != null) {
-            after = ConfigTree.merge(after, YamlText.parseMapping(read("--apply", apply), apply));
+            after =
+                    ConfigTree.merge(
+                            after, YamlText.parseMapping(readFile("--apply", apply), apply));
         }
         List<String> settings = new ArrayList<>(set);
         parameters.forEach(parameter -> settings.add("postgresql.parameters." + parameter));
@@ -239,20 +235,5 @@ final class EditConfigCommand extends ClusterCommand {
                             YamlText.parse(value, "the value of " + setting));
         }
         return after;
-    }
-
-    private String read(String option, String file) {
-        if (file.equals(STANDARD_INPUT)) {
-            return console().readAll();
-        }
-        try {
-            return Files.readString(Path.of(file));
-        } catch (IOException e) {
-            throw new ParameterException(
-                    spec.commandLine(),
-                    "Invalid value for '%s': '%s': cannot be read (%s)"
-                            .formatted(option, file, e.getClass().getSimpleName()),
-                    e);
-        }
     }
 }

@@ -15,30 +15,20 @@ import java.util.OptionalLong;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 import picocli.CommandLine.Command;
-import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;
-import picocli.CommandLine.ParameterException;
 import picocli.CommandLine.Parameters;
-import picocli.CommandLine.Spec;
 
 /** Discards what was scheduled: restarts, or the switchover. */
 @Command(name = "flush", description = "Discard scheduled restarts, or the scheduled switchover.")
-@SuppressWarnings("NullAway.Init") // picocli sets the fields
 final class FlushCommand extends ClusterCommand {
 
     private static final Logger LOG = LoggerFactory.getLogger(FlushCommand.class);
 
-    @Spec private CommandSpec spec;
-
-    @Parameters(index = "0", paramLabel = "CLUSTER_NAME")
-    private String name = "";
-
     @Parameters(
-            index = "1..*",
             arity = "1..*",
-            paramLabel = "[MEMBER_NAMES] restart|switchover",
+            paramLabel = "[CLUSTER_NAME] [MEMBER_NAMES...] restart|switchover",
             hideParamSyntax = true,
-            description = "what to discard stands last")
+            description = "the last word says what to discard")
     private List<String> arguments = List.of();
 
     @Option(
@@ -52,24 +42,24 @@ final class FlushCommand extends ClusterCommand {
 
     @Override
     public Integer call() {
-        String target = arguments.getLast();
-        List<String> members = arguments.subList(0, arguments.size() - 1);
-        return switch (target) {
-            case "restart" -> flushRestarts(members);
-            case "switchover" -> flushSwitchover();
+        String what = arguments.getLast();
+        List<String> words = arguments.subList(0, arguments.size() - 1);
+        return switch (what) {
+            case "restart" -> flushRestarts(target(words));
+            case "switchover" -> flushSwitchover(target(words).cluster());
             default ->
-                    throw new ParameterException(
-                            spec.commandLine(),
+                    throw wrongUsage(
                             "Invalid value for '[restart|switchover]': '"
-                                    + target
+                                    + what
                                     + "' is not one of 'restart', 'switchover'.");
         };
     }
 
-    private int flushRestarts(List<String> members) {
-        try (ClusterAccess cluster = open(name, chosenGroup())) {
-            ClusterView view = cluster.read();
-            List<Member> chosen = new Selection(role, members).choose(this, cluster, view);
+    private int flushRestarts(Target target) {
+        try (ClusterAccess cluster = open(target.cluster(), chosenGroup())) {
+            List<Member> chosen =
+                    new Selection(role, target.members())
+                            .choose(this, cluster, cluster.readGroups());
             if (!force) {
                 Selection.confirm(this, "flush", chosen);
             }
@@ -109,12 +99,17 @@ final class FlushCommand extends ClusterCommand {
         return answer.status() == 200 ? "Success: " + what : failed(what, answer);
     }
 
-    private int flushSwitchover() {
+    private int flushSwitchover(String name) {
         try (ClusterAccess cluster = open(name, chosenGroup())) {
             ClusterView view = cluster.read();
             FailoverRequest request = view.failover();
             if (!request.present() || request.scheduledAt().isEmpty()) {
                 print("No pending scheduled switchover");
+                if (cluster.allGroups()) {
+                    console()
+                            .printError(
+                                    "Note: that is about the coordinator. Name a worker with --group");
+                }
                 return DONE;
             }
             for (Member member : RoleFilter.leaderFirst(view)) {

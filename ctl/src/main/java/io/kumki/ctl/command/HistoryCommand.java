@@ -1,10 +1,12 @@
 package io.kumki.ctl.command;
 
+import io.kumki.ctl.explain.LeaderHistory;
 import io.kumki.ctl.output.Column;
 import io.kumki.ctl.output.OutputFormat;
 import io.kumki.ctl.output.OutputFormat.Missing;
 import io.kumki.ctl.output.Table;
 import io.kumki.ctl.session.ClusterAccess;
+import io.kumki.dcs.cluster.LeaderChanges;
 import io.kumki.dcs.cluster.TimelineHistory;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
@@ -36,18 +38,27 @@ final class HistoryCommand extends ClusterCommand {
     @Override
     public Integer call() {
         try (ClusterAccess cluster = open(clusterName(name), ownGroup())) {
+            LeaderHistory history =
+                    new LeaderHistory(
+                            cluster.read().history(),
+                            cluster.await(cluster.store().readLeaderChanges()),
+                            session().clock());
             List<List<Object>> rows =
-                    cluster.read().history().entries().stream().map(HistoryCommand::row).toList();
+                    history.timelines().entries().stream()
+                            .map(entry -> row(entry, history))
+                            .toList();
             print(format.format("", new Table(COLUMNS, rows), Missing.KEEP));
         }
         return DONE;
     }
 
-    private static List<Object> row(TimelineHistory.Entry entry) {
+    private static List<Object> row(TimelineHistory.Entry entry, LeaderHistory history) {
         return List.of(
                 entry.timeline(),
                 entry.switchLsn().bytes(),
-                entry.reason(),
+                history.recordOf(entry)
+                        .map(LeaderChanges.Entry::explanation)
+                        .orElse(entry.reason()),
                 entry.time().orElse(""),
                 entry.newLeader().orElse(""));
     }

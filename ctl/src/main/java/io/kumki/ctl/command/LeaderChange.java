@@ -1,11 +1,13 @@
 package io.kumki.ctl.command;
 
 import io.kumki.ctl.console.CtlException;
+import io.kumki.ctl.console.Progress;
 import io.kumki.ctl.output.Timestamps;
 import io.kumki.ctl.rest.ApiAnswer;
 import io.kumki.ctl.rest.ApiUnreachableException;
 import io.kumki.ctl.rest.MemberApi;
 import io.kumki.ctl.session.ClusterAccess;
+import io.kumki.ctl.session.Groups;
 import io.kumki.dcs.WriteOutcome;
 import io.kumki.dcs.cluster.ClusterSettings.SynchronousMode;
 import io.kumki.dcs.cluster.ClusterView;
@@ -85,11 +87,11 @@ abstract class LeaderChange extends ClusterCommand {
     public Integer call() {
         String clusterName = clusterName(name);
         try (ClusterAccess cluster = open(clusterName, chosenGroup())) {
-            ClusterView view = cluster.read();
+            Groups groups = cluster.readGroups();
             print("Current cluster topology");
-            printMembers(cluster, view);
+            printMembers(cluster, groups);
             if (!groupMissing()) {
-                return change(cluster, view);
+                return change(cluster, groups.view(cluster.group().orElse(0)));
             }
         }
         try (ClusterAccess cluster = open(clusterName, requiredGroup(!force))) {
@@ -109,7 +111,7 @@ abstract class LeaderChange extends ClusterCommand {
                 view.leaderMember()
                         .or(() -> chosen.flatMap(view::member))
                         .orElseThrow(() -> new CtlException("This cluster has no leader"));
-        try {
+        try (Progress _ = console().progress("Waiting for the " + action())) {
             report(cluster, send(target, wish));
         } catch (ApiUnreachableException e) {
             LOG.warn("{}", e.getMessage());

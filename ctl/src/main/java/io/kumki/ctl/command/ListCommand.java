@@ -5,6 +5,9 @@ import io.kumki.ctl.members.MemberTable.Style;
 import io.kumki.ctl.output.OutputFormat;
 import io.kumki.ctl.output.Timestamps;
 import io.kumki.ctl.session.ClusterAccess;
+import io.kumki.dcs.OperatorStore;
+import java.util.List;
+import java.util.OptionalInt;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
@@ -31,18 +34,43 @@ final class ListCommand extends ClusterCommand {
             description = "${COMPLETION-CANDIDATES}")
     private OutputFormat format = OutputFormat.pretty;
 
+    @Option(
+            names = {"-a", "--all"},
+            description = "list all clusters in the namespace")
+    private boolean all;
+
     @Override
     public Integer call() {
-        clusters.forEachRound(session(), () -> clusters.names(session()).forEach(this::list));
+        if (all && (clusters.anyNamed() || chosenGroup().isPresent())) {
+            throw wrongUsage("--all can't be combined with a cluster name or --group");
+        }
+        clusters.forEachRound(
+                session(),
+                all
+                        ? this::listAll
+                        : () ->
+                                clusters.names(session())
+                                        .forEach(name -> list(open(name, chosenGroup()))));
         return DONE;
     }
 
-    private void list(String name) {
-        if (timestamp) {
-            print(Timestamps.seconds(session().clock()));
+    private void listAll() {
+        List<OperatorStore.Scope> scopes;
+        try (ClusterAccess any = open("*", OptionalInt.empty())) {
+            scopes = any.await(any.store().readScopes());
         }
-        try (ClusterAccess cluster = open(name, chosenGroup())) {
-            print(MemberTable.format(cluster, cluster.read(), Style.of(format), extended));
+        if (scopes.isEmpty()) {
+            console().printError("No clusters in the namespace " + session().config().namespace());
+        }
+        scopes.forEach(scope -> list(session().open(scope)));
+    }
+
+    private void list(ClusterAccess cluster) {
+        try (cluster) {
+            if (timestamp) {
+                print(Timestamps.seconds(session().clock()));
+            }
+            print(MemberTable.format(cluster, cluster.readGroups(), Style.of(format), extended));
         }
     }
 }

@@ -1,20 +1,20 @@
 package io.kumki.ctl.command;
 
-import com.fasterxml.jackson.core.JsonProcessingException;
-import com.fasterxml.jackson.databind.JsonNode;
-import com.fasterxml.jackson.databind.ObjectMapper;
 import io.kumki.ctl.console.CtlException;
+import io.kumki.ctl.console.Progress;
+import io.kumki.ctl.members.Report;
 import io.kumki.ctl.members.RoleFilter;
 import io.kumki.ctl.rest.ApiAnswer;
 import io.kumki.ctl.rest.ApiUnreachableException;
 import io.kumki.ctl.rest.MemberApi;
 import io.kumki.ctl.session.ClusterAccess;
-import io.kumki.dcs.cluster.ClusterView;
+import io.kumki.ctl.session.Groups;
 import io.kumki.dcs.cluster.Member;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.stream.Collectors;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 import picocli.CommandLine.Command;
@@ -31,11 +31,12 @@ final class ReinitCommand extends ClusterCommand {
     private static final String AT_WORK = "creating replica";
     private static final String OTHER_OPERATION = " already in progress";
 
-    @Parameters(index = "0", paramLabel = "CLUSTER_NAME")
-    private String name = "";
-
-    @Parameters(index = "1..*", arity = "0..*", paramLabel = "MEMBER_NAMES")
-    private List<String> members = List.of();
+    @Parameters(
+            arity = "0..*",
+            paramLabel = "[CLUSTER_NAME] [MEMBER_NAMES...]",
+            hideParamSyntax = true,
+            description = "the cluster (default: the configured one) and its standbys to rebuild")
+    private List<String> words = List.of();
 
     @Option(names = "--force", description = "don't ask; end another operation that runs there")
     private boolean force;
@@ -48,9 +49,10 @@ final class ReinitCommand extends ClusterCommand {
 
     @Override
     public Integer call() {
-        try (ClusterAccess cluster = open(name, chosenGroup())) {
-            ClusterView view = cluster.read();
-            List<Member> chosen = choose(cluster, view);
+        Target target = target(words);
+        try (ClusterAccess cluster = open(target.cluster(), chosenGroup())) {
+            Groups groups = cluster.readGroups();
+            List<Member> chosen = choose(cluster, groups, target.members());
             if (!force && !chosen.isEmpty()) {
                 Selection.confirm(this, "reinitialize", chosen);
             }
@@ -71,7 +73,9 @@ final class ReinitCommand extends ClusterCommand {
                 }
             }
             if (wait) {
-                awaitEnd(started);
+                try (Progress progress = console().progress("Waiting")) {
+                    awaitEnd(started, progress);
+                }
             }
             return exitCode;
         }
@@ -80,10 +84,10 @@ final class ReinitCommand extends ClusterCommand {
     /**
      * Never all of them by default: whoever names nobody is asked, and with force nothing is done.
      */
-    private List<Member> choose(ClusterAccess cluster, ClusterView view) {
+    private List<Member> choose(ClusterAccess cluster, Groups groups, List<String> members) {
         List<Member> standbys =
                 new Selection(RoleFilter.replica, members)
-                        .choose(this, cluster, view, RoleFilter.replica.toString());
+                        .choose(this, cluster, groups, RoleFilter.replica.toString());
         if (!members.isEmpty()) {
             return standbys;
         }
@@ -131,7 +135,7 @@ final class ReinitCommand extends ClusterCommand {
         return answer.status() < 400;
     }
 
-    private void awaitEnd(List<Member> started) {
+    private void awaitEnd(List<Member> started, Progress progress) {
         List<Member> waiting = new ArrayList<>(started);
         int announced = 0;
         while (!waiting.isEmpty()) {
@@ -140,26 +144,18 @@ final class ReinitCommand extends ClusterCommand {
                 announced = waiting.size();
             }
             session().sleep(BETWEEN_LOOKS);
-            for (Member member : List.copyOf(waiting)) {
-                if (done(member)) {
-                    print("Reinitialize is completed on: " + member.name());
-                    waiting.remove(member);
+            List<Report> reports = Report.of(session(), waiting);
+            progress.update(
+                    reports.stream()
+                            .map(report -> report.name() + ": " + report.activity())
+                            .collect(Collectors.joining("; ")));
+            for (Report report : reports) {
+                report.failure().ifPresent(failure -> LOG.warn("{}", failure));
+                if (report.failure().isEmpty() && !report.state().equals(AT_WORK)) {
+                    print("Reinitialize is completed on: " + report.name());
+                    waiting.remove(report.member());
                 }
             }
-        }
-    }
-
-    private boolean done(Member member) {
-        try {
-            ApiAnswer answer = session().api().get(member, "patroni");
-            JsonNode status = new ObjectMapper().readTree(answer.body());
-            return status.has("state") && !status.get("state").asText().equals(AT_WORK);
-        } catch (ApiUnreachableException e) {
-            LOG.warn("{}", e.getMessage());
-            return false;
-        } catch (JsonProcessingException e) {
-            LOG.warn("{} answered GET /patroni with something else than JSON", member.name());
-            return false;
         }
     }
 }

@@ -5,6 +5,7 @@ import io.kumki.ctl.rest.ApiAnswer;
 import io.kumki.ctl.rest.ApiUnreachableException;
 import io.kumki.ctl.rest.MemberApi;
 import io.kumki.ctl.session.ClusterAccess;
+import io.kumki.ctl.session.Groups;
 import io.kumki.dcs.cluster.ClusterView;
 import io.kumki.dcs.cluster.Member;
 import java.util.List;
@@ -16,11 +17,12 @@ import picocli.CommandLine.Parameters;
 @Command(name = "reload", description = "Make members read their configuration again.")
 final class ReloadCommand extends ClusterCommand {
 
-    @Parameters(index = "0", paramLabel = "CLUSTER_NAME")
-    private String name = "";
-
-    @Parameters(index = "1..*", arity = "0..*", paramLabel = "MEMBER_NAMES")
-    private List<String> members = List.of();
+    @Parameters(
+            arity = "0..*",
+            paramLabel = "[CLUSTER_NAME] [MEMBER_NAMES...]",
+            hideParamSyntax = true,
+            description = "default: all members of the configured cluster")
+    private List<String> words = List.of();
 
     @Option(
             names = {"-r", "--role"},
@@ -33,15 +35,17 @@ final class ReloadCommand extends ClusterCommand {
 
     @Override
     public Integer call() {
-        try (ClusterAccess cluster = open(name, chosenGroup())) {
-            ClusterView view = cluster.read();
-            List<Member> chosen = new Selection(role, members).choose(this, cluster, view);
+        Target target = target(words);
+        try (ClusterAccess cluster = open(target.cluster(), chosenGroup())) {
+            Groups groups = cluster.readGroups();
+            List<Member> chosen =
+                    new Selection(role, target.members()).choose(this, cluster, groups);
             if (!force) {
                 Selection.confirm(this, "reload", chosen);
             }
             int exitCode = DONE;
             for (Member member : chosen) {
-                exitCode = Math.max(exitCode, reload(member, view));
+                exitCode = Math.max(exitCode, reload(member, groups.viewOf(member)));
             }
             return exitCode;
         }

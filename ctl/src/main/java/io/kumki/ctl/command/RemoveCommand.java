@@ -6,6 +6,7 @@ import io.kumki.ctl.members.MemberTable;
 import io.kumki.ctl.members.MemberTable.Style;
 import io.kumki.ctl.output.OutputFormat;
 import io.kumki.ctl.session.ClusterAccess;
+import io.kumki.ctl.session.Groups;
 import io.kumki.dcs.WriteOutcome;
 import io.kumki.dcs.cluster.ClusterView;
 import io.kumki.dcs.cluster.MemberName;
@@ -34,7 +35,12 @@ final class RemoveCommand extends ClusterCommand {
         }
         try (ClusterAccess cluster = open(name, chosenGroup())) {
             ClusterView view = cluster.read();
-            print(MemberTable.format(cluster, view, Style.of(format), false));
+            print(
+                    MemberTable.format(
+                            cluster,
+                            Groups.of(cluster.group().orElse(0), view),
+                            Style.of(format),
+                            false));
             confirm(view);
             WriteOutcome outcome = cluster.write(cluster.store().deleteCluster());
             if (outcome instanceof WriteOutcome.Rejected(String reason)) {

@@ -1,12 +1,14 @@
 package io.kumki.ctl.command;
 
 import io.kumki.ctl.console.CtlException;
+import io.kumki.ctl.console.Progress;
 import io.kumki.ctl.members.RoleFilter;
 import io.kumki.ctl.output.Timestamps;
 import io.kumki.ctl.rest.ApiAnswer;
 import io.kumki.ctl.rest.ApiUnreachableException;
 import io.kumki.ctl.rest.MemberApi;
 import io.kumki.ctl.session.ClusterAccess;
+import io.kumki.ctl.session.Groups;
 import io.kumki.dcs.cluster.ClusterView;
 import io.kumki.dcs.cluster.Member;
 import java.time.OffsetDateTime;
@@ -23,11 +25,12 @@ import picocli.CommandLine.Parameters;
 @Command(name = "restart", description = "Restart members' PostgreSQL servers.")
 final class RestartCommand extends ClusterCommand {
 
-    @Parameters(index = "0", paramLabel = "CLUSTER_NAME")
-    private String name = "";
-
-    @Parameters(index = "1..*", arity = "0..*", paramLabel = "MEMBER_NAMES")
-    private List<String> members = List.of();
+    @Parameters(
+            arity = "0..*",
+            paramLabel = "[CLUSTER_NAME] [MEMBER_NAMES...]",
+            hideParamSyntax = true,
+            description = "default: all members of the configured cluster")
+    private List<String> words = List.of();
 
     @Option(
             names = {"-r", "--role"},
@@ -62,9 +65,11 @@ final class RestartCommand extends ClusterCommand {
 
     @Override
     public Integer call() {
-        try (ClusterAccess cluster = open(name, chosenGroup())) {
-            ClusterView view = cluster.read();
-            List<Member> chosen = new Selection(role, members).choose(this, cluster, view);
+        Target target = target(words);
+        try (ClusterAccess cluster = open(target.cluster(), chosenGroup())) {
+            Groups groups = cluster.readGroups();
+            List<Member> chosen =
+                    new Selection(role, target.members()).choose(this, cluster, groups);
             Optional<OffsetDateTime> time =
                     ScheduledTime.ask(session(), scheduled, "restart", force);
             if (pending && time.isEmpty()) {
@@ -81,7 +86,7 @@ final class RestartCommand extends ClusterCommand {
                                         session().surroundings().random().nextInt(chosen.size())));
             }
             confirm(chosen, time);
-            Map<String, Object> body = body(view, time);
+            Map<String, Object> body = body(chosen.stream().map(groups::viewOf).toList(), time);
             int exitCode = DONE;
             for (Member member : chosen) {
                 exitCode = Math.max(exitCode, restart(member, body, time.isPresent()));
@@ -118,7 +123,7 @@ final class RestartCommand extends ClusterCommand {
         }
     }
 
-    private Map<String, Object> body(ClusterView view, Optional<OffsetDateTime> time) {
+    private Map<String, Object> body(List<ClusterView> views, Optional<OffsetDateTime> time) {
         Map<String, Object> body = new LinkedHashMap<>();
         if (pending) {
             body.put("restart_pending", true);
@@ -137,7 +142,7 @@ final class RestartCommand extends ClusterCommand {
             body.put("postgres_version", below);
         }
         if (time.isPresent()) {
-            if (settings(view).pause()) {
+            if (views.stream().anyMatch(view -> settings(view).pause())) {
                 throw ScheduledTime.pausedError("restart");
             }
             body.put("schedule", Timestamps.iso(time.get()));
@@ -160,7 +165,7 @@ final class RestartCommand extends ClusterCommand {
 
     private int restart(Member member, Map<String, Object> body, boolean later) {
         MemberApi api = session().api();
-        try {
+        try (Progress _ = console().progress("Restarting " + member.name())) {
             if (force && later && member.status().scheduledRestart().isPresent()) {
                 ApiAnswer deleted = api.send(member, "DELETE", "restart", null, MemberApi.QUICK);
                 print(FlushCommand.deleted(member, deleted));

@@ -40,10 +40,11 @@ final class ScheduledTime {
                             ? "now"
                             : session.console()
                                     .prompt(
-                                            "When should the %s take place (e.g. %s ) "
+                                            "When should the %s take place (e.g. %s%s) "
                                                     .formatted(
                                                             action,
-                                                            Timestamps.nextHour(session.clock())),
+                                                            Timestamps.nextHour(session.clock()),
+                                                            action.equals("switchover") ? " " : ""),
                                             "now");
         }
         if (text.equals("now") || text.isEmpty()) {

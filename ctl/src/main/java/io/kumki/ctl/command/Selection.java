@@ -3,7 +3,7 @@ package io.kumki.ctl.command;
 import io.kumki.ctl.console.CtlException;
 import io.kumki.ctl.members.RoleFilter;
 import io.kumki.ctl.session.ClusterAccess;
-import io.kumki.dcs.cluster.ClusterView;
+import io.kumki.ctl.session.Groups;
 import io.kumki.dcs.cluster.Member;
 import java.util.List;
 import java.util.stream.Collectors;
@@ -22,20 +22,20 @@ record Selection(RoleFilter role, List<String> names) {
      *
      * @throws CtlException if there are none
      */
-    List<Member> choose(ClusterCommand command, ClusterAccess cluster, ClusterView view) {
-        return choose(command, cluster, view, "'" + role + "'");
+    List<Member> choose(ClusterCommand command, ClusterAccess cluster, Groups groups) {
+        return choose(command, cluster, groups, "'" + role + "'");
     }
 
     /**
      * @param shownRole the role as an error names it
      */
     List<Member> choose(
-            ClusterCommand command, ClusterAccess cluster, ClusterView view, String shownRole) {
-        List<Member> members = role.members(view);
+            ClusterCommand command, ClusterAccess cluster, Groups groups, String shownRole) {
+        List<Member> members = role.members(groups);
         if (members.isEmpty() && names.isEmpty()) {
             throw new CtlException(cluster.name() + " cluster doesn't have any members");
         }
-        command.printMembers(cluster, view);
+        command.printMembers(cluster, groups);
         if (names.isEmpty()) {
             return members;
         }

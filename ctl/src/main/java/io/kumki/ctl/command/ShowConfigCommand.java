@@ -1,8 +1,6 @@
 package io.kumki.ctl.command;
 
-import com.fasterxml.jackson.core.JsonProcessingException;
 import com.fasterxml.jackson.databind.JsonNode;
-import com.fasterxml.jackson.databind.ObjectMapper;
 import io.kumki.ctl.output.YamlText;
 import io.kumki.ctl.rest.ApiUnreachableException;
 import io.kumki.ctl.rest.MemberApi;
@@ -27,8 +25,6 @@ final class ShowConfigCommand extends ClusterCommand {
 
     /** The configuration is what was asked for: a member that hangs must not hold it up. */
     private static final Duration PATIENCE = Duration.ofSeconds(3);
-
-    private static final ObjectMapper JSON = new ObjectMapper();
 
     @Parameters(arity = "0..1", paramLabel = "CLUSTER_NAME")
     private @Nullable String name;
@@ -72,14 +68,11 @@ final class ShowConfigCommand extends ClusterCommand {
 
     private static List<String> problems(MemberApi api, Member member)
             throws ApiUnreachableException {
-        List<String> problems = new ArrayList<>();
-        try {
-            JsonNode status =
-                    JSON.readTree(api.send(member, "GET", "patroni", null, PATIENCE).body());
-            status.path("parameter_problems").forEach(problem -> problems.add(problem.asText()));
-        } catch (JsonProcessingException e) {
-            throw new ApiUnreachableException("GET /patroni was answered with no JSON", e);
-        }
-        return problems;
+        return api.send(member, "GET", "patroni", null, PATIENCE)
+                .json()
+                .path("parameter_problems")
+                .valueStream()
+                .map(JsonNode::asText)
+                .toList();
     }
 }

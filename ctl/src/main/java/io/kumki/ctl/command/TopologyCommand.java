@@ -20,7 +20,7 @@ final class TopologyCommand extends ClusterCommand {
 
     private void show(String name) {
         try (ClusterAccess cluster = open(name, chosenGroup())) {
-            print(MemberTable.format(cluster, cluster.read(), Style.TOPOLOGY, false));
+            print(MemberTable.format(cluster, cluster.readGroups(), Style.TOPOLOGY, false));
         }
     }
 }

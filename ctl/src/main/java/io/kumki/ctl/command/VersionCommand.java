@@ -1,15 +1,13 @@
 package io.kumki.ctl.command;
 
-import com.fasterxml.jackson.core.JsonProcessingException;
 import com.fasterxml.jackson.databind.JsonNode;
-import com.fasterxml.jackson.databind.ObjectMapper;
 import io.kumki.ctl.rest.ApiUnreachableException;
 import io.kumki.ctl.session.ClusterAccess;
 import io.kumki.dcs.cluster.Member;
 import java.util.List;
 import java.util.Optional;
-import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
+import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
 /**
@@ -22,11 +20,17 @@ final class VersionCommand extends ClusterCommand {
     /** The release whose commands, keys and formats these are. */
     static final String CONTRACT_VERSION = "4.1.4";
 
-    @Parameters(index = "0", arity = "0..1", paramLabel = "CLUSTER_NAME")
-    private @Nullable String name;
+    @Parameters(
+            arity = "0..*",
+            paramLabel = "[CLUSTER_NAME] [MEMBER_NAMES...]",
+            hideParamSyntax = true,
+            description = "also show the versions of these members")
+    private List<String> words = List.of();
 
-    @Parameters(index = "1..*", arity = "0..*", paramLabel = "MEMBER_NAMES")
-    private List<String> members = List.of();
+    @Option(
+            names = {"-a", "--all"},
+            description = "also show all members of the configured cluster")
+    private boolean all;
 
     @Override
     public Integer call() {
@@ -35,12 +39,14 @@ final class VersionCommand extends ClusterCommand {
                 "kumkictl version "
                         + Optional.ofNullable(getClass().getPackage().getImplementationVersion())
                                 .orElse("(not packaged)"));
-        if (name == null) {
+        if (words.isEmpty() && !all) {
             return DONE;
         }
         print("");
-        try (ClusterAccess cluster = open(name, chosenGroup())) {
-            cluster.read().members().values().stream()
+        Target target = target(words);
+        List<String> members = target.members();
+        try (ClusterAccess cluster = open(target.cluster(), chosenGroup())) {
+            cluster.readGroups().members().stream()
                     .filter(m -> members.isEmpty() || members.contains(m.name().value()))
                     .filter(m -> m.addresses().apiUrl().isPresent())
                     .forEach(this::printVersion);
@@ -50,7 +56,7 @@ final class VersionCommand extends ClusterCommand {
 
     private void printVersion(Member member) {
         try {
-            JsonNode status = new ObjectMapper().readTree(session().api().get(member, "").body());
+            JsonNode status = session().api().get(member, "").json();
             String line =
                     member.name()
                             + ": Patroni "
@@ -58,11 +64,14 @@ final class VersionCommand extends ClusterCommand {
             if (status.path("server_version").isInt()) {
                 line += " PostgreSQL " + serverVersion(status.get("server_version").asInt());
             }
+            // scripts match the start of the line, which names the Patroni release whose formats it
+            // has
+            if (status.has("kumki")) {
+                line += " (runs Kumki " + status.path("kumki").path("version").asText() + ")";
+            }
             print(line);
         } catch (ApiUnreachableException e) {
             print(member.name() + ": failed to get version: " + e.getMessage());
-        } catch (JsonProcessingException e) {
-            print(member.name() + ": failed to get version: the answer is no JSON");
         }
     }
 

@@ -1,12 +1,10 @@
 package io.kumki.ctl.command;
 
 import io.kumki.ctl.session.Session;
-import java.time.Duration;
 import java.util.List;
-import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
-import picocli.CommandLine.Option;
+import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Parameters;
 
 /** Names of clusters, shown once or again and again until Ctrl-C. */
@@ -14,22 +12,17 @@ final class WatchedClusters {
 
     private static final Logger LOG = LoggerFactory.getLogger(WatchedClusters.class);
 
-    private static final double DEFAULT_SECONDS = 2;
-
     @Parameters(
             arity = "0..*",
             paramLabel = "CLUSTER_NAMES",
             description = "default: the scope of the configuration")
     private List<String> given = List.of();
 
-    @Option(names = "-W", description = "repeat every 2 seconds")
-    private boolean repeat;
+    @Mixin private final Repeat repeat = new Repeat();
 
-    @Option(
-            names = {"-w", "--watch"},
-            paramLabel = "SECONDS",
-            description = "repeat every so many seconds")
-    private @Nullable Double seconds;
+    boolean anyNamed() {
+        return !given.isEmpty();
+    }
 
     /** The clusters meant; none, with a warning, if nothing says which. */
     List<String> names(Session session) {
@@ -44,15 +37,13 @@ final class WatchedClusters {
     }
 
     void forEachRound(Session session, Runnable round) {
-        if (!repeat && seconds == null) {
-            round.run();
-            return;
-        }
-        double wait = seconds == null ? DEFAULT_SECONDS : Math.max(0, seconds);
-        while (true) {
-            session.console().clear();
-            round.run();
-            session.sleep(Duration.ofMillis(Math.round(wait * 1000)));
-        }
+        repeat.run(
+                session,
+                () -> {
+                    if (repeat.wanted()) {
+                        session.console().clear();
+                    }
+                    round.run();
+                });
     }
 }

@@ -1,66 +1,67 @@
 package io.kumki.ctl.command;
 
-import com.fasterxml.jackson.core.JsonProcessingException;
-import com.fasterxml.jackson.databind.JsonNode;
-import com.fasterxml.jackson.databind.ObjectMapper;
 import io.kumki.ctl.console.CtlException;
+import io.kumki.ctl.explain.Decisions;
+import io.kumki.ctl.explain.LeaderHistory;
 import io.kumki.ctl.output.Column;
 import io.kumki.ctl.output.OutputFormat;
 import io.kumki.ctl.output.OutputFormat.Missing;
 import io.kumki.ctl.output.Table;
-import io.kumki.ctl.rest.ApiAnswer;
-import io.kumki.ctl.rest.ApiUnreachableException;
+import io.kumki.ctl.output.Timestamps;
 import io.kumki.ctl.session.ClusterAccess;
+import io.kumki.ctl.session.Groups;
+import io.kumki.dcs.cluster.ClusterView;
+import io.kumki.dcs.cluster.LeaderChanges;
 import io.kumki.dcs.cluster.Member;
+import io.kumki.dcs.cluster.MemberName;
 import java.time.Instant;
-import java.time.format.DateTimeParseException;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
-import java.util.Set;
+import java.util.OptionalInt;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
-/**
- * Prints why members did what they did: their last decisions, each with the rule and the facts that
- * led to it, oldest first.
- */
-@Command(name = "why", description = "Show members' last decisions and the facts behind them.")
+/** Explains each change of leader, newest first. On request it prints the members' decisions. */
+@Command(name = "why", description = "Explain each change of leader, or a member's last decisions.")
 final class WhyCommand extends ClusterCommand {
 
     private static final List<Column> COLUMNS =
-            List.of(
-                    Column.left("Time"),
-                    Column.left("Member"),
-                    Column.left("Rule"),
-                    Column.left("Reason"),
-                    Column.left("Actions"),
-                    Column.left("Outcome"),
-                    Column.right("Repeated"));
-
-    private static final ObjectMapper JSON = new ObjectMapper();
+            Stream.of("Time", "Group", "TL", "From", "To", "Reason", "Requested by", "Loss")
+                    .map(Column::left)
+                    .toList();
 
     @Parameters(
-            arity = "0..1",
-            paramLabel = "MEMBER_NAME",
-            description = "only this member (default: all)")
-    private @Nullable String memberName;
+            arity = "0..*",
+            paramLabel = "[CLUSTER_NAME] [MEMBER_NAMES...]",
+            hideParamSyntax = true,
+            description = "name members to see their decisions")
+    private List<String> words = List.of();
 
     @Option(
             names = {"-c", "--cluster"},
             paramLabel = "CLUSTER_NAME",
-            description = "default: the scope of the configuration")
+            description = "the cluster, if a member has the same name")
     private @Nullable String name;
 
-    @Option(names = "-n", paramLabel = "N", description = "so many of each member (default: 10)")
+    @Option(
+            names = "-n",
+            paramLabel = "N",
+            description = "the last N changes, or decisions of each member (default: 10)")
     private int number = 10;
 
     @Option(
             names = {"-a", "--all"},
-            description = "also the turns that only waited for an operation under way")
+            description = "also show the members' decisions, including those that only wait")
     private boolean all;
+
+    @Option(
+            names = "--changes",
+            description = "print the changes of leader with --format, not the decisions")
+    private boolean onlyChanges;
 
     @Option(
             names = {"-f", "--format"},
@@ -68,158 +69,112 @@ final class WhyCommand extends ClusterCommand {
             description = "${COMPLETION-CANDIDATES}")
     private OutputFormat format = OutputFormat.pretty;
 
-    /**
-     * Turns that only wait for the member's own operation: what began and ended it has lines of its
-     * own.
-     */
-    private static final Set<String> ONLY_WAITING =
-            Set.of("operation.under-way", "bootstrap.under-way", "bootstrap.finishing");
-
-    /** One decision as a member tells it. */
-    private record Told(String member, String time, JsonNode decision, long repeated) {
-
-        Told(String member, String time, JsonNode decision) {
-            this(member, time, decision, Math.max(1, decision.path("repeated").asLong(1)));
-        }
-
-        /** This one and a later one that decided the same: since when, and how often in all. */
-        Told and(Told later) {
-            return new Told(member, time, later.decision, repeated + later.repeated);
-        }
-
-        boolean waitsLike(Told later) {
-            return text("rule").equals(later.text("rule"))
-                    && text("outcome").equals(later.text("outcome"))
-                    && actions().isEmpty()
-                    && later.actions().isEmpty();
-        }
-
-        /** For sorting; texts with and without fraction don't sort as texts. */
-        Instant instant() {
-            try {
-                return Instant.parse(time);
-            } catch (DateTimeParseException _) {
-                return Instant.MIN; // shown first, as it came
-            }
-        }
-
-        String text(String field) {
-            return decision.path(field).asText("");
-        }
-
-        List<String> actions() {
-            List<String> actions = new ArrayList<>();
-            decision.path("actions").forEach(action -> actions.add(action.asText()));
-            return actions;
-        }
-    }
+    private record Change(OptionalInt group, LeaderChanges.Entry entry) {}
 
     @Override
     public Integer call() {
-        List<Told> decisions = new ArrayList<>();
-        int answered = 0;
-        try (ClusterAccess cluster = open(clusterName(name), chosenGroup())) {
-            List<Member> members =
-                    cluster.read().members().values().stream()
-                            .filter(m -> memberName == null || m.name().value().equals(memberName))
-                            .toList();
-            if (members.isEmpty()) {
+        Target target =
+                name != null || !words.isEmpty() && isOwnMember(words.getFirst())
+                        ? new Target(clusterName(name), words)
+                        : target(words);
+        try (ClusterAccess cluster = open(target.cluster(), chosenGroup())) {
+            Groups groups = cluster.readGroups();
+            if (!groups.exists()) {
                 throw new CtlException(
-                        memberName == null
-                                ? cluster.name() + " cluster doesn't have any members"
-                                : memberName + " is not a member of cluster " + cluster.name());
+                        target.cluster()
+                                + " is neither a cluster nor a member. kumkictl list --all shows both");
             }
-            for (Member member : members) {
-                try {
-                    decisions.addAll(ask(member));
-                    answered++;
-                } catch (ApiUnreachableException e) {
-                    console().printError(member.name() + ": " + e.getMessage());
+            List<Member> members = named(target, groups);
+            if (onlyChanges || target.members().isEmpty() && format == OutputFormat.pretty) {
+                printChanges(changes(cluster, groups));
+                if (onlyChanges) {
+                    return DONE;
                 }
+                if (!all) {
+                    groups.views()
+                            .forEach((group, view) ->
+                                    explainVacancy(
+                                            cluster.citus() ? "Group " + group : "The cluster",
+                                            view));
+                    return DONE;
+                }
+                print("");
             }
-        }
-        decisions.sort(Comparator.comparing(Told::instant));
-        print(decisions);
-        return answered == 0 ? FAILED : DONE;
-    }
-
-    private List<Told> ask(Member member) throws ApiUnreachableException {
-        ApiAnswer answer = session().api().get(member, "decisions");
-        JsonNode list;
-        try {
-            list = JSON.readTree(answer.body());
-        } catch (JsonProcessingException e) {
-            throw new ApiUnreachableException("GET /decisions was answered with no JSON", e);
-        }
-        if (answer.status() != 200 || !list.isArray()) {
-            throw new ApiUnreachableException(
-                    "keeps no decision log (GET /decisions was answered with status "
-                            + answer.status()
-                            + "); is it another agent than Kumki?");
-        }
-        List<Told> told = new ArrayList<>();
-        list.forEach(decision ->
-                told.add(
-                        new Told(
-                                member.name().value(),
-                                decision.path("time").asText(""),
-                                decision)));
-        List<Told> oldestFirst =
-                all || format != OutputFormat.pretty
-                        ? told.reversed()
-                        : worthReading(told.reversed());
-        return oldestFirst.subList(
-                Math.max(0, oldestFirst.size() - Math.max(number, 0)), oldestFirst.size());
-    }
-
-    /**
-     * For people: without the noise of waiting, except where a member waits now. Other formats hold
-     * everything.
-     */
-    private static List<Told> worthReading(List<Told> oldestFirst) {
-        List<Told> kept = new ArrayList<>();
-        int newest = oldestFirst.size() - 1;
-        for (int i = 0; i <= newest; i++) {
-            Told told = oldestFirst.get(i);
-            if (ONLY_WAITING.contains(told.text("rule")) && i != newest) {
-                continue;
+            if (members.isEmpty()) {
+                throw new CtlException(cluster.name() + " cluster doesn't have any members");
             }
-            if (!kept.isEmpty() && kept.getLast().waitsLike(told)) {
-                kept.add(kept.removeLast().and(told));
-            } else {
-                kept.add(told);
-            }
+            return new Decisions(session(), format, number, all).show(members) ? DONE : FAILED;
         }
-        return kept;
     }
 
-    private void print(List<Told> decisions) {
-        if (format == OutputFormat.pretty) {
-            decisions.forEach(this::printLines);
-            return;
-        }
-        List<List<Object>> rows = new ArrayList<>();
-        for (Told told : decisions) {
-            rows.add(
-                    List.of(
-                            told.time(),
-                            told.member(),
-                            told.text("rule"),
-                            told.text("reason"),
-                            format == OutputFormat.tsv
-                                    ? String.join("; ", told.actions())
-                                    : told.actions(),
-                            told.text("outcome"),
-                            told.repeated()));
-        }
-        print(format.format("", new Table(COLUMNS, rows), Missing.KEEP));
+    private List<Change> changes(ClusterAccess cluster, Groups groups) {
+        List<Change> changes = new ArrayList<>();
+        groups.views()
+                .forEach((key, view) -> {
+                    OptionalInt group = cluster.citus() ? OptionalInt.of(key) : OptionalInt.empty();
+                    try (ClusterAccess one = open(cluster.name(), group)) {
+                        new LeaderHistory(
+                                        view.history(),
+                                        one.await(one.store().readLeaderChanges()),
+                                        session().clock())
+                                .changes()
+                                .forEach(entry -> changes.add(new Change(group, entry)));
+                    }
+                });
+        changes.sort(Comparator.comparing(change -> change.entry().time()));
+        return changes.reversed();
     }
 
-    private void printLines(Told told) {
-        String times = told.repeated() > 1 ? " (" + told.repeated() + " times)" : "";
-        print(told.time() + " " + told.member() + " " + told.text("rule") + times);
-        print("    because " + told.text("reason"));
-        String actions = told.actions().isEmpty() ? "nothing" : String.join("; ", told.actions());
-        print("    did     " + actions + ": " + told.text("outcome"));
+    private void printChanges(List<Change> changes) {
+        Stream<Change> shown = changes.stream().limit(Math.max(0, number));
+        if (format != OutputFormat.pretty) {
+            print(
+                    format.format(
+                            "",
+                            new Table(COLUMNS, shown.map(WhyCommand::row).toList()),
+                            Missing.LEAVE_OUT));
+        } else if (changes.isEmpty()) {
+            print("No change of leader is recorded.");
+        } else {
+            shown.map(this::line).forEach(this::print);
+        }
+    }
+
+    private String line(Change change) {
+        return "%-19s  %s%s"
+                .formatted(
+                        LeaderHistory.timeOf(change.entry())
+                                .map(time -> Timestamps.seconds(time, session().clock()))
+                                .orElse("(time unknown)"),
+                        change.group().isPresent()
+                                ? "group " + change.group().getAsInt() + ": "
+                                : "",
+                        LeaderHistory.sentence(change.entry()));
+    }
+
+    private static List<Object> row(Change change) {
+        LeaderChanges.Entry entry = change.entry();
+        return List.of(
+                LeaderHistory.timeOf(entry).map(Instant::toString).orElse(""),
+                change.group().isPresent() ? change.group().getAsInt() : "",
+                entry.timeline() == 0 ? "" : entry.timeline(),
+                entry.from().map(MemberName::value).orElse(""),
+                entry.to().value(),
+                entry.reason(),
+                entry.requestedBy().orElse(""),
+                entry.loss());
+    }
+
+    private void explainVacancy(String subject, ClusterView view) {
+        if (view.leader().isEmpty()) {
+            print(
+                    "\n"
+                            + subject
+                            + " has no leader now. "
+                            + (view.members().isEmpty()
+                                    ? "No agent is running."
+                                    : "The last decision of each member:"));
+            new Decisions(session(), format, 1, false).show(List.copyOf(view.members().values()));
+        }
     }
 }

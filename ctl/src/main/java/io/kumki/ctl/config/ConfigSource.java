@@ -94,6 +94,19 @@ public final class ConfigSource {
         return tree;
     }
 
+    /** Reads the agent's own configuration, which usually only its user may read. */
+    public static Map<String, @Nullable Object> loadNodeFile(
+            Path file, Map<String, String> variables) {
+        if (!Files.isReadable(file)) {
+            throw new CtlException(
+                    "this user can't read "
+                            + file
+                            + ". Run kumkictl as the agent's user (sudo -u postgres kumkictl ...), or name another file with -c");
+        }
+        return ConfigTree.merge(
+                read(file), EnvironmentConfig.read(OwnVariables.of(variables).values()));
+    }
+
     private static Path defaultPath(Map<String, String> environment) {
         String base = environment.getOrDefault("XDG_CONFIG_HOME", "");
         Path directory =

@@ -2,6 +2,7 @@ package io.kumki.ctl.config;
 
 import io.kumki.ctl.console.CtlException;
 import io.kumki.dcs.cluster.LenientValues;
+import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.OptionalInt;
@@ -81,6 +82,16 @@ public record CtlConfig(
                 citusGroup(section(root, "citus")),
                 rest,
                 root);
+    }
+
+    /** The value at a dotted path, such as {@code citus.database}. */
+    public Optional<String> value(String path) {
+        List<String> keys = List.of(path.split("\\.", -1));
+        Map<?, ?> section = root;
+        for (String key : keys.subList(0, keys.size() - 1)) {
+            section = section(section, key);
+        }
+        return text(section, keys.getLast());
     }
 
     private static OptionalInt citusGroup(Map<?, ?> citus) {

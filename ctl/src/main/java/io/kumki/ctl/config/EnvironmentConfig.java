@@ -45,6 +45,8 @@ final class EnvironmentConfig {
                             + "|SRV_SUFFIX|CACERT|CERT|KEY|KEY_PASSWORD|PORT|HOSTS|USE_PROXIES"
                             + "|USERNAME|PASSWORD)");
 
+    private static final String SUPERUSER = "SUPERUSER_";
+
     private EnvironmentConfig() {}
 
     static Map<String, @Nullable Object> read(Map<String, String> environment) {
@@ -71,6 +73,13 @@ final class EnvironmentConfig {
             return config;
         } else if (path != null) {
             return set(config, path, name, Optional.of(value));
+        } else if (name.startsWith(SUPERUSER)) {
+            String key = name.substring(SUPERUSER.length()).toLowerCase(Locale.ROOT);
+            return set(
+                    config,
+                    List.of("postgresql", "authentication", "superuser", key),
+                    name,
+                    Optional.of(value));
         } else if (name.equals("CTL_INSECURE")) {
             return set(config, List.of("ctl", "insecure"), name, LenientValues.bool(value));
         } else if (name.equals("CITUS_GROUP")) {

@@ -8,6 +8,7 @@ import java.util.Map;
 import java.util.TreeMap;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /** Which store the configuration means: only etcd's v3 API is spoken. */
@@ -27,6 +28,16 @@ public final class StoreChoice {
                             + "(?:/(?<namespace>.*))?");
 
     private StoreChoice() {}
+
+    /** Whether a configuration says where the store is. Credentials alone don't. */
+    public static boolean namesStore(Map<String, @Nullable Object> root) {
+        return root.containsKey(ImageFiles.STORE_KEY)
+                || STORES.stream()
+                        .filter(root::containsKey)
+                        .anyMatch(store -> !store.equals("etcd3"))
+                || Stream.of("host", "hosts", "url", "proxy", "srv", "discovery_srv", "srv_domain")
+                        .anyMatch(CtlConfig.section(root, "etcd3")::containsKey);
+    }
 
     /**
      * Replaces the stores of a configuration by {@code STORE://HOST:PORT/NAMESPACE}, each part of

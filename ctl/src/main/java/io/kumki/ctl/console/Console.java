@@ -20,6 +20,7 @@ public final class Console {
     private final PrintStream out;
     private final PrintStream err;
     private final boolean terminal;
+    private boolean statusShown;
 
     /**
      * @param terminal whether a person looks at the output and may be offered colours and a pager
@@ -32,14 +33,16 @@ public final class Console {
     }
 
     /** Prints the text and a line feed. */
-    public void print(String text) {
+    public synchronized void print(String text) {
+        eraseStatus();
         out.print(text);
         out.print('\n');
         out.flush();
     }
 
     /** Prints the text and a line feed on standard error. */
-    public void printError(String text) {
+    public synchronized void printError(String text) {
+        eraseStatus();
         err.print(text);
         err.print('\n');
         err.flush();
@@ -48,6 +51,11 @@ public final class Console {
     /** Standard output, for what prints by itself. */
     public PrintWriter writer() {
         return new PrintWriter(out, true, StandardCharsets.UTF_8);
+    }
+
+    /** Whether a write failed, as it does after {@code | head} has ended. */
+    public boolean outputClosed() {
+        return out.checkError();
     }
 
     public boolean terminal() {
@@ -60,6 +68,46 @@ public final class Console {
             out.print("\u001b[2J\u001b[H");
             out.flush();
         }
+    }
+
+    /** Shows what is going on, and for how long, until it is closed. Only on a terminal. */
+    public Progress progress(String text) {
+        return Progress.start(this, text);
+    }
+
+    /** Line wrapping is off meanwhile, so that one line is all there is to erase. */
+    synchronized void showStatus(String text) {
+        err.print("\r\u001b[K\u001b[?7l" + text + "\u001b[?7h");
+        err.flush();
+        statusShown = true;
+    }
+
+    synchronized void eraseStatus() {
+        if (statusShown) {
+            err.print("\r\u001b[K");
+            err.flush();
+            statusShown = false;
+        }
+    }
+
+    /** Asks without showing the answer on a terminal. */
+    @SuppressWarnings("SystemConsoleNull") // it is null without a terminal
+    public String promptHidden(String text) {
+        java.io.Console screen = terminal ? System.console() : null;
+        if (screen == null) {
+            return HiddenInput.read(() -> {
+                err.print(text + ": ");
+                err.flush();
+                String answer = ask("");
+                printError("");
+                return answer;
+            });
+        }
+        char[] answer = screen.readPassword("%s: ", text);
+        if (answer == null) {
+            throw new AbortedException();
+        }
+        return new String(answer);
     }
 
     /** Asks until something is entered. */

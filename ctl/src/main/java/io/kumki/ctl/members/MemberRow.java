@@ -7,13 +7,14 @@ import java.util.Optional;
 
 /** One member with everything the table may show of it. */
 record MemberRow(
+        int group,
         Member member,
         Optional<ServerAddress> address,
         ShownRole role,
         String state,
         MemberLag lag) {
 
-    static MemberRow of(Member member, ClusterView view) {
+    static MemberRow of(int group, Member member, ClusterView view) {
         ShownRole role = ShownRole.of(member, view);
         String state = member.status().state();
         if (role != ShownRole.LEADER) {
@@ -21,7 +22,7 @@ record MemberRow(
         }
         boolean owner = view.leadership().heldBy(member.name());
         MemberLag lag = owner ? MemberLag.NONE : MemberLag.of(member, state, view.status());
-        return new MemberRow(member, ServerAddress.of(member), role, state, lag);
+        return new MemberRow(group, member, ServerAddress.of(member), role, state, lag);
     }
 
     String name() {
@@ -30,6 +31,10 @@ record MemberRow(
 
     Object timeline() {
         return member.wal().timeline() == 0 ? "" : member.wal().timeline();
+    }
+
+    String archiver() {
+        return member.volumes().archiverStuck().map(segment -> "stuck on " + segment).orElse("");
     }
 
     boolean restartPending() {

@@ -7,6 +7,7 @@ import io.kumki.ctl.output.Table;
 import io.kumki.ctl.output.Timestamps;
 import io.kumki.ctl.output.YamlText;
 import io.kumki.ctl.session.ClusterAccess;
+import io.kumki.ctl.session.Groups;
 import io.kumki.dcs.cluster.ClusterSettings;
 import io.kumki.dcs.cluster.ClusterView;
 import io.kumki.dcs.cluster.FailoverRequest;
@@ -65,7 +66,7 @@ public final class MemberTable {
     private static final int LONGEST_REASON = 50;
 
     private final ClusterAccess cluster;
-    private final ClusterView view;
+    private final Groups groups;
     private final Style style;
     private final boolean allColumns;
     private final List<MemberRow> rows;
@@ -74,25 +75,25 @@ public final class MemberTable {
     private final List<Column> columns = new ArrayList<>();
     private final List<BiFunction<MemberRow, String, Object>> cells = new ArrayList<>();
 
-    private MemberTable(ClusterAccess cluster, ClusterView view, Style style, boolean allColumns) {
+    private MemberTable(ClusterAccess cluster, Groups groups, Style style, boolean allColumns) {
         this.cluster = cluster;
-        this.view = view;
+        this.groups = groups;
         this.style = style;
         this.allColumns = allColumns;
         this.rows =
-                view.members().values().stream().map(member -> MemberRow.of(member, view)).toList();
+                groups.views().keySet().stream().flatMap(group -> rowsOf(group).stream()).toList();
         this.withPorts = portsMatter(rows);
     }
 
     /** The table of an ordinary command. */
-    public static String pretty(ClusterAccess cluster, ClusterView view) {
-        return format(cluster, view, Style.PRETTY, false);
+    public static String pretty(ClusterAccess cluster, Groups groups) {
+        return format(cluster, groups, Style.PRETTY, false);
     }
 
     /** The table, and in the drawn styles the service lines below it; no line feed at the end. */
     public static String format(
-            ClusterAccess cluster, ClusterView view, Style style, boolean allColumns) {
-        MemberTable table = new MemberTable(cluster, view, style, allColumns);
+            ClusterAccess cluster, Groups groups, Style style, boolean allColumns) {
+        MemberTable table = new MemberTable(cluster, groups, style, allColumns);
         table.chooseColumns();
         List<String> parts = new ArrayList<>();
         parts.add(style.format.format(table.title(), table.build(), Missing.LEAVE_OUT));
@@ -102,9 +103,20 @@ public final class MemberTable {
         return String.join("\n", parts);
     }
 
+    private List<MemberRow> rowsOf(int group) {
+        ClusterView view = groups.view(group);
+        return view.members().values().stream()
+                .map(member -> MemberRow.of(group, member, view))
+                .toList();
+    }
+
     private String title() {
+        if (cluster.allGroups()) {
+            return "Citus cluster: " + cluster.name();
+        }
         String id =
-                view.initialize()
+                groups.view(cluster.group().orElse(0))
+                        .initialize()
                         .map(text -> text.isEmpty() ? "initializing" : text)
                         .orElse("uninitialized");
         if (cluster.citus()) {
@@ -118,9 +130,9 @@ public final class MemberTable {
         boolean drawn = style.drawn();
         if (!drawn) {
             add(Column.left("Cluster"), (_, _) -> cluster.name());
-            if (cluster.citus()) {
-                add(Column.right("Group"), (_, _) -> cluster.group().orElse(0));
-            }
+        }
+        if (drawn ? cluster.allGroups() : cluster.citus()) {
+            add(Column.right("Group"), (row, _) -> row.group());
         }
         add(Column.left("Member"), (_, shownName) -> shownName);
         add(Column.left("Host"), (row, _) -> row.address().map(this::host).orElse(""));
@@ -148,6 +160,10 @@ public final class MemberTable {
                 "Scheduled restart",
                 (row, _) -> row.scheduledRestart());
         addIf(row -> !row.member().tags().isEmpty(), "Tags", (row, _) -> tags(row));
+        // scripts count columns, so this one is last and appears only when it has something to say
+        if (allColumns && rows.stream().anyMatch(row -> !row.archiver().isEmpty())) {
+            add(Column.left("Archiver"), (row, _) -> row.archiver());
+        }
     }
 
     private void add(Column column, BiFunction<MemberRow, String, Object> cell) {
@@ -167,8 +183,11 @@ public final class MemberTable {
     private Table build() {
         List<List<Object>> lines = new ArrayList<>();
         if (style == Style.TOPOLOGY) {
-            MemberTree.of(rows, view)
-                    .forEach(node -> lines.add(cells(node.row(), node.indented())));
+            groups.views()
+                    .forEach((group, view) ->
+                            MemberTree.of(rowsOf(group), view)
+                                    .forEach(
+                                            node -> lines.add(cells(node.row(), node.indented()))));
         } else {
             rows.forEach(row -> lines.add(cells(row, row.name())));
         }
@@ -218,6 +237,19 @@ public final class MemberTable {
     }
 
     private List<String> serviceLines() {
+        List<String> lines = new ArrayList<>();
+        groups.views()
+                .forEach((group, view) -> {
+                    List<String> own = serviceLines(view);
+                    if (cluster.allGroups() && !own.isEmpty()) {
+                        lines.add("Citus group: " + group);
+                    }
+                    lines.addAll(own);
+                });
+        return lines;
+    }
+
+    private static List<String> serviceLines(ClusterView view) {
         List<String> lines = new ArrayList<>();
         if (view.config().map(ClusterSettings::of).map(ClusterSettings::pause).orElse(false)) {
             lines.add(" Maintenance mode: on");

@@ -1,5 +1,6 @@
 package io.kumki.ctl.members;
 
+import io.kumki.ctl.session.Groups;
 import io.kumki.dcs.cluster.ClusterView;
 import io.kumki.dcs.cluster.Member;
 import io.kumki.dcs.cluster.MemberName;
@@ -32,8 +33,12 @@ public enum RoleFilter {
         return text;
     }
 
-    /** The members of this role, by name. */
-    public List<Member> members(ClusterView view) {
+    /** The members of this role, sorted by group and name. */
+    public List<Member> members(Groups groups) {
+        return groups.views().values().stream().flatMap(view -> members(view).stream()).toList();
+    }
+
+    private List<Member> members(ClusterView view) {
         return switch (this) {
             case leader -> owner(view).toList();
             case primary ->

@@ -1,5 +1,6 @@
 package io.kumki.ctl.members;
 
+import io.kumki.ctl.session.Groups;
 import io.kumki.dcs.cluster.ClusterSettings;
 import io.kumki.dcs.cluster.ClusterSettings.SynchronousMode;
 import io.kumki.dcs.cluster.ClusterView;
@@ -25,8 +26,7 @@ public enum ShownRole {
 
     /** The role follows from the leader key, the sync key and the dynamic configuration. */
     public static ShownRole of(Member member, ClusterView view) {
-        ClusterSettings settings =
-                view.config().map(ClusterSettings::of).orElse(ClusterSettings.DEFAULT);
+        ClusterSettings settings = Groups.settings(view);
         if (view.leadership().heldBy(member.name())) {
             return settings.standbyCluster().isPresent() ? STANDBY_LEADER : LEADER;
         }

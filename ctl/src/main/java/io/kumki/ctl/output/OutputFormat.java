@@ -6,6 +6,7 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.stream.Collectors;
+import org.jspecify.annotations.Nullable;
 
 /** How rows are printed; the names are those of {@code --format}. */
 public enum OutputFormat {
@@ -25,28 +26,31 @@ public enum OutputFormat {
     public String format(String title, Table table, Missing missing) {
         return switch (this) {
             case pretty -> PrettyTable.format(title, table);
-            case tsv -> tsv(table);
+            case tsv -> delimited(table, "\t");
             case json -> JsonText.writeSpaced(objects(table, missing));
             case yaml, yml -> YamlText.block(objects(table, missing));
         };
     }
 
-    private static String tsv(Table table) {
+    /** Like {@link #tsv}, with any delimiter. */
+    public static String delimited(Table table, String delimiter) {
         List<String> lines = new ArrayList<>();
-        lines.add(table.columns().stream().map(Column::key).collect(Collectors.joining("\t")));
+        lines.add(table.columns().stream().map(Column::key).collect(Collectors.joining(delimiter)));
         for (List<Object> row : table.rows()) {
-            lines.add(row.stream().map(String::valueOf).collect(Collectors.joining("\t")));
+            lines.add(row.stream().map(String::valueOf).collect(Collectors.joining(delimiter)));
         }
         return String.join("\n", lines);
     }
 
-    private static List<Map<String, Object>> objects(Table table, Missing missing) {
-        List<Map<String, Object>> objects = new ArrayList<>();
+    private static List<Map<String, @Nullable Object>> objects(Table table, Missing missing) {
+        List<Map<String, @Nullable Object>> objects = new ArrayList<>();
         for (List<Object> row : table.rows()) {
-            Map<String, Object> object = new LinkedHashMap<>();
+            Map<String, @Nullable Object> object = new LinkedHashMap<>();
             for (int i = 0; i < row.size(); i++) {
                 if (missing == Missing.KEEP || !row.get(i).equals("")) {
-                    object.put(table.columns().get(i).key(), row.get(i));
+                    object.put(
+                            table.columns().get(i).key(),
+                            row.get(i) instanceof Table.Null ? null : row.get(i));
                 }
             }
             objects.add(object);

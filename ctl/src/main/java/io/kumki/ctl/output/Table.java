@@ -10,6 +10,16 @@ import java.util.List;
  */
 public record Table(List<Column> columns, List<List<Object>> rows) {
 
+    /** The cell for SQL's NULL: {@code None} in text, null in JSON and YAML. */
+    public enum Null {
+        VALUE;
+
+        @Override
+        public String toString() {
+            return "None";
+        }
+    }
+
     public Table {
         columns = List.copyOf(columns);
         rows = rows.stream().map(List::copyOf).toList();
@@ -19,5 +29,11 @@ public record Table(List<Column> columns, List<List<Object>> rows) {
                         row.size() + " cells under " + columns.size() + " columns: " + row);
             }
         }
+    }
+
+    public Table withoutFirstColumn() {
+        return new Table(
+                columns.subList(1, columns.size()),
+                rows.stream().map(row -> row.subList(1, row.size())).toList());
     }
 }

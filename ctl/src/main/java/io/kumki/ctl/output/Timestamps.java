@@ -2,6 +2,7 @@ package io.kumki.ctl.output;
 
 import java.time.Clock;
 import java.time.DateTimeException;
+import java.time.Instant;
 import java.time.LocalDate;
 import java.time.LocalDateTime;
 import java.time.LocalTime;
@@ -42,6 +43,11 @@ public final class Timestamps {
     /** Now, as {@code YYYY-MM-DD HH:MM:SS}. */
     public static String seconds(Clock clock) {
         return ZonedDateTime.now(clock).format(SECONDS);
+    }
+
+    /** An instant, as {@code YYYY-MM-DD HH:MM:SS}. */
+    public static String seconds(Instant time, Clock clock) {
+        return time.atZone(clock.getZone()).format(SECONDS);
     }
 
     /** Now, as {@code YYYY-MM-DD HH:MM:SS.fffff}. */

@@ -16,10 +16,17 @@ import java.net.http.HttpRequest.BodyPublishers;
 import java.net.http.HttpResponse;
 import java.net.http.HttpResponse.BodyHandlers;
 import java.nio.charset.StandardCharsets;
+import java.security.cert.X509Certificate;
 import java.time.Duration;
+import java.time.Instant;
+import java.time.format.DateTimeFormatter;
+import java.time.format.DateTimeParseException;
 import java.util.Base64;
 import java.util.Map;
 import java.util.Optional;
+import java.util.stream.Stream;
+import javax.net.ssl.SSLPeerUnverifiedException;
+import javax.net.ssl.SSLSession;
 import org.jspecify.annotations.Nullable;
 
 /** Requests to members' REST APIs; credentials are sent without being asked for. */
@@ -34,6 +41,9 @@ public final class MemberApi {
      * from hanging for ever on a member that vanished.
      */
     public static final Duration WORK = Duration.ofHours(2);
+
+    /** For checks: a member that needs longer counts as unreachable. */
+    public static final Duration PROBE = Duration.ofSeconds(5);
 
     private static final Duration CONNECT_LIMIT = Duration.ofSeconds(5);
 
@@ -78,17 +88,67 @@ public final class MemberApi {
                                 body == null
                                         ? BodyPublishers.noBody()
                                         : BodyPublishers.ofString(JsonText.writeSpaced(body)));
-        authorization.ifPresent(value -> request.header("Authorization", value));
+        HttpResponse<String> response =
+                exchange(member, request, BodyHandlers.ofString(StandardCharsets.UTF_8));
+        return new ApiAnswer(
+                response.statusCode(),
+                response.body(),
+                response.headers().firstValue("Kumki-Reason"),
+                response.headers().firstValue("Date").flatMap(MemberApi::date),
+                response.sslSession().flatMap(MemberApi::certificateEnd));
+    }
+
+    /** Subscribes to the member's events after the one with this id; from now on if it is empty. */
+    public EventStream events(Member member, String lastId) throws ApiUnreachableException {
+        HttpRequest.Builder request =
+                HttpRequest.newBuilder(address(member, "events")).timeout(PROBE);
+        if (!lastId.isEmpty()) {
+            request.header("Last-Event-ID", lastId);
+        }
+        HttpResponse<Stream<String>> response = exchange(member, request, BodyHandlers.ofLines());
+        if (!response.headers()
+                .firstValue("Content-Type")
+                .orElse("")
+                .startsWith("text/event-stream")) {
+            response.body().close();
+            throw new ApiUnreachableException(
+                    "GET /events gave no event stream (status "
+                            + response.statusCode()
+                            + "). The member runs Patroni, or has too many subscribers");
+        }
+        return new EventStream(response.body());
+    }
+
+    private static Optional<Instant> date(String header) {
         try {
-            HttpResponse<String> response =
-                    client.send(request.build(), BodyHandlers.ofString(StandardCharsets.UTF_8));
-            return new ApiAnswer(
-                    response.statusCode(),
-                    response.body(),
-                    response.headers().firstValue("Kumki-Reason"));
+            return Optional.of(DateTimeFormatter.RFC_1123_DATE_TIME.parse(header, Instant::from));
+        } catch (DateTimeParseException _) {
+            return Optional.empty(); // the same as no header
+        }
+    }
+
+    private static Optional<Instant> certificateEnd(SSLSession session) {
+        try {
+            return session.getPeerCertificates()[0] instanceof X509Certificate certificate
+                    ? Optional.of(PemFiles.end(certificate))
+                    : Optional.empty();
+        } catch (SSLPeerUnverifiedException _) {
+            return Optional.empty(); // the server showed no certificate
+        }
+    }
+
+    private <T> HttpResponse<T> exchange(
+            Member member, HttpRequest.Builder builder, HttpResponse.BodyHandler<T> body)
+            throws ApiUnreachableException {
+        authorization.ifPresent(value -> builder.header("Authorization", value));
+        HttpRequest request = builder.build();
+        try {
+            return client.send(request, body);
         } catch (IOException e) {
             throw new ApiUnreachableException(
-                    "%s at %s gave no answer: %s".formatted(member.name(), uri, reason(e)), e);
+                    "%s at %s gave no answer: %s"
+                            .formatted(member.name(), request.uri(), reason(e)),
+                    e);
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
             throw new AbortedException();
@@ -108,11 +168,12 @@ public final class MemberApi {
             if (place.isEmpty() || uri.getScheme() == null) {
                 throw new URISyntaxException(url, "no host or scheme");
             }
+            URI relative = new URI("/" + endpoint);
             return new URI(
                     uri.getScheme(),
                     uri.getHost() == null ? byAddress(place.get()) : uri.getAuthority(),
-                    endpoint.isEmpty() ? uri.getPath() : "/" + endpoint,
-                    endpoint.isEmpty() ? uri.getQuery() : null,
+                    endpoint.isEmpty() ? uri.getPath() : relative.getPath(),
+                    endpoint.isEmpty() ? uri.getQuery() : relative.getQuery(),
                     null);
         } catch (UnknownHostException e) {
             throw new ApiUnreachableException(

@@ -10,15 +10,21 @@ import java.security.InvalidKeyException;
 import java.security.PrivateKey;
 import java.security.cert.CertificateException;
 import java.security.cert.X509Certificate;
+import java.time.Instant;
 import java.util.List;
 import java.util.Optional;
 
 /** Certificates and private keys in PEM files; each failure names its file. */
-final class PemFiles {
+public final class PemFiles {
 
     private PemFiles() {}
 
-    static List<X509Certificate> certificates(String file)
+    /** When a certificate expires. */
+    public static Instant end(X509Certificate certificate) {
+        return certificate.getNotAfter().toInstant();
+    }
+
+    public static List<X509Certificate> certificates(String file)
             throws IOException, CertificateException {
         List<X509Certificate> certificates = Pem.certificates(text(file));
         if (certificates.isEmpty()) {

@@ -2,13 +2,15 @@ package io.kumki.ctl.session;
 
 import io.kumki.ctl.console.AbortedException;
 import io.kumki.ctl.console.CtlException;
-import io.kumki.dcs.ClusterStore;
+import io.kumki.dcs.OperatorStore;
 import io.kumki.dcs.StoreUnavailableException;
 import io.kumki.dcs.WriteOutcome;
 import io.kumki.dcs.cluster.ClusterView;
 import io.vertx.core.Future;
 import java.time.Duration;
 import java.util.OptionalInt;
+import java.util.SortedMap;
+import java.util.TreeMap;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
@@ -19,10 +21,10 @@ import org.slf4j.LoggerFactory;
  * One cluster's (or one Citus group's) keys, with calls that wait for their answer.
  *
  * @param name as the operator named it
- * @param citus whether the cluster is a group of a Citus cluster
- * @param group the group the operator chose
+ * @param citus whether the cluster consists of Citus groups
+ * @param group the chosen group. Without one, {@code store} is that of the coordinator
  */
-public record ClusterAccess(String name, boolean citus, OptionalInt group, ClusterStore store)
+public record ClusterAccess(String name, boolean citus, OptionalInt group, OperatorStore store)
         implements AutoCloseable {
 
     private static final Logger LOG = LoggerFactory.getLogger(ClusterAccess.class);
@@ -39,6 +41,21 @@ public record ClusterAccess(String name, boolean citus, OptionalInt group, Clust
         ClusterView view = await(store.read());
         LOG.debug("cluster {} as read: {}", name, view);
         return view;
+    }
+
+    /** Whether this is a Citus cluster of which no group was chosen. */
+    public boolean allGroups() {
+        return citus && group.isEmpty();
+    }
+
+    /** The chosen group, or all groups. An ordinary cluster counts as group 0. */
+    public Groups readGroups() {
+        if (!allGroups()) {
+            return Groups.of(group.orElse(0), read());
+        }
+        SortedMap<Integer, ClusterView> views = new TreeMap<>(await(store.readGroups()));
+        views.putIfAbsent(0, ClusterView.EMPTY);
+        return new Groups(views);
     }
 
     /**
@@ -59,7 +76,8 @@ public record ClusterAccess(String name, boolean citus, OptionalInt group, Clust
         return outcome;
     }
 
-    private <T> T await(Future<T> answer) {
+    /** Waits for a call of {@link #store}. */
+    public <T> T await(Future<T> answer) {
         try {
             return answer.toCompletionStage()
                     .toCompletableFuture()

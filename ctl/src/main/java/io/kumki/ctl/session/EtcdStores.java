@@ -2,7 +2,7 @@ package io.kumki.ctl.session;
 
 import io.kumki.ctl.config.EtcdSection;
 import io.kumki.ctl.console.CtlException;
-import io.kumki.dcs.ClusterStore;
+import io.kumki.dcs.OperatorStore;
 import io.kumki.dcs.environment.ImageFiles;
 import io.kumki.dcs.etcd.ClusterPath;
 import io.kumki.dcs.etcd.EtcdClusterStore;
@@ -12,6 +12,7 @@ import io.vertx.core.Vertx;
 import io.vertx.core.VertxOptions;
 import io.vertx.core.file.FileSystemOptions;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.Map;
 import java.util.Optional;
 import java.util.OptionalInt;
@@ -26,7 +27,7 @@ public final class EtcdStores implements StoreOpener, AutoCloseable {
     private @Nullable Vertx vertx;
 
     @Override
-    public ClusterStore open(
+    public OperatorStore open(
             Map<String, @Nullable Object> etcd3,
             String namespace,
             String scope,
@@ -56,6 +57,9 @@ public final class EtcdStores implements StoreOpener, AutoCloseable {
                     Vertx.vertx(
                             new VertxOptions()
                                     .setEventLoopPoolSize(1)
+                                    // loading classes on a busy machine would count as a blocked
+                                    // thread
+                                    .setMaxEventLoopExecuteTime(Duration.ofMinutes(1).toNanos())
                                     .setWorkerPoolSize(1)
                                     .setInternalBlockingPoolSize(1)
                                     .setFileSystemOptions(

@@ -7,7 +7,8 @@ import io.kumki.ctl.console.AbortedException;
 import io.kumki.ctl.console.Console;
 import io.kumki.ctl.console.CtlException;
 import io.kumki.ctl.rest.MemberApi;
-import io.kumki.dcs.ClusterStore;
+import io.kumki.dcs.OperatorStore;
+import java.nio.file.Files;
 import java.time.Clock;
 import java.time.Duration;
 import java.util.Map;
@@ -64,6 +65,12 @@ public final class Session {
                     ConfigSource.load(configFile, surroundings.environment());
             if (storeUrl != null && !storeUrl.isBlank()) {
                 root = StoreChoice.withUrl(root, storeUrl);
+            } else if (configFile == null
+                    && !StoreChoice.namesStore(root)
+                    && !Files.notExists(surroundings.nodeFile())) {
+                root =
+                        ConfigSource.loadNodeFile(
+                                surroundings.nodeFile(), surroundings.environment());
             }
             known = CtlConfig.of(root, insecure);
             config = known;
@@ -86,12 +93,20 @@ public final class Session {
     /**
      * Opens a cluster's keys.
      *
-     * @param group the Citus group to see; without one, of a Citus cluster the coordinator
+     * @param group the chosen Citus group; empty means all groups of a Citus cluster
      */
     public ClusterAccess open(String name, OptionalInt group) {
-        boolean citus = group.isPresent() || config().citusGroup().isPresent();
+        return open(name, group.isPresent() || config().citusGroup().isPresent(), group);
+    }
+
+    /** Opens a cluster that was found in etcd, whether or not the configuration has Citus. */
+    public ClusterAccess open(OperatorStore.Scope scope) {
+        return open(scope.name(), scope.citus(), OptionalInt.empty());
+    }
+
+    private ClusterAccess open(String name, boolean citus, OptionalInt group) {
         OptionalInt shown = citus && group.isEmpty() ? OptionalInt.of(0) : group;
-        ClusterStore store =
+        OperatorStore store =
                 surroundings
                         .stores()
                         .open(
@@ -99,6 +114,6 @@ public final class Session {
                                 config().namespace(),
                                 name,
                                 shown);
-        return new ClusterAccess(name, citus, shown, store);
+        return new ClusterAccess(name, citus, group, store);
     }
 }

@@ -1,7 +1,7 @@
 package io.kumki.ctl.session;
 
 import io.kumki.ctl.console.CtlException;
-import io.kumki.dcs.ClusterStore;
+import io.kumki.dcs.OperatorStore;
 import java.util.Map;
 import java.util.OptionalInt;
 import org.jspecify.annotations.Nullable;
@@ -17,6 +17,6 @@ public interface StoreOpener {
      * @param group the Citus group, if the cluster is one
      * @throws CtlException if the section lacks or contradicts something; the message names the key
      */
-    ClusterStore open(
+    OperatorStore open(
             Map<String, @Nullable Object> etcd3, String namespace, String scope, OptionalInt group);
 }

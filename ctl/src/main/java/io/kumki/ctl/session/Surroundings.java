@@ -1,6 +1,7 @@
 package io.kumki.ctl.session;
 
 import io.kumki.ctl.console.Console;
+import java.nio.file.Path;
 import java.time.Clock;
 import java.util.Map;
 import java.util.random.RandomGenerator;
@@ -9,6 +10,7 @@ import java.util.random.RandomGenerator;
  * All that a command touches outside itself and the configuration.
  *
  * @param clock in the time zone of the operator
+ * @param nodeFile the agent's configuration on this machine, used if nothing else names etcd
  */
 public record Surroundings(
         Console console,
@@ -16,4 +18,5 @@ public record Surroundings(
         Clock clock,
         Pause pause,
         RandomGenerator random,
-        StoreOpener stores) {}
+        StoreOpener stores,
+        Path nodeFile) {}

@@ -26,7 +26,7 @@ class ClusterCommandsTest {
 
     private final FakeStore store = new FakeStore();
     private final FakeApi api = new FakeApi();
-    private final CommandLineUnderTest kumkictl = new CommandLineUnderTest((_, _, _, _) -> store);
+    private final CommandLineUnderTest kumkictl = new CommandLineUnderTest(store.asBatman());
 
     ClusterCommandsTest() throws IOException {}
 
@@ -259,19 +259,18 @@ class ClusterCommandsTest {
         assertThat(kumkictl.run("why", "postgresql0").out())
                 .isEqualTo(
                         """
-                        2026-11-21T05:00:01Z postgresql0 election.wins
+                        2026-11-21 05:00:01 postgresql0 election.wins
                             because most WAL
                             did     acquire leader key; promote: done
-                        2026-11-21T05:00:02Z postgresql0 leader.renews (12 times)
+                        2026-11-21 05:00:02 postgresql0 leader.renews (12 times)
                             because all is well
-                            did     nothing: done
                         """);
         assertThat(kumkictl.run("why", "postgresql0", "-n", "1", "-f", "json").out())
                 .isEqualTo(
                         "[{\"Time\": \"2026-11-21T05:00:02Z\", \"Member\": \"postgresql0\","
                                 + " \"Rule\": \"leader.renews\", \"Reason\": \"all is well\","
                                 + " \"Actions\": [], \"Outcome\": \"done\", \"Repeated\": 12}]\n");
-        assertThat(kumkictl.run("why", "x").err())
+        assertThat(kumkictl.run("why", "batman", "x").err())
                 .isEqualTo("Error: x is not a member of cluster batman\n");
     }
 
@@ -295,12 +294,11 @@ class ClusterCommandsTest {
         assertThat(kumkictl.run("why", "postgresql0", "-n", "2").out())
                 .isEqualTo(
                         """
-                        2026-11-21T05:00:01Z postgresql0 data.clones
+                        2026-11-21 05:00:01 postgresql0 data.clones
                             because empty
                             did     start clone: done
-                        2026-11-21T05:00:03Z postgresql0 follower.streams (7 times)
+                        2026-11-21 05:00:03 postgresql0 follower.streams (7 times)
                             because later
-                            did     nothing: done
                         """);
         assertThat(kumkictl.run("why", "postgresql0", "--all").out())
                 .contains("operation.under-way (9 times)", "operation.under-way (2 times)");
@@ -327,7 +325,7 @@ class ClusterCommandsTest {
         assertThat(result.err())
                 .isEqualTo(
                         "postgresql1: keeps no decision log (GET /decisions was answered with status"
-                                + " 503); is it another agent than Kumki?\n");
+                                + " 503). It probably runs Patroni\n");
         assertThat(result.exitCode()).isEqualTo(1);
     }
 
@@ -344,7 +342,7 @@ class ClusterCommandsTest {
         assertThat(option.err())
                 .startsWith("Usage: kumkictl list ")
                 .endsWith("Try 'kumkictl list --help' for help.\n\nError: No such option: --foo\n");
-        assertThat(kumkictl.run("reload").exitCode()).isEqualTo(2);
+        assertThat(kumkictl.run("remove").exitCode()).isEqualTo(2);
         assertThat(kumkictl.run("list", "-f", "foo").exitCode()).isEqualTo(2);
         assertThat(kumkictl.env("PATRONI_SCOPE", "").run("dsn").err())
                 .endsWith("Error: Missing argument 'CLUSTER_NAME'.\n");

@@ -112,7 +112,7 @@ class MemberCommandsTest {
         Result result = kumkictl.typing("", "y", "15.9").run("restart", "batman", "postgresql1");
         assertThat(tail(result))
                 .isEqualTo(
-                        "When should the restart take place (e.g. 2026-11-21T06:28 )  [now]: Are"
+                        "When should the restart take place (e.g. 2026-11-21T06:28)  [now]: Are"
                                 + " you sure you want to restart members postgresql1? [y/N]:"
                                 + " Restart if the PostgreSQL version is less than provided (e.g."
                                 + " 9.5.2)  []: Success: restart on member postgresql1\n");

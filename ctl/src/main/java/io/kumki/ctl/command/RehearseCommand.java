@@ -1,0 +1,142 @@
+package io.kumki.ctl.command;
+
+import io.kumki.ctl.doctor.Rehearsal;
+import io.kumki.ctl.members.Report;
+import io.kumki.ctl.members.ShownRole;
+import io.kumki.ctl.output.Amounts;
+import io.kumki.ctl.output.Column;
+import io.kumki.ctl.output.OutputFormat;
+import io.kumki.ctl.output.OutputFormat.Missing;
+import io.kumki.ctl.output.Table;
+import io.kumki.ctl.session.ClusterAccess;
+import io.kumki.dcs.cluster.ClusterSettings;
+import io.kumki.dcs.cluster.MemberName;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import java.util.SortedMap;
+import java.util.TreeMap;
+import java.util.stream.Collectors;
+import org.jspecify.annotations.Nullable;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Option;
+import picocli.CommandLine.Parameters;
+
+/**
+ * Says what a failover would do right now. It changes nothing, and exits with 1 if no member could
+ * take over.
+ */
+@Command(
+        name = "rehearse",
+        description = "Show which member would win a failover now, and what would be lost.")
+final class RehearseCommand extends ClusterCommand {
+
+    @Parameters(
+            arity = "0..1",
+            paramLabel = "CLUSTER_NAME",
+            description = "default: the configured cluster")
+    private @Nullable String name;
+
+    @Option(
+            names = {"-f", "--format"},
+            paramLabel = "FORMAT",
+            description = "${COMPLETION-CANDIDATES}")
+    private OutputFormat format = OutputFormat.pretty;
+
+    @Override
+    public Integer call() {
+        try (ClusterAccess cluster = open(clusterName(name), chosenGroup())) {
+            SortedMap<Integer, Rehearsal> groups = new TreeMap<>();
+            existing(cluster)
+                    .views()
+                    .forEach((group, view) ->
+                            groups.put(
+                                    group,
+                                    new Rehearsal(
+                                            view, Report.of(session(), view.members().values()))));
+            print(format.format("", table(cluster, groups), Missing.LEAVE_OUT));
+            if (format == OutputFormat.pretty) {
+                groups.forEach((group, rehearsal) -> {
+                    if (cluster.allGroups()) {
+                        print("Citus group: " + group);
+                    }
+                    summarize(rehearsal);
+                });
+            }
+            return groups.values().stream().anyMatch(rehearsal -> rehearsal.winners().isEmpty())
+                    ? FAILED
+                    : DONE;
+        }
+    }
+
+    private static Table table(ClusterAccess cluster, SortedMap<Integer, Rehearsal> groups) {
+        List<List<Object>> rows = new ArrayList<>();
+        groups.forEach((group, rehearsal) -> {
+            for (Report standby : rehearsal.standbys()) {
+                rows.add(
+                        List.of(
+                                group,
+                                standby.name(),
+                                ShownRole.of(standby.member(), rehearsal.view()).text(),
+                                standby.running() ? rehearsal.behindBytes(standby) : "",
+                                rehearsal.verdict(standby)));
+            }
+        });
+        Table table =
+                new Table(
+                        List.of(
+                                Column.right("Group"),
+                                Column.left("Member"),
+                                Column.left("Role"),
+                                Column.right("Bytes behind"),
+                                Column.left("Result")),
+                        rows);
+        return cluster.citus() ? table : table.withoutFirstColumn();
+    }
+
+    private void summarize(Rehearsal rehearsal) {
+        ClusterSettings settings = settings(rehearsal.view());
+        Optional<MemberName> leader = rehearsal.view().leader();
+        String start =
+                leader.map(member -> "If " + member + " failed now, ")
+                        .orElse("There is no leader, and ");
+        List<Report> winners = rehearsal.winners();
+        if (winners.isEmpty()) {
+            print(start + "no member would take over.");
+            return;
+        }
+        print(
+                start
+                        + winners.stream().map(Report::name).collect(Collectors.joining(" or "))
+                        + " would take over"
+                        + (leader.isEmpty()
+                                ? "."
+                                : " when its lease runs out (at most "
+                                        + settings.timing().ttl().toSeconds()
+                                        + " s)."));
+        long behind = rehearsal.behindBytes(winners.getFirst());
+        if (settings.standbyCluster().isPresent()) {
+            print("A standby cluster has no commits of its own to lose.");
+        } else if (rehearsal.synchronous()) {
+            print("No synchronous commit would be lost.");
+        } else if (behind > 0) {
+            print(
+                    "About "
+                            + Amounts.bytes(behind)
+                            + " of WAL would be lost, because replication is asynchronous.");
+        } else {
+            print(
+                    "No WAL is missing at this moment, but asynchronous replication can lose the last commits.");
+        }
+        for (Report winner : winners) {
+            winner.unreadySlots()
+                    .forEach(slot ->
+                            print(
+                                    "The consumer of logical slot "
+                                            + slot
+                                            + " could miss changes on "
+                                            + winner.name()
+                                            + "."));
+        }
+    }
+}

@@ -1,0 +1,179 @@
+package io.kumki.ctl.doctor;
+
+import com.fasterxml.jackson.databind.JsonNode;
+import io.kumki.ctl.doctor.Finding.Check;
+import io.kumki.ctl.members.Report;
+import io.kumki.ctl.output.Amounts;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.stream.Collectors;
+
+/** Checks what one member's agent reports. */
+final class MemberChecks {
+
+    /** HTTP gives the time in whole seconds. */
+    private static final Duration CLOCK_TOLERANCE = Duration.ofSeconds(2);
+
+    /** Replaying this much delays a promotion noticeably. */
+    private static final long REPLAY_BACKLOG_BYTES = 256L << 20;
+
+    private static final int LOW_FREE_PERCENT = 10;
+    private static final int CRITICAL_FREE_PERCENT = 3;
+    private static final int FULL_SOON_MINUTES = 60;
+
+    private final Report report;
+    private final String name;
+    private final List<Finding> findings = new ArrayList<>();
+
+    private MemberChecks(Report report) {
+        this.report = report;
+        this.name = report.name();
+    }
+
+    static List<Finding> of(Report report, Instant now) {
+        if (report.failure().isPresent()) {
+            return List.of(
+                    Check.members.warning(
+                            "the agent of "
+                                    + report.name()
+                                    + " can't be asked: "
+                                    + report.failure().get(),
+                            "Check that it runs, and that its REST port is reachable from here."));
+        }
+        MemberChecks checks = new MemberChecks(report);
+        checks.state();
+        checks.parameters();
+        checks.replay();
+        checks.volumes();
+        checks.clock();
+        report.certificateEnd()
+                .flatMap(end ->
+                        Certificates.check("the REST certificate of " + report.name(), end, now))
+                .ifPresent(checks.findings::add);
+        return checks.findings;
+    }
+
+    private void state() {
+        String why = "Read kumkictl why " + name + " and the logs on that member.";
+        if (!report.running()) {
+            findings.add(
+                    Check.members.warning(
+                            "PostgreSQL on " + name + " isn't running (" + report.activity() + ")",
+                            why));
+        }
+        report.text("impaired")
+                .or(() -> report.text("unable"))
+                .ifPresent(
+                        problem -> findings.add(Check.members.warning(name + ": " + problem, why)));
+        report.text("foreign_timeline")
+                .ifPresent(problem ->
+                        findings.add(Check.timelines.warning(name + ": " + problem, why)));
+        if (report.status().has("watchdog_failed")) {
+            findings.add(
+                    Check.fencing.warning(
+                            name
+                                    + " can't lead, because its required watchdog or lease guard is missing",
+                            why));
+        }
+    }
+
+    private void parameters() {
+        if (report.status().has("pending_restart")) {
+            String changed =
+                    report.status()
+                            .path("pending_restart_reason")
+                            .propertyStream()
+                            .map(Map.Entry::getKey)
+                            .collect(Collectors.joining(", "));
+            findings.add(
+                    Check.restarts.warning(
+                            name
+                                    + " needs a restart"
+                                    + (changed.isEmpty() ? "" : " to apply " + changed),
+                            "Run kumkictl restart --pending."));
+        }
+        report.status()
+                .path("parameter_problems")
+                .forEach(problem ->
+                        findings.add(
+                                Check.parameters.warning(
+                                        name + ": " + problem.asText(),
+                                        "Correct it with kumkictl edit-config, or in that member's file.")));
+    }
+
+    private void replay() {
+        if (!report.running() || report.primary() || report.member().tags().nofailover()) {
+            return;
+        }
+        long backlog = report.positionBytes() - report.replayedBytes();
+        if (backlog > REPLAY_BACKLOG_BYTES) {
+            findings.add(
+                    Check.lag.warning(
+                            name
+                                    + " must replay "
+                                    + Amounts.bytes(backlog)
+                                    + " of WAL before it can be promoted",
+                            "Look for long queries on it. Tag a delayed standby nofailover."));
+        }
+        report.unreadySlots()
+                .forEach(slot ->
+                        findings.add(
+                                Check.slots.warning(
+                                        "the logical slot "
+                                                + slot
+                                                + " isn't ready for a failover to "
+                                                + name,
+                                        "Check that its consumer is running. See docs/slots.md.")));
+    }
+
+    private void volumes() {
+        JsonNode data = report.status().path("volumes").path("data");
+        JsonNode wal = report.status().path("volumes").path("wal");
+        volume("data", data);
+        if (!wal.equals(data)) {
+            volume("WAL", wal);
+        }
+    }
+
+    private void volume(String which, JsonNode volume) {
+        long free = volume.path("free_bytes").asLong();
+        long onePercent = volume.path("total_bytes").asLong() / 100;
+        long minutes = volume.path("full_in_minutes").asLong(Long.MAX_VALUE);
+        if (free < onePercent * LOW_FREE_PERCENT || minutes < FULL_SOON_MINUTES) {
+            findings.add(
+                    Check.disk
+                            .warning(
+                                    "the "
+                                            + which
+                                            + " volume of "
+                                            + name
+                                            + " has "
+                                            + Amounts.bytes(free)
+                                            + " free"
+                                            + (minutes < FULL_SOON_MINUTES
+                                                    ? " and will be full in " + minutes + " min"
+                                                    : ""),
+                                    "Free some space, or enlarge the volume.")
+                            .criticalIf(free < onePercent * CRITICAL_FREE_PERCENT));
+        }
+    }
+
+    private void clock() {
+        Duration offset = report.clockOffset();
+        if (offset.abs().compareTo(CLOCK_TOLERANCE) >= 0) {
+            findings.add(
+                    Check.clocks.warning(
+                            "the clock of "
+                                    + name
+                                    + " is "
+                                    + offset.abs().toSeconds()
+                                    + " s "
+                                    + (offset.isNegative() ? "behind" : "ahead of")
+                                    + " this machine's",
+                            "Run NTP on both. Schedules and log times depend on it, leases don't."));
+        }
+    }
+}

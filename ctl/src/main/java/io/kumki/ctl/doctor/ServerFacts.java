@@ -1,0 +1,83 @@
+package io.kumki.ctl.doctor;
+
+import io.kumki.ctl.sql.Login;
+import io.kumki.ctl.sql.Sql;
+import io.kumki.dcs.cluster.Member;
+import java.sql.Connection;
+import java.sql.SQLException;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.SortedMap;
+import java.util.TreeMap;
+
+/**
+ * What only PostgreSQL itself can report.
+ *
+ * @param parameters those that should be the same on all members
+ * @param archiverFailsOn the file whose archiving failed last, if nothing was archived since
+ * @param failure why the server couldn't be asked
+ */
+record ServerFacts(
+        SortedMap<String, String> parameters,
+        List<Slot> slots,
+        Optional<String> archiverFailsOn,
+        Optional<String> failure) {
+
+    static final ServerFacts NONE =
+            new ServerFacts(new TreeMap<>(), List.of(), Optional.empty(), Optional.empty());
+
+    /** Without those that depend on machine, role or session, and those that may hold secrets. */
+    private static final String PARAMETERS =
+            """
+            SELECT name, current_setting(name) FROM pg_settings
+            WHERE (context <> 'internal' OR name = 'server_version')
+              AND source NOT IN ('client', 'session')
+              AND name !~ '^(primary_|recovery_|transaction_|unix_socket_|syslog_)'
+              AND name !~ '(_file|_filename|_dir|_directory|_command)$'
+              AND (name !~ '[.]' OR vartype <> 'string')
+              AND name NOT IN ('port', 'listen_addresses', 'hot_standby_feedback',
+                               'synchronous_standby_names', 'synchronized_standby_slots')
+            """;
+
+    /** PostgreSQL 12 has no column wal_status. */
+    private static final String SLOTS =
+            """
+            SELECT slot_name, active, to_jsonb(s) ->> 'wal_status' = 'lost',
+                   CASE WHEN pg_is_in_recovery() THEN pg_last_wal_replay_lsn()
+                        ELSE pg_current_wal_lsn() END - restart_lsn
+            FROM pg_replication_slots s WHERE NOT temporary ORDER BY 1
+            """;
+
+    private static final String ARCHIVER =
+            """
+            SELECT last_failed_wal FROM pg_stat_archiver
+            WHERE last_failed_time > greatest(last_archived_time, pg_postmaster_start_time())
+            """;
+
+    record Slot(String name, boolean active, boolean lost, long heldBytes) {}
+
+    static ServerFacts read(Login login, Member member) {
+        try (Connection connection = login.connect(member)) {
+            SortedMap<String, String> parameters = new TreeMap<>();
+            Sql.rows(connection, row -> Map.entry(row.getString(1), row.getString(2)), PARAMETERS)
+                    .forEach(entry -> parameters.put(entry.getKey(), entry.getValue()));
+            return new ServerFacts(
+                    parameters,
+                    Sql.rows(
+                            connection,
+                            row ->
+                                    new Slot(
+                                            row.getString(1),
+                                            row.getBoolean(2),
+                                            row.getBoolean(3),
+                                            row.getLong(4)),
+                            SLOTS),
+                    Sql.value(connection, ARCHIVER),
+                    Optional.empty());
+        } catch (SQLException e) {
+            return new ServerFacts(
+                    new TreeMap<>(), List.of(), Optional.empty(), Optional.of(Sql.message(e)));
+        }
+    }
+}

@@ -1,0 +1,104 @@
+package io.kumki.ctl.explain;
+
+import io.kumki.ctl.output.Timestamps;
+import io.kumki.dcs.cluster.LeaderChanges;
+import io.kumki.dcs.cluster.MemberName;
+import io.kumki.dcs.cluster.TimelineHistory;
+import java.time.Clock;
+import java.time.Duration;
+import java.time.Instant;
+import java.time.OffsetDateTime;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Optional;
+
+/**
+ * Joins the recorded changes of leader with the timeline history, which also has the promotions by
+ * Patroni and older agents.
+ */
+public record LeaderHistory(TimelineHistory timelines, LeaderChanges recorded, Clock clock) {
+
+    /** The time of a promotion that the history has no time for. */
+    private static final Instant UNKNOWN = Instant.EPOCH;
+
+    /** A timeline's number can be used again after a restore, so the times must match as well. */
+    private static final Duration SAME_PROMOTION = Duration.ofHours(1);
+
+    /** Oldest first. */
+    public List<LeaderChanges.Entry> changes() {
+        List<LeaderChanges.Entry> all = new ArrayList<>(recorded.entries());
+        Optional<MemberName> before = Optional.empty();
+        for (TimelineHistory.Entry ended : timelines.entries()) {
+            Optional<MemberName> to =
+                    ended.newLeader()
+                            .filter(name -> !name.isBlank() && !name.contains("/"))
+                            .map(MemberName::new);
+            if (!skipped(ended) && to.isPresent() && recordOf(ended).isEmpty()) {
+                all.add(
+                        new LeaderChanges.Entry(
+                                time(ended),
+                                started(ended),
+                                before,
+                                to.get(),
+                                "no reason is recorded",
+                                Optional.empty(),
+                                ""));
+            }
+            before = to;
+        }
+        all.sort(Comparator.comparing(LeaderChanges.Entry::time));
+        return all;
+    }
+
+    /** The change of leader that ended a timeline. */
+    public Optional<LeaderChanges.Entry> recordOf(TimelineHistory.Entry ended) {
+        return recorded.entries().reversed().stream()
+                .filter(change -> !skipped(ended) && change.timeline() == started(ended))
+                .filter(change -> ended.newLeader().map(change.to().value()::equals).orElse(true))
+                .filter(change ->
+                        time(ended).equals(UNKNOWN)
+                                || Duration.between(time(ended), change.time())
+                                                .abs()
+                                                .compareTo(SAME_PROMOTION)
+                                        < 0)
+                .findFirst();
+    }
+
+    /** Such as {@code pg2 took over from pg1: switchover; nothing was lost}. */
+    public static String sentence(LeaderChanges.Entry change) {
+        String what =
+                change.from()
+                        .map(from ->
+                                from.equals(change.to())
+                                        ? " was promoted again"
+                                        : " took over from " + from)
+                        .orElse(" took over");
+        return change.to() + what + ": " + change.explanation();
+    }
+
+    /** Empty if the time isn't known. */
+    public static Optional<Instant> timeOf(LeaderChanges.Entry change) {
+        return Optional.of(change.time()).filter(time -> !time.equals(UNKNOWN));
+    }
+
+    private Instant time(TimelineHistory.Entry ended) {
+        return ended.time()
+                .flatMap(text -> Timestamps.parse(text, clock))
+                .map(OffsetDateTime::toInstant)
+                .orElse(UNKNOWN);
+    }
+
+    private int started(TimelineHistory.Entry ended) {
+        return timelines.entries().stream()
+                .filter(later -> later.timeline() > ended.timeline() && !skipped(later))
+                .map(TimelineHistory.Entry::timeline)
+                .findFirst()
+                .orElse(timelines.clusterTimeline());
+    }
+
+    /** The history has an entry with this mark for each number that a promotion left out. */
+    private static boolean skipped(TimelineHistory.Entry entry) {
+        return entry.reason().startsWith("skipped");
+    }
+}

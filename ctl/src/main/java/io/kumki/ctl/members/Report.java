@@ -1,0 +1,159 @@
+package io.kumki.ctl.members;
+
+import com.fasterxml.jackson.databind.JsonNode;
+import com.fasterxml.jackson.databind.node.MissingNode;
+import io.kumki.ctl.output.Amounts;
+import io.kumki.ctl.rest.ApiAnswer;
+import io.kumki.ctl.rest.ApiUnreachableException;
+import io.kumki.ctl.rest.MemberApi;
+import io.kumki.ctl.session.Parallel;
+import io.kumki.ctl.session.Session;
+import io.kumki.dcs.cluster.ClusterView;
+import io.kumki.dcs.cluster.Member;
+import java.time.Clock;
+import java.time.Duration;
+import java.time.Instant;
+import java.time.temporal.ChronoUnit;
+import java.util.Collection;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+
+/**
+ * What a member's agent says about itself right now. Its key in etcd can be one ttl old.
+ *
+ * @param status the answer to {@code GET /patroni}; without fields if there is a {@code failure}
+ * @param clockOffset how far its clock is at least ahead of the local one; negative if behind
+ */
+public record Report(
+        Member member,
+        JsonNode status,
+        Optional<String> failure,
+        Duration clockOffset,
+        Optional<Instant> certificateEnd) {
+
+    /** Asks all members at once. */
+    public static List<Report> of(Session session, Collection<Member> members) {
+        MemberApi api = session.api();
+        return List.copyOf(
+                Parallel.ask(List.copyOf(members), member -> ask(api, session.clock(), member))
+                        .values());
+    }
+
+    /** The report of the member that holds the leader key. */
+    public static Optional<Report> ofLeader(ClusterView view, List<Report> reports) {
+        return reports.stream().filter(report -> report.leads(view)).findFirst();
+    }
+
+    private static Report ask(MemberApi api, Clock clock, Member member) {
+        try {
+            Instant sent = clock.instant().truncatedTo(ChronoUnit.SECONDS);
+            ApiAnswer answer = api.send(member, "GET", "patroni?fresh=true", null, MemberApi.PROBE);
+            Instant received = clock.instant();
+            JsonNode status = answer.json();
+            if (!status.has("state")) {
+                throw new ApiUnreachableException(
+                        "GET /patroni gave no state (status " + answer.status() + ")");
+            }
+            Instant date = answer.date().orElse(sent);
+            Instant nearest = date.isBefore(sent) ? sent : date.isAfter(received) ? received : date;
+            return new Report(
+                    member,
+                    status,
+                    Optional.empty(),
+                    Duration.between(nearest, date),
+                    answer.certificateEnd());
+        } catch (ApiUnreachableException e) {
+            return new Report(
+                    member,
+                    MissingNode.getInstance(),
+                    Optional.of(String.valueOf(e.getMessage())),
+                    Duration.ZERO,
+                    Optional.empty());
+        }
+    }
+
+    public String name() {
+        return member.name().value();
+    }
+
+    public boolean leads(ClusterView view) {
+        return view.leadership().heldBy(member.name());
+    }
+
+    public Optional<String> text(String field) {
+        return Optional.of(status.path(field).asText("")).filter(text -> !text.isEmpty());
+    }
+
+    public String state() {
+        return text("state").orElse("unreachable");
+    }
+
+    public boolean running() {
+        return state().equals("running");
+    }
+
+    /** Whether its server takes writes. */
+    public boolean primary() {
+        return running() && status.path("xlog").has("location");
+    }
+
+    /** 0 if unknown. */
+    public int timeline() {
+        return status.path("timeline").asInt();
+    }
+
+    /** The end of the WAL that it has; 0 if unknown. */
+    public long positionBytes() {
+        JsonNode wal = status.path("xlog");
+        return Math.max(
+                wal.path("location").asLong(),
+                Math.max(wal.path("received_location").asLong(), replayedBytes()));
+    }
+
+    public long replayedBytes() {
+        return status.path("xlog").path("replayed_location").asLong();
+    }
+
+    /** Patroni before 3.0.4 doesn't report this itself, but the member that sends the WAL does. */
+    public boolean streams(List<Report> group) {
+        if (status.has("kumki") || status.has("replication_state")) {
+            return running() && text("replication_state").equals(Optional.of("streaming"));
+        }
+        return running()
+                && group.stream()
+                        .flatMap(other -> other.status.path("replication").valueStream())
+                        .anyMatch(sender ->
+                                sender.path("application_name").asText().equals(name())
+                                        && sender.path("state").asText().equals("streaming"));
+    }
+
+    /** The permanent logical slots whose consumers would miss changes after its promotion. */
+    public List<String> unreadySlots() {
+        return status.path("logical_slots_ready")
+                .propertyStream()
+                .filter(slot -> !slot.getValue().asBoolean())
+                .map(Map.Entry::getKey)
+                .toList();
+    }
+
+    /** The state, with the progress of a base backup or the reason for a delay. */
+    public String activity() {
+        JsonNode copy = status.path("clone");
+        if (copy.has("bytes")) {
+            return state()
+                    + ", "
+                    + Amounts.bytes(copy.path("bytes").asLong())
+                    + (copy.has("total_bytes")
+                            ? " of " + Amounts.bytes(copy.path("total_bytes").asLong())
+                            : "");
+        }
+        return state()
+                + failure.or(() -> text("trouble"))
+                        .or(() ->
+                                Optional.ofNullable(
+                                        status.path("rejoin").path("reason").textValue()))
+                        .map(why -> ", " + why)
+                        .orElse("");
+    }
+}

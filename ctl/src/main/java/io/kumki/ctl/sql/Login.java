@@ -1,0 +1,108 @@
+package io.kumki.ctl.sql;
+
+import io.kumki.ctl.members.ServerAddress;
+import io.kumki.ctl.session.Session;
+import io.kumki.dcs.cluster.Member;
+import io.kumki.dcs.tls.LibpqTls;
+import java.net.URLEncoder;
+import java.nio.charset.StandardCharsets;
+import java.sql.Connection;
+import java.sql.DriverManager;
+import java.sql.SQLException;
+import java.time.Duration;
+import java.util.Locale;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Properties;
+import java.util.function.Function;
+
+/**
+ * The user, database and TLS options of a connection. What isn't set follows libpq's variables and
+ * {@code ~/.pgpass}.
+ */
+public final class Login {
+
+    private static final String CONNECT_SECONDS = "5";
+
+    private final Properties properties = new Properties();
+    private Optional<String> database;
+
+    /** libpq's defaults. */
+    public Login(Map<String, String> environment) {
+        Function<String, Optional<String>> variable =
+                name ->
+                        Optional.ofNullable(environment.get(name))
+                                .filter(value -> !value.isEmpty());
+        database = variable.apply("PGDATABASE");
+        properties.setProperty(
+                "user", variable.apply("PGUSER").orElse(System.getProperty("user.name")));
+        properties.setProperty(
+                "ApplicationName", variable.apply("PGAPPNAME").orElse("Patroni ctl"));
+        properties.setProperty("connectTimeout", CONNECT_SECONDS);
+        properties.setProperty("loginTimeout", CONNECT_SECONDS);
+        properties.setProperty("tcpKeepAlive", "true");
+        properties.setProperty("sslfactory", LibpqTls.class.getName());
+        properties.setProperty(
+                "preferQueryMode", "extendedForPrepared"); // a user's text is sent as it is
+        set("password", variable.apply("PGPASSWORD"));
+        set("options", variable.apply("PGOPTIONS"));
+        LibpqTls.JDBC_NAMES.forEach((option, property) ->
+                set(
+                        property,
+                        variable.apply("PG" + option.replace("_", "").toUpperCase(Locale.ROOT))));
+    }
+
+    /**
+     * The superuser of the configuration, for kumkictl's own statements. Each ends within {@code
+     * limit}.
+     */
+    public static Login superuser(Session session, Duration limit) {
+        Function<String, Optional<String>> key =
+                name -> session.config().value("postgresql.authentication.superuser." + name);
+        Login login =
+                new Login(session.surroundings().environment())
+                        .user(key.apply("username"))
+                        .password(key.apply("password"));
+        LibpqTls.JDBC_NAMES.forEach((option, property) -> login.set(property, key.apply(option)));
+        login.properties.setProperty("ApplicationName", "kumkictl");
+        login.properties.setProperty(
+                "options", "-c search_path=pg_catalog -c statement_timeout=" + limit.toMillis());
+        login.properties.setProperty("socketTimeout", Long.toString(limit.toSeconds() + 1));
+        return login.database(
+                Optional.of(session.config().value("postgresql.database").orElse("postgres")));
+    }
+
+    public Login user(Optional<String> name) {
+        return set("user", name);
+    }
+
+    public Login password(Optional<String> password) {
+        return set("password", password);
+    }
+
+    public Login database(Optional<String> name) {
+        database = name.or(() -> database);
+        return this;
+    }
+
+    private Login set(String property, Optional<String> value) {
+        value.ifPresent(text -> properties.setProperty(property, text));
+        return this;
+    }
+
+    public Connection connect(Member member) throws SQLException {
+        return connect(
+                ServerAddress.of(member)
+                        .orElseThrow(
+                                () -> new SQLException(member.name() + " publishes no conn_url")));
+    }
+
+    public Connection connect(ServerAddress address) throws SQLException {
+        String host = address.host().contains(":") ? "[" + address.host() + "]" : address.host();
+        String name =
+                URLEncoder.encode(
+                        database.orElse(properties.getProperty("user")), StandardCharsets.UTF_8);
+        return DriverManager.getConnection(
+                "jdbc:postgresql://" + host + ":" + address.port() + "/" + name, properties);
+    }
+}
