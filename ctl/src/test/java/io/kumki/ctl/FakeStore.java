@@ -216,6 +216,11 @@ public final class FakeStore implements OperatorStore {
     }
 
     @Override
+    public Future<ClusterView> readUngrouped() {
+        throw notForClients();
+    }
+
+    @Override
     public Future<LeaderChanges> readLeaderChanges() {
         return Future.succeededFuture(changes);
     }

@@ -17,4 +17,9 @@ public interface GroupStore {
      * Like {@link #readGroups}, without the two keys that can be large: configuration and history.
      */
     Future<SortedMap<Integer, ClusterView>> readGroupMembers();
+
+    /**
+     * Reads the keys that the scope has as a cluster without Citus, again without the large ones.
+     */
+    Future<ClusterView> readUngrouped();
 }

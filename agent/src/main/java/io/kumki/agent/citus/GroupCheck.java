@@ -25,11 +25,21 @@ public final class GroupCheck {
     public static Future<Optional<String>> refusal(
             GroupStore store, Optional<CitusSettings> citus, String identifier) {
         return store.readGroupMembers()
-                .map(groups -> refusal(citus.map(CitusSettings::group), identifier, groups));
+                .compose(groups ->
+                        store.readUngrouped()
+                                .map(ungrouped ->
+                                        refusal(
+                                                citus.map(CitusSettings::group),
+                                                identifier,
+                                                groups,
+                                                ungrouped)));
     }
 
     private static Optional<String> refusal(
-            Optional<Integer> own, String identifier, SortedMap<Integer, ClusterView> groups) {
+            Optional<Integer> own,
+            String identifier,
+            SortedMap<Integer, ClusterView> groups,
+            ClusterView ungrouped) {
         String setting =
                 own.map(group -> "citus.group = " + group)
                         .orElse("citus.group or citus.database is missing");
@@ -45,7 +55,14 @@ public final class GroupCheck {
                                 + ", or give this node an empty data directory");
             }
         }
-
+        boolean stillRuns = ungrouped.leader().isPresent() || !ungrouped.members().isEmpty();
+        if (own.isPresent()
+                && stillRuns
+                && ungrouped.systemIdentifier().equals(Optional.of(identifier))) {
+            return Optional.of(
+                    setting
+                            + ", but this data's cluster still has members without a citus section. Stop all of them, wait one ttl, then start the former leader first");
+        }
         return Optional.empty();
     }
 }

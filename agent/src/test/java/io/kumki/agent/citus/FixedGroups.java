@@ -18,4 +18,9 @@ record FixedGroups(SortedMap<Integer, ClusterView> groups, ClusterView ungrouped
     public Future<SortedMap<Integer, ClusterView>> readGroupMembers() {
         return readGroups();
     }
+
+    @Override
+    public Future<ClusterView> readUngrouped() {
+        return Future.succeededFuture(ungrouped);
+    }
 }

@@ -51,6 +51,13 @@ final class GroupReader {
         return views;
     }
 
+    ClusterView ungrouped(List<KeyValue> keys, long revision, Set<String> skipped) {
+        ViewReader reader = new ViewReader(scope);
+        return reader.view(
+                keys.stream().filter(key -> !skipped.contains(reader.name(key))).toList(),
+                revision);
+    }
+
     private ViewReader reader(int group) {
         return new ViewReader(
                 new ClusterPath(

@@ -29,6 +29,8 @@ import java.util.function.Function;
 /** A cluster's keys and the conditions of their writes, as etcd's transactions and ranges. */
 abstract class KeyValueStore implements OperatorStore {
 
+    private static final Set<String> LARGE_KEYS = Set.of("config", "history");
+
     final ClusterPath path;
     private final GroupReader groups;
 
@@ -49,7 +51,16 @@ abstract class KeyValueStore implements OperatorStore {
 
     @Override
     public Future<SortedMap<Integer, ClusterView>> readGroupMembers() {
-        return readGroupsWithout(Set.of("config", "history"));
+        return readGroupsWithout(LARGE_KEYS);
+    }
+
+    @Override
+    public Future<ClusterView> readUngrouped() {
+        return readBelow(
+                groups.prefix(),
+                keys ->
+                        groups.ungrouped(
+                                keys.getKvsList(), keys.getHeader().getRevision(), LARGE_KEYS));
     }
 
     private Future<SortedMap<Integer, ClusterView>> readGroupsWithout(Set<String> skipped) {
