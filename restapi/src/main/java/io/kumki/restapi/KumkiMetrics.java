@@ -24,6 +24,10 @@ final class KumkiMetrics {
             standby(probes.node().server());
             slots(probes, loop);
             loop.watchdog().ifPresent(this::watchdog);
+            meters.gauge(
+                    "kumki_lease_guard_running",
+                    "1 if the lease guard runs",
+                    loop.leaseGuardRuns() ? 1 : 0);
             condition(probes.node().condition());
             probes.citus().ifPresent(this::citus);
             jvm();

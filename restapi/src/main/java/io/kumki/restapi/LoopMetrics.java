@@ -24,4 +24,5 @@ public record LoopMetrics(
         OptionalLong leaseLeftNanos,
         SortedMap<String, Boolean> slotsReady,
         Optional<WatchdogMetrics> watchdog,
+        boolean leaseGuardRuns,
         LoopTimings timings) {}

@@ -9,6 +9,12 @@ import io.kumki.dcs.cluster.Lsn;
 import io.kumki.dcs.cluster.Member;
 import io.kumki.dcs.cluster.MemberName;
 import io.kumki.dcs.cluster.ScheduledRestart;
+import io.kumki.restapi.NodeControl.Candidacy;
+import io.kumki.restapi.NodeControl.FailsafeAnswer;
+import io.kumki.restapi.NodeControl.FailsafeCall;
+import io.kumki.restapi.NodeControl.ReinitializeResult;
+import io.kumki.restapi.NodeControl.RemoteCheck;
+import io.kumki.restapi.NodeControl.RestartResult;
 import io.vertx.core.Future;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -141,6 +147,7 @@ final class FakeNode implements NodeView, NodeControl {
                 OptionalLong.of(20_000_000_000L),
                 new TreeMap<>(Map.of("feed", true)),
                 Optional.of(new WatchdogMetrics(true, 25, 3)),
+                true,
                 timings);
     }
 

@@ -76,4 +76,9 @@ public interface Guard {
     default Optional<WatchdogMetrics> watchdog() {
         return Optional.empty();
     }
+
+    /** Whether the lease guard's process shows signs of life. On any thread. */
+    default boolean leaseGuardRuns() {
+        return false;
+    }
 }

@@ -76,4 +76,9 @@ public final class Guards implements Guard {
                                 watchdog.timeoutSeconds().orElse(0),
                                 watchdog.failures()));
     }
+
+    @Override
+    public boolean leaseGuardRuns() {
+        return leaseGuard.leaseGuardRuns();
+    }
 }

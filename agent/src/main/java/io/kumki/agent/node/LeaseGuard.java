@@ -171,6 +171,11 @@ final class LeaseGuard implements Guard {
         }
     }
 
+    @Override
+    public boolean leaseGuardRuns() {
+        return lives();
+    }
+
     private boolean lives() {
         try {
             String[] sign = Files.readString(directory.resolve("guard")).strip().split(" +", 2);

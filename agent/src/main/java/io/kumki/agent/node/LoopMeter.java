@@ -148,7 +148,8 @@ final class LoopMeter {
     LoopMetrics metrics(
             SortedMap<String, Long> byRule,
             SortedMap<String, Boolean> slotsReady,
-            Optional<WatchdogMetrics> watchdog) {
+            Optional<WatchdogMetrics> watchdog,
+            boolean leaseGuardRuns) {
         return new LoopMetrics(
                 turnCount.get(),
                 lastTurnNanos,
@@ -157,6 +158,7 @@ final class LoopMeter {
                 leaseLeftAtRenewal,
                 slotsReady,
                 watchdog,
+                leaseGuardRuns,
                 timings());
     }
 

@@ -178,6 +178,10 @@ final class NodePublisher {
 
     /** On any thread. */
     LoopMetrics metrics() {
-        return meter.metrics(decisions.byRule(), parts.server().slotsReady(), watchdog);
+        return meter.metrics(
+                decisions.byRule(),
+                parts.server().slotsReady(),
+                watchdog,
+                parts.guard().leaseGuardRuns());
     }
 }
