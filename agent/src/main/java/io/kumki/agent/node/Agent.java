@@ -1,5 +1,6 @@
 package io.kumki.agent.node;
 
+import io.kumki.agent.changes.LeaderChangeRecorder;
 import io.kumki.agent.citus.CitusNode;
 import io.kumki.agent.citus.GroupCheck;
 import io.kumki.agent.config.CitusSettings;
@@ -116,7 +117,7 @@ public final class Agent {
                         peers,
                         new Guards(guard(), watchdog),
                         clock,
-                        Rules::decide,
+                        new LeaderChangeRecorder(store).watching(Rules::decide),
                         this::loopEnded);
         this.loop = new HaLoop(parts);
         keepCrashes();
