@@ -1,5 +1,6 @@
 package io.kumki.agent.config;
 
+import io.kumki.dcs.config.HostPort;
 import java.net.InetAddress;
 import java.util.ArrayList;
 import java.util.Arrays;

@@ -62,7 +62,7 @@ final class ConfigValidator {
         if (etcd3 == null) {
             problems.add(new Problem("etcd3", "", missingStore(tree)));
         } else if (etcd3 instanceof Map) {
-            problems.addAll(EtcdSettings.problems(Section.of(etcd3)));
+            problems.addAll(EtcdChecks.problems(Section.of(etcd3)));
         }
     }
 

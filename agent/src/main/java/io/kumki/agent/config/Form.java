@@ -1,6 +1,7 @@
 package io.kumki.agent.config;
 
 import io.kumki.dcs.cluster.LenientValues;
+import io.kumki.dcs.config.HostPort;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Locale;

@@ -1,5 +1,6 @@
 package io.kumki.agent.config;
 
+import io.kumki.dcs.config.YamlReader;
 import io.kumki.dcs.environment.OwnVariables;
 import io.kumki.dcs.json.ConfigPatch;
 import java.io.IOException;
@@ -152,9 +153,9 @@ public final class LocalConfigLoader {
             refuseTooLarge(path, characters);
             Map<String, @Nullable Object> content = mapping(text, file.toString(), mistakes);
             tree = ConfigPatch.apply(tree, content);
-            if (YamlText.size(tree) > YamlText.MAX_NODES) {
+            if (YamlText.size(tree) > YamlReader.MAX_NODES) {
                 throw new InvalidConfigException(
-                        path.toString(), path.toString(), YamlText.TOO_MANY_NODES);
+                        path.toString(), path.toString(), YamlReader.TOO_MANY_NODES);
             }
             trace("", content, file.toString(), origins);
         }
@@ -203,12 +204,12 @@ public final class LocalConfigLoader {
     }
 
     private static void refuseTooLarge(Path path, long bytes) throws InvalidConfigException {
-        if (bytes > YamlText.MAX_CHARACTERS) {
+        if (bytes > YamlReader.MAX_CHARACTERS) {
             throw new InvalidConfigException(
                     path.toString(),
                     path.toString(),
                     "is too large: an agent takes at most %,d bytes of configuration"
-                            .formatted(YamlText.MAX_CHARACTERS));
+                            .formatted(YamlReader.MAX_CHARACTERS));
         }
     }
 

@@ -2,6 +2,8 @@ package io.kumki.agent.config;
 
 import io.kumki.dcs.cluster.LenientValues;
 import io.kumki.dcs.cluster.Tags;
+import io.kumki.dcs.config.EtcdSettings;
+import io.kumki.dcs.config.HostPort;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
@@ -76,7 +78,7 @@ public final class NodeConfigReader {
                 log(root.section("log")),
                 rest,
                 ctl(root.section("ctl"), rest),
-                EtcdSettings.of(root.section("etcd3")),
+                EtcdSettings.of(root.section("etcd3").values()),
                 BootstrapReader.read(root, warnings),
                 tags(root.section("tags")),
                 watchdog(root.section("watchdog")),

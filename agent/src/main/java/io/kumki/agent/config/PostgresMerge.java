@@ -4,6 +4,7 @@ import io.kumki.agent.config.PostgresConfig.Credentials;
 import io.kumki.agent.config.PostgresConfig.Listen;
 import io.kumki.dcs.cluster.ClusterSettings.StandbyCluster;
 import io.kumki.dcs.cluster.LenientValues;
+import io.kumki.dcs.config.HostPort;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.Arrays;

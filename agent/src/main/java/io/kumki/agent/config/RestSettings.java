@@ -1,5 +1,6 @@
 package io.kumki.agent.config;
 
+import io.kumki.dcs.config.HostPort;
 import java.nio.file.Path;
 import java.util.Collections;
 import java.util.List;

@@ -1,121 +1,52 @@
 package io.kumki.agent.config;
 
-import java.io.StringReader;
-import java.time.ZoneOffset;
-import java.time.format.DateTimeFormatter;
+import io.kumki.dcs.config.YamlReader;
 import java.util.ArrayList;
 import java.util.Collection;
-import java.util.Collections;
-import java.util.Date;
-import java.util.HashMap;
-import java.util.IdentityHashMap;
-import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.Set;
-import java.util.TreeMap;
-import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 import org.yaml.snakeyaml.DumperOptions;
-import org.yaml.snakeyaml.LoaderOptions;
 import org.yaml.snakeyaml.Yaml;
-import org.yaml.snakeyaml.constructor.SafeConstructor;
-import org.yaml.snakeyaml.error.MarkedYAMLException;
-import org.yaml.snakeyaml.events.Event;
-import org.yaml.snakeyaml.events.NodeEvent;
-import org.yaml.snakeyaml.nodes.MappingNode;
-import org.yaml.snakeyaml.nodes.ScalarNode;
-import org.yaml.snakeyaml.nodes.Tag;
-import org.yaml.snakeyaml.representer.Representer;
-import org.yaml.snakeyaml.resolver.Resolver;
 
-/**
- * Reads YAML 1.1 into a tree of maps with text keys, lists, text, numbers and booleans; writes such
- * trees.
- *
- * <p>Existing files are YAML 1.1: an unquoted {@code off} is a boolean, {@code 0644} octal, {@code
- * 10:20} base 60. But what looks like a date is text: PostgreSQL is to get it as it was written,
- * with its own idea of the time zone. Only plain data is constructed, and text that would unfold
- * into a huge tree is refused.
- */
+/** Reads the agent's YAML with {@link YamlReader}, and writes such trees. */
 final class YamlText {
-
-    /** Of a file, and of all files of a directory. More ends an agent that reloads them. */
-    static final int MAX_CHARACTERS = 1 << 20;
-
-    /** Keys and values. */
-    static final int MAX_NODES = 40_000;
-
-    private static final int MAX_DEPTH = 50;
-    private static final int MAX_ALIASES = 50;
-
-    static final String TOO_MANY_NODES =
-            "has more than %,d keys and values, which is the agent's limit".formatted(MAX_NODES);
-
-    private int nodes;
 
     private YamlText() {}
 
     /**
      * The one document in {@code text}; null if it is empty.
      *
-     * @param source what the message of an exception names: file or variable
+     * @param source the file or variable, for messages
      */
     static @Nullable Object parse(String text, String source) throws InvalidConfigException {
         return parse(text, source, new ArrayList<>());
     }
 
     /**
-     * The same.
-     *
-     * @param mistakes receives each key that is given twice in a mapping: the last one counts
+     * @param mistakes receives each key that a mapping has twice. The last one counts
      */
     static @Nullable Object parse(String text, String source, List<Problem> mistakes)
             throws InvalidConfigException {
-        LoaderOptions options = new LoaderOptions();
-        options.setAllowDuplicateKeys(true);
-        options.setWarnOnDuplicateKeys(false);
-        options.setMaxAliasesForCollections(MAX_ALIASES);
-        options.setNestingDepthLimit(MAX_DEPTH);
-        options.setCodePointLimit(MAX_CHARACTERS);
         try {
-            if (text.length() > 2 * MAX_NODES && hasTooManyNodes(text, options)) {
-                throw new InvalidConfigException(source, source, TOO_MANY_NODES);
-            }
-            Yaml yaml =
-                    new Yaml(
-                            new WatchfulConstructor(options, source, mistakes),
-                            new Representer(new DumperOptions()),
-                            new DumperOptions(),
-                            options,
-                            new DatesAsText());
-            return new YamlText().plain(yaml.load(text), 0);
-        } catch (MarkedYAMLException e) {
-            String where =
-                    e.getProblemMark() == null
-                            ? ""
-                            : " at line "
-                                    + (e.getProblemMark().getLine() + 1)
-                                    + ", column "
-                                    + (e.getProblemMark().getColumn() + 1);
-            throw new InvalidConfigException(
-                    source, source, "is not valid YAML" + where + ": " + e.getProblem());
-        } catch (RuntimeException e) {
-            // SnakeYAML lets the exceptions of its conversions through, such as for "!!int x"
-            throw new InvalidConfigException(
-                    source, source, "is not valid YAML: " + String.valueOf(e.getMessage()).strip());
+            return YamlReader.parse(
+                    text,
+                    twice ->
+                            mistakes.add(
+                                    new Problem(
+                                            twice.key(),
+                                            "",
+                                            "is given twice in "
+                                                    + source
+                                                    + ", in lines "
+                                                    + twice.firstLine()
+                                                    + " and "
+                                                    + twice.secondLine()
+                                                    + ": only the last one counts; keep one, with all that"
+                                                    + " belongs to it")));
+        } catch (YamlReader.InvalidYamlException e) {
+            throw new InvalidConfigException(source, source, String.valueOf(e.getMessage()));
         }
-    }
-
-    /** Looks at the text piece by piece, so that it needs no memory. */
-    private static boolean hasTooManyNodes(String text, LoaderOptions options) {
-        int count = 0;
-        for (Event event : new Yaml(options).parse(new StringReader(text))) {
-            if (event instanceof NodeEvent && ++count > MAX_NODES) {
-                return true;
-            }
-        }
-        return false;
     }
 
     /** How many keys and values a tree has. */
@@ -128,117 +59,11 @@ final class YamlText {
         };
     }
 
-    private static final class DatesAsText extends Resolver {
-        @Override
-        public void addImplicitResolver(Tag tag, Pattern form, String first, int limit) {
-            if (!tag.equals(Tag.TIMESTAMP)) {
-                super.addImplicitResolver(tag, form, first, limit);
-            }
-        }
-    }
-
-    /** Notes keys that are given twice: the library takes the last one and says nothing. */
-    private static final class WatchfulConstructor extends SafeConstructor {
-        private final String source;
-        private final List<Problem> mistakes;
-        private final Set<MappingNode> seen = Collections.newSetFromMap(new IdentityHashMap<>());
-
-        WatchfulConstructor(LoaderOptions options, String source, List<Problem> mistakes) {
-            super(options);
-            this.source = source;
-            this.mistakes = mistakes;
-        }
-
-        /** Called for each mapping, before others are merged into it. */
-        @Override
-        protected void flattenMapping(MappingNode mapping, boolean forceStringKeys) {
-            if (seen.add(mapping)) {
-                Map<String, Integer> lines = new HashMap<>();
-                mapping.getValue()
-                        .forEach(entry -> {
-                            if (entry.getKeyNode() instanceof ScalarNode key
-                                    && !key.getTag().equals(Tag.MERGE)) {
-                                note(key, lines);
-                            }
-                        });
-            }
-            super.flattenMapping(mapping, forceStringKeys);
-        }
-
-        private void note(ScalarNode key, Map<String, Integer> lines) {
-            int line = key.getStartMark().getLine() + 1;
-            Integer before = lines.put(key.getValue(), line);
-            if (before != null) {
-                mistakes.add(
-                        new Problem(
-                                key.getValue(),
-                                "",
-                                "is given twice in "
-                                        + source
-                                        + ", in lines "
-                                        + before
-                                        + " and "
-                                        + line
-                                        + ": only the last one counts; keep one, with all that"
-                                        + " belongs to it"));
-            }
-        }
-    }
-
     /** Block style, keys sorted. */
     static String print(Map<String, ?> tree) {
         DumperOptions options = new DumperOptions();
         options.setDefaultFlowStyle(DumperOptions.FlowStyle.BLOCK);
         options.setSplitLines(false);
-        return new Yaml(options).dump(sorted(tree));
-    }
-
-    private static @Nullable Object sorted(@Nullable Object node) {
-        return switch (node) {
-            case Map<?, ?> map -> {
-                Map<String, @Nullable Object> copy = new TreeMap<>();
-                map.forEach((key, value) -> copy.put(String.valueOf(key), sorted(value)));
-                yield copy;
-            }
-            case List<?> list -> {
-                List<@Nullable Object> copy = new ArrayList<>();
-                list.forEach(item -> copy.add(sorted(item)));
-                yield copy;
-            }
-            case null, default -> node;
-        };
-    }
-
-    private @Nullable Object plain(@Nullable Object node, int depth) {
-        if (depth > MAX_DEPTH || ++nodes > MAX_NODES) {
-            throw new IllegalArgumentException(
-                    "nested deeper than "
-                            + MAX_DEPTH
-                            + " levels or unfolds to more than "
-                            + MAX_NODES
-                            + " values (an alias inside its own anchor?)");
-        }
-        return switch (node) {
-            case Map<?, ?> map -> {
-                Map<String, @Nullable Object> copy = new LinkedHashMap<>();
-                for (Map.Entry<?, ?> entry : map.entrySet()) {
-                    copy.put(String.valueOf(entry.getKey()), plain(entry.getValue(), depth + 1));
-                }
-                yield copy;
-            }
-            case Collection<?> items -> {
-                List<@Nullable Object> copy = new ArrayList<>();
-                for (Object item : items) {
-                    copy.add(plain(item, depth + 1));
-                }
-                yield copy;
-            }
-            case Date date ->
-                    DateTimeFormatter.ISO_OFFSET_DATE_TIME.format(
-                            date.toInstant().atOffset(ZoneOffset.UTC));
-            case byte[] _ -> throw new IllegalArgumentException("binary values have no use here");
-            case Double number when !Double.isFinite(number) -> number.toString();
-            case null, default -> node;
-        };
+        return new Yaml(options).dump(YamlReader.sorted(tree));
     }
 }

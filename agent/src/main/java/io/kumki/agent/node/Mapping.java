@@ -1,14 +1,12 @@
 package io.kumki.agent.node;
 
-import io.kumki.agent.config.EtcdSettings;
-import io.kumki.agent.config.HostPort;
 import io.kumki.agent.config.NodeConfig;
 import io.kumki.agent.config.RestSettings;
 import io.kumki.agent.config.UserPassword;
+import io.kumki.dcs.config.EtcdSettings;
 import io.kumki.dcs.etcd.ClusterPath;
 import io.kumki.dcs.etcd.EtcdConfig;
 import io.kumki.restapi.RestConfig;
-import java.net.URI;
 import java.nio.charset.StandardCharsets;
 import java.util.Arrays;
 import java.util.Base64;
@@ -51,22 +49,7 @@ final class Mapping {
     }
 
     static EtcdConfig etcd(EtcdSettings settings) {
-        String scheme = settings.https() ? "https://" : "http://";
-        return new EtcdConfig(
-                settings.endpoints().stream()
-                        .map(HostPort::toString)
-                        .map(address -> URI.create(scheme + address))
-                        .toList(),
-                settings.username()
-                        .map(user ->
-                                new EtcdConfig.Credentials(user, settings.password().orElse(""))),
-                new EtcdConfig.Tls(
-                        settings.tls().cacert(), settings.tls().cert(), settings.tls().key()),
-                settings.discovery(),
-                settings.srv()
-                        .filter(_ -> settings.endpoints().isEmpty())
-                        .map(domain ->
-                                new EtcdConfig.Srv(domain, settings.srvSuffix().orElse(""))));
+        return settings.toConfig();
     }
 
     static ClusterPath path(NodeConfig config) {

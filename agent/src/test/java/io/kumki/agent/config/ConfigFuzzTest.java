@@ -2,6 +2,7 @@ package io.kumki.agent.config;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.kumki.dcs.config.HostPort;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;

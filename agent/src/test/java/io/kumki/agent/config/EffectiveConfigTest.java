@@ -3,6 +3,7 @@ package io.kumki.agent.config;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.kumki.dcs.config.HostPort;
 import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.Test;

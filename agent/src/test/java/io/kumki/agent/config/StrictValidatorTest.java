@@ -2,6 +2,7 @@ package io.kumki.agent.config;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.kumki.dcs.config.HostPort;
 import io.kumki.dcs.json.ConfigPatch;
 import java.io.IOException;
 import java.net.InetAddress;

@@ -12,6 +12,7 @@ import io.kumki.ctl.session.Session;
 import io.kumki.dcs.cluster.ClusterSettings;
 import io.kumki.dcs.cluster.ClusterView;
 import java.io.IOException;
+import java.nio.charset.CharacterCodingException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.OptionalInt;
@@ -112,6 +113,10 @@ abstract class CtlCommand implements Callable<Integer> {
         }
         try {
             return Files.readString(Path.of(file));
+        } catch (CharacterCodingException _) {
+            throw wrongUsage(
+                    "Invalid value for '%s': '%s' is not UTF-8 text: save it as UTF-8"
+                            .formatted(option, file));
         } catch (IOException e) {
             throw new ParameterException(
                     spec.commandLine(),

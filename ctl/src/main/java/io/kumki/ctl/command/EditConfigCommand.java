@@ -15,10 +15,12 @@ import io.kumki.dcs.cluster.DynamicConfig;
 import io.kumki.dcs.cluster.DynamicKeys;
 import io.kumki.dcs.cluster.SettingsCheck;
 import io.kumki.dcs.cluster.StandbySection;
+import io.kumki.dcs.config.YamlReader;
 import io.kumki.dcs.json.ConfigSize;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
+import java.util.Locale;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
@@ -212,13 +214,11 @@ final class EditConfigCommand extends ClusterCommand {
         }
         Map<String, @Nullable Object> after = ConfigTree.merge(before, Map.of());
         if (replace != null) {
-            after = YamlText.parseMapping(readFile("--replace", replace), replace);
+            after = mappingIn("--replace", replace);
             after.values().removeIf(Objects::isNull);
         }
         if (apply != null) {
-            after =
-                    ConfigTree.merge(
-                            after, YamlText.parseMapping(readFile("--apply", apply), apply));
+            after = ConfigTree.merge(after, mappingIn("--apply", apply));
         }
         List<String> settings = new ArrayList<>(set);
         parameters.forEach(parameter -> settings.add("postgresql.parameters." + parameter));
@@ -235,5 +235,18 @@ final class EditConfigCommand extends ClusterCommand {
                             YamlText.parse(value, "the value of " + setting));
         }
         return after;
+    }
+
+    private Map<String, @Nullable Object> mappingIn(String option, String file) {
+        String text = readFile(option, file);
+        if (text.length() > YamlReader.MAX_CHARACTERS) {
+            throw new CtlException(
+                    String.format(
+                            Locale.ROOT,
+                            "Nothing was changed: %s is too large. A configuration may have at most %,d bytes",
+                            file,
+                            ConfigSize.MAX_BYTES));
+        }
+        return YamlText.parseMapping(text, file);
     }
 }

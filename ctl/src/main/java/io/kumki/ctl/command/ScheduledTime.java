@@ -47,7 +47,10 @@ final class ScheduledTime {
                                                             action.equals("switchover") ? " " : ""),
                                             "now");
         }
-        if (text.equals("now") || text.isEmpty()) {
+        if (text.isBlank()) {
+            throw new CtlException("--scheduled is empty. Give a time, or \"now\"");
+        }
+        if (text.equals("now")) {
             return Optional.empty();
         }
         Optional<OffsetDateTime> time = Timestamps.parse(text, session.clock());

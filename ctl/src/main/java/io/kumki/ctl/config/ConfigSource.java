@@ -5,6 +5,7 @@ import io.kumki.ctl.output.YamlText;
 import io.kumki.dcs.environment.ImageFiles;
 import io.kumki.dcs.environment.OwnVariables;
 import java.io.IOException;
+import java.nio.charset.CharacterCodingException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.LinkedHashMap;
@@ -144,6 +145,8 @@ public final class ConfigSource {
     private static Map<String, @Nullable Object> readFile(Path file) {
         try {
             return YamlText.parseMapping(Files.readString(file), file.toString());
+        } catch (CharacterCodingException e) {
+            throw new CtlException(file + " is not UTF-8 text: save it as UTF-8", e);
         } catch (IOException e) {
             throw new CtlException("cannot read " + file + ": " + e.getMessage(), e);
         }

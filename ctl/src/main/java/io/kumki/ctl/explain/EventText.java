@@ -60,7 +60,13 @@ public final class EventText {
                                     : "sees " + event.text("leader") + " as the leader";
             case "member" ->
                     "sees that " + data.at("/member/name").asText() + " " + event.text("change");
-            case "decision" -> event.text("rule") + ": " + event.text("reason");
+            case "decision" ->
+                    event.text("rule")
+                            + ": "
+                            + event.text("reason")
+                            + (event.text("outcome").equals("done")
+                                    ? ""
+                                    : " (" + event.text("outcome") + ")");
             case "operation-begin" -> "began: " + event.text("operation");
             case "operation-progress" ->
                     event.text("operation")

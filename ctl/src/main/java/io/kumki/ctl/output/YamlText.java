@@ -1,25 +1,18 @@
 package io.kumki.ctl.output;
 
 import io.kumki.ctl.console.CtlException;
-import java.time.Instant;
-import java.time.ZoneOffset;
-import java.util.ArrayList;
-import java.util.Date;
-import java.util.List;
+import io.kumki.dcs.config.YamlReader;
 import java.util.Map;
 import java.util.TreeMap;
-import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 import org.yaml.snakeyaml.DumperOptions;
 import org.yaml.snakeyaml.DumperOptions.FlowStyle;
 import org.yaml.snakeyaml.DumperOptions.ScalarStyle;
-import org.yaml.snakeyaml.LoaderOptions;
 import org.yaml.snakeyaml.Yaml;
-import org.yaml.snakeyaml.constructor.SafeConstructor;
-import org.yaml.snakeyaml.error.YAMLException;
 import org.yaml.snakeyaml.nodes.Tag;
 import org.yaml.snakeyaml.representer.Representer;
-import org.yaml.snakeyaml.resolver.Resolver;
 
 /**
  * YAML 1.1 as configuration files and scripts have it: keys sorted, lines up to 200 characters,
@@ -27,6 +20,7 @@ import org.yaml.snakeyaml.resolver.Resolver;
  */
 public final class YamlText {
 
+    private static final Logger LOG = LoggerFactory.getLogger(YamlText.class);
     private static final int WIDTH = 200;
 
     private YamlText() {}
@@ -49,20 +43,18 @@ public final class YamlText {
      * @throws CtlException if it is no YAML
      */
     public static @Nullable Object parse(String text, String what) {
-        LoaderOptions options = new LoaderOptions();
-        options.setAllowDuplicateKeys(true);
-        options.setWarnOnDuplicateKeys(false);
         try {
-            Yaml yaml =
-                    new Yaml(
-                            new SafeConstructor(options),
-                            new Representer(new DumperOptions()),
-                            new DumperOptions(),
-                            options,
-                            new DatesAsText());
-            return plain(yaml.load(text));
-        } catch (YAMLException e) {
-            throw new CtlException(what + " is not valid YAML: " + e.getMessage(), e);
+            return YamlReader.sorted(
+                    YamlReader.parse(
+                            text,
+                            twice ->
+                                    LOG.warn(
+                                            "{} has the key {} twice. The one in line {} counts",
+                                            what,
+                                            twice.key(),
+                                            twice.secondLine())));
+        } catch (YamlReader.InvalidYamlException e) {
+            throw new CtlException(what + " " + e.getMessage(), e);
         }
     }
 
@@ -80,45 +72,12 @@ public final class YamlText {
         return mapping;
     }
 
-    private static @Nullable Object plain(@Nullable Object value) {
-        return switch (value) {
-            case Map<?, ?> map -> {
-                Map<String, @Nullable Object> copy = new TreeMap<>();
-                map.forEach((key, item) -> copy.put(String.valueOf(key), plain(item)));
-                yield copy;
-            }
-            case List<?> list -> {
-                List<@Nullable Object> copy = new ArrayList<>();
-                list.forEach(item -> copy.add(plain(item)));
-                yield copy;
-            }
-            case Date date -> isoText(date.toInstant());
-            case null -> null;
-            default -> value;
-        };
-    }
-
-    private static String isoText(Instant instant) {
-        String text = instant.atOffset(ZoneOffset.UTC).toString();
-        return text.endsWith("T00:00Z") ? text.substring(0, 10) : text;
-    }
-
     private static String dump(@Nullable Object value, FlowStyle style) {
         DumperOptions options = new DumperOptions();
         options.setDefaultFlowStyle(style);
         options.setWidth(WIDTH);
         options.setAllowUnicode(true);
-        return new Yaml(new QuotingRepresenter(options), options).dump(plain(value));
-    }
-
-    /** PostgreSQL is to get a date as it was written, with its own idea of the time zone. */
-    private static final class DatesAsText extends Resolver {
-        @Override
-        public void addImplicitResolver(Tag tag, Pattern form, String first, int limit) {
-            if (!tag.equals(Tag.TIMESTAMP)) {
-                super.addImplicitResolver(tag, form, first, limit);
-            }
-        }
+        return new Yaml(new QuotingRepresenter(options), options).dump(YamlReader.sorted(value));
     }
 
     /** Leaves the quoting of texts of several lines to the emitter, instead of a literal block. */

@@ -25,6 +25,8 @@ class EtcdSectionTest {
 
     @Test
     void hosts_have_many_forms() {
+        assertThat(endpoints(Map.of("hosts", "https://a:1/,https://b")))
+                .containsExactly("https://a:1", "https://b:2379");
         assertThat(endpoints(Map.of("host", "a"))).containsExactly("http://a:2379");
         assertThat(endpoints(Map.of("host", "a:1", "protocol", "https")))
                 .containsExactly("https://a:1");
@@ -69,7 +71,7 @@ class EtcdSectionTest {
                 .isInstanceOf(CtlException.class)
                 .hasMessage("section etcd3 needs one of host, hosts, url, proxy, srv");
         assertThatThrownBy(() -> parse(Map.of("url", "http://u:secret@a b")))
-                .hasMessage("section etcd3: \"http://***@a b\" is no address of etcd");
+                .hasMessage("section etcd3: \"http://***@a b\" isn't a valid address");
         assertThatThrownBy(() -> parse(Map.of("host", "a", "protocol", "ftp")))
                 .isInstanceOf(CtlException.class);
     }

@@ -80,7 +80,7 @@ class YamlTextTest {
     void what_is_no_yaml_is_named() {
         assertThatThrownBy(() -> YamlText.parse("a: [", "node.yml"))
                 .isInstanceOf(CtlException.class)
-                .hasMessageStartingWith("node.yml is not valid YAML: ");
+                .hasMessageStartingWith("node.yml is not valid YAML at line 1, column 5: ");
         assertThatThrownBy(() -> YamlText.parseMapping("- a", "node.yml"))
                 .hasMessage("node.yml does not contain a mapping of keys to values");
     }

@@ -1,4 +1,4 @@
-package io.kumki.agent.config;
+package io.kumki.dcs.config;
 
 import java.util.Optional;
 import java.util.OptionalInt;
@@ -39,13 +39,13 @@ public record HostPort(String host, int port) {
     }
 
     /** Several hosts with one port, as {@code postgresql.listen} has them. */
-    record Split(String host, OptionalInt port) {}
+    public record Split(String host, OptionalInt port) {}
 
     /**
      * Divides at the last colon, unless the whole is an IPv6 address without port. A port that is
      * no number is -1, an absent one empty.
      */
-    static Split split(String text) {
+    public static Split split(String text) {
         int colon = text.lastIndexOf(':');
         if (colon < 0) {
             return new Split(bare(text), OptionalInt.empty());
@@ -63,14 +63,14 @@ public record HostPort(String host, int port) {
                 OptionalInt.of(port.matches("[0-9]{1,5}") ? Integer.parseInt(port) : -1));
     }
 
-    static String bare(String host) {
+    public static String bare(String host) {
         return host.startsWith("[") && host.endsWith("]") && host.length() > 2
                 ? host.substring(1, host.length() - 1)
                 : host;
     }
 
     /** Whether the text has the form of an IPv6 address without brackets; asks no resolver. */
-    static boolean isIpv6(String text) {
+    public static boolean isIpv6(String text) {
         String address = text.contains("%") ? text.substring(0, text.indexOf('%')) : text;
         if (!address.matches("[0-9A-Fa-f:.]{2,45}") || address.contains(":::")) {
             return false;
