@@ -16,69 +16,75 @@ import java.util.OptionalLong;
  */
 public final class LoopTimings implements MeterBinder {
 
-    private final CompositeMeterRegistry meters = new CompositeMeterRegistry();
-    private final Timer turns =
-            histogram("kumki.loop.turn", 0.005, 0.02, 0.1, 0.5, 1, 2, 5, 10, 30)
-                    .description("Duration of loop iterations")
-                    .register(meters);
-    private final Timer leaseBudget =
-            histogram("kumki.lease.budget", 1, 2, 5, 8, 10, 15, 20, 25, 30, 60)
-                    .description("Time left on the lease when the leader sent a renewal")
-                    .register(meters);
-    private final Timer lag = eventLoopLag("ha", meters);
-    private final Meter.MeterProvider<Timer> storeRequests =
-            histogram(
-                            "kumki.store.request",
-                            0.005,
-                            0.01,
-                            0.025,
-                            0.05,
-                            0.1,
-                            0.25,
-                            0.5,
-                            1,
-                            2.5,
-                            5,
-                            10)
-                    .description("Duration of the loop's etcd requests, including failed ones")
-                    .withRegistry(meters);
-    private final Meter.MeterProvider<Timer> failoverPhases =
-            histogram("kumki.failover.phase", 0.1, 0.25, 0.5, 1, 2, 3, 5, 10, 20, 30, 60)
-                    .description(
-                            "Time until the loss of a leader was detected, and from then until"
-                                    + " this member was elected, promoted and writable")
-                    .withRegistry(meters);
+    private record Timers(
+            Timer turns,
+            Timer leaseBudget,
+            Timer lag,
+            Meter.MeterProvider<Timer> storeRequests,
+            Meter.MeterProvider<Timer> failoverPhases) {}
+
+    /** The meters of an empty composite registry do nothing. */
+    private volatile Timers timers = timers(new CompositeMeterRegistry());
+
     private volatile OptionalLong lastRenewalNanos = OptionalLong.empty();
 
     /** Registers every series, so that Prometheus sees its first increase. */
-    public LoopTimings() {
+    @Override
+    public void bindTo(MeterRegistry registry) {
+        timers = timers(registry);
         List.of("read", "renew").forEach(this::storeRequest);
         List.of("detected", "elected", "promoted", "writable").forEach(this::failoverPhase);
     }
 
-    @Override
-    public void bindTo(MeterRegistry registry) {
-        meters.add(registry);
+    private static Timers timers(MeterRegistry meters) {
+        return new Timers(
+                histogram("kumki.loop.turn", 0.005, 0.02, 0.1, 0.5, 1, 2, 5, 10, 30)
+                        .description("Duration of loop iterations")
+                        .register(meters),
+                histogram("kumki.lease.budget", 1, 2, 5, 8, 10, 15, 20, 25, 30, 60)
+                        .description("Time left on the lease when the leader sent a renewal")
+                        .register(meters),
+                eventLoopLag("ha", meters),
+                histogram(
+                                "kumki.store.request",
+                                0.005,
+                                0.01,
+                                0.025,
+                                0.05,
+                                0.1,
+                                0.25,
+                                0.5,
+                                1,
+                                2.5,
+                                5,
+                                10)
+                        .description("Duration of the loop's etcd requests, including failed ones")
+                        .withRegistry(meters),
+                histogram("kumki.failover.phase", 0.1, 0.25, 0.5, 1, 2, 3, 5, 10, 20, 30, 60)
+                        .description(
+                                "Time until the loss of a leader was detected, and from then until"
+                                        + " this member was elected, promoted and writable")
+                        .withRegistry(meters));
     }
 
     public Timer turns() {
-        return turns;
+        return timers.turns();
     }
 
     public Timer leaseBudget() {
-        return leaseBudget;
+        return timers.leaseBudget();
     }
 
     public Timer lag() {
-        return lag;
+        return timers.lag();
     }
 
     public Timer storeRequest(String request) {
-        return storeRequests.withTag("request", request);
+        return timers.storeRequests().withTag("request", request);
     }
 
     public Timer failoverPhase(String phase) {
-        return failoverPhases.withTag("phase", phase);
+        return timers.failoverPhases().withTag("phase", phase);
     }
 
     /** Notes when the last successful renewal was sent (monotonic); empty without a lease. */
