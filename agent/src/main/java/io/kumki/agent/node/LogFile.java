@@ -5,12 +5,14 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import io.kumki.agent.config.LogSettings;
 import java.io.IOException;
 import java.io.OutputStream;
+import java.io.PrintStream;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
 import java.nio.file.StandardOpenOption;
 import java.util.logging.ErrorManager;
 import java.util.logging.Handler;
+import java.util.logging.Level;
 import java.util.logging.LogRecord;
 
 /**
@@ -22,13 +24,23 @@ final class LogFile extends Handler {
 
     private final LogSettings.File settings;
     private final Path file;
+    private final PrintStream fallback;
     private OutputStream out;
     private long size;
+    private long diverted;
 
     /**
      * @throws IOException if the file can't be opened; the message names it
      */
     LogFile(LogSettings.File settings) throws IOException {
+        this(settings, System.err);
+    }
+
+    /**
+     * @param fallback receives the lines while the file can't be written, as on a full disk
+     */
+    LogFile(LogSettings.File settings, PrintStream fallback) throws IOException {
+        this.fallback = fallback;
         this.settings = settings;
         this.file = settings.dir().resolve("patroni.log");
         try {
@@ -59,11 +71,36 @@ final class LogFile extends Handler {
             if (settings.maxBytes() > 0 && size > 0 && size + line.length > settings.maxBytes()) {
                 rotate();
             }
-            out.write(line);
-            size += line.length;
+            if (diverted > 0) {
+                write(
+                        warning(
+                                "this file couldn't be written; lines sent to standard error: "
+                                        + diverted));
+                diverted = 0;
+            }
+            write(line);
         } catch (IOException e) {
-            reportError("can't write to " + file, e, ErrorManager.WRITE_FAILURE);
+            if (diverted++ == 0) {
+                fallback.writeBytes(
+                        warning(
+                                "can't write to "
+                                        + file
+                                        + ", so the log continues here: "
+                                        + e.getMessage()));
+            }
+            fallback.writeBytes(line);
         }
+    }
+
+    private void write(byte[] line) throws IOException {
+        out.write(line);
+        size += line.length;
+    }
+
+    private byte[] warning(String text) {
+        LogRecord entry = new LogRecord(Level.WARNING, text);
+        entry.setLoggerName(LogFile.class.getName());
+        return getFormatter().format(entry).getBytes(UTF_8);
     }
 
     private void rotate() throws IOException {

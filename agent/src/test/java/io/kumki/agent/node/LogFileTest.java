@@ -4,7 +4,10 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.kumki.agent.config.LogSettings;
+import java.io.ByteArrayOutputStream;
 import java.io.IOException;
+import java.io.PrintStream;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.attribute.PosixFilePermissions;
@@ -12,6 +15,7 @@ import java.util.OptionalInt;
 import java.util.logging.Formatter;
 import java.util.logging.Level;
 import java.util.logging.LogRecord;
+import java.util.logging.SimpleFormatter;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -67,5 +71,22 @@ class LogFileTest {
             file.publish(new LogRecord(Level.INFO, line));
         }
         file.close();
+    }
+
+    @Test
+    void onAFullDiskLinesGoToTheFallback() throws IOException {
+        Files.createSymbolicLink(dir.resolve("patroni.log"), Path.of("/dev/full"));
+        ByteArrayOutputStream fallback = new ByteArrayOutputStream();
+        LogFile file =
+                new LogFile(
+                        new LogSettings.File(dir, OptionalInt.empty(), 1, 1000),
+                        new PrintStream(fallback));
+        file.setFormatter(new SimpleFormatter());
+        file.publish(new LogRecord(Level.INFO, "first"));
+        file.publish(new LogRecord(Level.INFO, "second"));
+        file.close();
+        assertThat(fallback.toString(StandardCharsets.UTF_8))
+                .containsOnlyOnce("can't write to")
+                .contains("first", "second");
     }
 }
