@@ -38,7 +38,7 @@ final class ServerStopper {
     private static final Logger LOG = LoggerFactory.getLogger(ServerStopper.class);
 
     /** Nothing had to be done. */
-    static final OperationResult NOT_RUNNING = new OperationResult.Done("not running");
+    static final OperationResult.Done NOT_RUNNING = new OperationResult.Done("not running");
 
     private static final Duration STEP = Duration.ofMillis(5);
 
@@ -108,15 +108,14 @@ final class ServerStopper {
     }
 
     /** The same result if no process of the server is left, or none after they were killed. */
-    private OperationResult withoutOrphans(OperationResult stopped) throws InterruptedException {
+    private OperationResult withoutOrphans(OperationResult.Done stopped)
+            throws InterruptedException {
         try {
             int killed = orphans.kill(IMMEDIATE_LIMIT);
             return killed == 0
                     ? stopped
                     : new OperationResult.Done(
-                            "the postmaster was gone; killed what it left: "
-                                    + killed
-                                    + " processes");
+                            stopped.detail() + "; leftover processes killed: " + killed);
         } catch (IllegalStateException e) {
             return new OperationResult.Failed(String.valueOf(e.getMessage()));
         }
