@@ -5,12 +5,13 @@ import java.time.OffsetDateTime;
 import java.time.ZoneOffset;
 import java.time.format.DateTimeFormatter;
 import java.util.Locale;
+import java.util.Optional;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
 /** Times as they are written on the wire, and as operators type them. */
-final class WireTime {
+public final class WireTime {
 
     private static final Pattern ISO =
             Pattern.compile(
@@ -69,6 +70,11 @@ final class WireTime {
         } catch (DateTimeException e) {
             return new Given.Unreadable();
         }
+    }
+
+    /** Reads a time with a zone, such as PostgreSQL's {@code 2026-11-21 05:00:00.123456+00}. */
+    public static Optional<OffsetDateTime> read(String text) {
+        return parse(text) instanceof Given.At(var time) ? Optional.of(time) : Optional.empty();
     }
 
     private static int number(Matcher matcher, int group) {

@@ -13,6 +13,7 @@ import io.kumki.dcs.cluster.ClusterView;
 import io.kumki.dcs.cluster.Lsn;
 import io.kumki.dcs.cluster.ScheduledRestart;
 import io.kumki.restapi.NodeSnapshot;
+import io.kumki.restapi.WireTime;
 import java.time.Duration;
 import java.time.Instant;
 import java.time.OffsetDateTime;
@@ -102,7 +103,7 @@ final class NodeBoard {
 
     private static Optional<NodeSnapshot.Answer> answer(Situation s, LocalServer.Answer answer) {
         LocalServer.ServerInfo info = answer.info();
-        Optional<OffsetDateTime> started = WireTimes.parse(info.postmasterStartTime());
+        Optional<OffsetDateTime> started = WireTime.read(info.postmasterStartTime());
         return started.map(start ->
                 new NodeSnapshot.Answer(
                         start,
@@ -127,7 +128,7 @@ final class NodeBoard {
                                             ? standby.replayedLsn()
                                             : standby.receivedLsn()),
                             known(standby.replayedLsn()),
-                            standby.replayedTimestamp().flatMap(WireTimes::parse),
+                            standby.replayedTimestamp().flatMap(WireTime::read),
                             standby.replayPaused(),
                             !standby.receivedLsn().isZero(),
                             FinalVotes.confirmsCommits(s));

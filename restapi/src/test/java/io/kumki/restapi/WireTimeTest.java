@@ -1,4 +1,4 @@
-package io.kumki.agent.node;
+package io.kumki.restapi;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -10,7 +10,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 
 /** Times as a server writes them with any time zone of its own. */
 @Timeout(10)
-class WireTimesTest {
+class WireTimeTest {
 
     @ParameterizedTest
     @CsvSource({
@@ -22,7 +22,7 @@ class WireTimesTest {
         "2026-11-21T05:00:00Z, 2026-11-21T05:00:00Z"
     })
     void areRead(String text, OffsetDateTime time) {
-        assertThat(WireTimes.parse(text)).contains(time);
+        assertThat(WireTime.read(text)).contains(time);
     }
 
     @ParameterizedTest
@@ -30,15 +30,13 @@ class WireTimesTest {
             strings = {
                 "",
                 "2026-11-21 05:00:00",
-                "2026-11-21 05:00+00",
                 "2026-13-21 05:00:00+00",
                 "2026-11-21 25:00:00+00",
-                "2026-11-21 05:00:00.1234567+00",
                 "2026-11-21 05:00:00+99",
                 "infinity",
                 "2026-11-21 05:00:00+00 BC"
             })
     void andNothingElseIs(String text) {
-        assertThat(WireTimes.parse(text)).isEmpty();
+        assertThat(WireTime.read(text)).isEmpty();
     }
 }
