@@ -11,11 +11,18 @@ import org.jspecify.annotations.Nullable;
 /** The key {@code history}. */
 public final class HistoryJson {
 
+    /** Keeps the value well below etcd's limit of 1.5 MiB. The oldest are dropped. */
+    static final int MAX_ENTRIES = 10_000;
+
     private HistoryJson() {}
+
+    private static <T> List<T> newest(List<T> entries) {
+        return entries.subList(Math.max(0, entries.size() - MAX_ENTRIES), entries.size());
+    }
 
     public static String write(TimelineHistory history) {
         List<List<@Nullable Object>> lines = new ArrayList<>();
-        for (TimelineHistory.Entry entry : history.entries()) {
+        for (TimelineHistory.Entry entry : newest(history.entries())) {
             List<@Nullable Object> line = new ArrayList<>();
             line.add(entry.timeline());
             line.add(entry.switchLsn().bytes());
@@ -37,7 +44,7 @@ public final class HistoryJson {
                         TimelineHistory.UNKNOWN, "not a JSON array: " + Fields.quoted(text));
             }
             List<TimelineHistory.Entry> entries = new ArrayList<>();
-            for (Object line : lines) {
+            for (Object line : newest(lines)) {
                 entries.add(entry(line));
             }
             return Parsed.fine(new TimelineHistory(true, entries));

@@ -22,6 +22,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.OptionalInt;
 import java.util.TreeMap;
+import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -350,5 +351,19 @@ class WireJsonTest {
                 .isInstanceOf(IllegalArgumentException.class);
         assertThatThrownBy(() -> JsonText.write(new Object()))
                 .isInstanceOf(IllegalArgumentException.class);
+    }
+
+    @Test
+    void a_history_beyond_its_limit_keeps_the_newest_timelines() {
+        List<TimelineHistory.Entry> entries =
+                IntStream.rangeClosed(1, HistoryJson.MAX_ENTRIES + 1)
+                        .mapToObj(i ->
+                                new TimelineHistory.Entry(
+                                        i, new Lsn(i), "", Optional.empty(), Optional.empty()))
+                        .toList();
+        String written = HistoryJson.write(new TimelineHistory(true, entries));
+        assertThat(written).startsWith("[[2,");
+        assertThat(HistoryJson.read("[[1,1,\"\"]," + written.substring(1)).value().entries())
+                .isEqualTo(entries.subList(1, entries.size()));
     }
 }
