@@ -5,11 +5,13 @@ import io.kumki.dcs.cluster.ClusterSettings;
 import io.kumki.dcs.cluster.ClusterSettings.StandbyCluster;
 import io.kumki.dcs.cluster.ClusterView;
 import io.kumki.dcs.cluster.DynamicConfig;
+import io.kumki.dcs.cluster.DynamicKeys;
 import io.kumki.dcs.cluster.SettingsCheck;
 import io.kumki.dcs.cluster.StandbySection;
 import io.kumki.dcs.json.ConfigPatch;
 import io.kumki.dcs.json.ConfigSize;
 import io.vertx.core.Future;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
@@ -181,7 +183,8 @@ final class ConfigHandler {
     }
 
     private static Answer written(Map<String, @Nullable Object> config) {
-        List<String> findings = SettingsCheck.findings(config);
+        List<String> findings = new ArrayList<>(SettingsCheck.findings(config));
+        findings.addAll(DynamicKeys.unknown(config));
         if (findings.isEmpty()) {
             return Answer.json(200, config);
         }

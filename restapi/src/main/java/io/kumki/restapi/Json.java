@@ -1,6 +1,7 @@
 package io.kumki.restapi;
 
 import com.fasterxml.jackson.core.JsonGenerator;
+import com.fasterxml.jackson.core.JsonParseException;
 import com.fasterxml.jackson.core.JsonParser;
 import com.fasterxml.jackson.core.JsonProcessingException;
 import com.fasterxml.jackson.core.json.JsonWriteFeature;
@@ -42,11 +43,25 @@ final class Json {
         }
     }
 
-    /** The object in {@code text}; empty if the text isn't a valid JSON object. */
+    /**
+     * The object in {@code text}; empty if the text is empty or another kind of JSON value.
+     *
+     * @throws Refusal if the text isn't valid JSON; the message names the place
+     */
     static Optional<Map<String, @Nullable Object>> object(Buffer text) {
         try {
             return Optional.ofNullable(MAPPER.readValue(text.getBytes(), OBJECT));
         } catch (IOException e) {
+            if ((e instanceof JsonParseException ? e : e.getCause())
+                    instanceof JsonParseException syntax) {
+                throw Refusal.page(
+                        400,
+                        "the request body must be a JSON object in UTF-8; line %d, column %d: %s"
+                                .formatted(
+                                        syntax.getLocation().getLineNr(),
+                                        syntax.getLocation().getColumnNr(),
+                                        LogText.of(syntax.getOriginalMessage())));
+            }
             return Optional.empty();
         }
     }

@@ -385,4 +385,19 @@ Content-Length: 11
         assertThat(reply.body()).isEqualTo("internal error; see the log of this node");
         assertThat(api.get("/primary").status()).isEqualTo(500);
     }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"{\"ttl\": 30,\n}", "{\n// note\n}", "{\"a\": {\n\"b\": \"Grüße\"}}"})
+    void aSyntaxErrorInABodyIsLocated(String latin1) {
+        String head = "PATCH /config HTTP/1.1\r\nContent-Length: " + latin1.length() + "\r\n\r\n";
+        assertThat(api.raw(head + latin1))
+                .startsWith("HTTP/1.1 400 ")
+                .contains("in UTF-8; line 2, column ");
+    }
+
+    @Test
+    void aMisspeltSettingGetsAWarning() {
+        assertThat(api.call("PATCH", "/config", "{\"synchronous_mod\": true}").header("Warning"))
+                .contains("Did you mean synchronous_mode?");
+    }
 }
