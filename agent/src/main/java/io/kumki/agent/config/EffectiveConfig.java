@@ -87,6 +87,7 @@ public record EffectiveConfig(
                         .merge(parameters);
         Map<String, @Nullable Object> adjusted = withTiming(section, settings.timing(), warnings);
         List<ConfigWarning> findings = new ArrayList<>(merged.warnings());
+        findings.addAll(LockedOutRoles.of(postgres));
         warnings.forEach(text -> findings.add(new ConfigWarning.General(text)));
         return new EffectiveConfig(postgres, settings, adjusted, findings);
     }

@@ -56,6 +56,10 @@ public final class SettingsCheck {
         check.loop();
         check.parameters();
         check.findings.addAll(SlotChecks.findings(values));
+        if (values.get("postgresql") instanceof Map<?, ?> section
+                && section.get("pg_hba") instanceof List<?> rules) {
+            check.findings.addAll(new HbaRules(rules).findings());
+        }
         return List.copyOf(check.findings);
     }
 
