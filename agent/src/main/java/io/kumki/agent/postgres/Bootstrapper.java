@@ -25,7 +25,7 @@ final class Bootstrapper {
     /** initdb on a slow disk with fsync. */
     private static final Duration INITDB_LIMIT = Duration.ofMinutes(30);
 
-    /** Restoring a backup or filling a schema may take long; forever is no limit. */
+    /** Restoring a backup or filling a schema may take long, but still needs a limit. */
     static final Duration SCRIPT_LIMIT = Duration.ofHours(24);
 
     private static final Logger LOG = LoggerFactory.getLogger(Bootstrapper.class);
@@ -83,9 +83,8 @@ final class Bootstrapper {
     }
 
     /**
-     * So that a cluster whose creation breaks off with its agent is never started. A data directory
-     * that is the top of a volume may have a parent that isn't ours: that is no reason to create
-     * none.
+     * Marks the bootstrap as unfinished, so that a half-created cluster is never started. The
+     * parent of a mount point may not be writable. The bootstrap then continues without the marker.
      */
     private void mark(Path dataDir, WorkPlace place) {
         begun = Optional.of(place);
@@ -192,7 +191,7 @@ final class Bootstrapper {
     }
 
     /**
-     * Sets aside what a bootstrap made, of this agent or of an earlier one that was killed. The
+     * Sets aside the data of a bootstrap by this agent, or by an earlier one that was killed. The
      * server must be stopped.
      *
      * @param copied the copy of a remote with which a standby cluster began

@@ -17,7 +17,7 @@ public final class GeneratedConf {
     private static final Pattern LINE =
             Pattern.compile("\\s*([A-Za-z_][\\w.]*)\\s*(?:=|\\s)\\s*(.*?)\\s*");
 
-    /** Possessive: going back would need a stack as deep as the value is long. */
+    /** Possessive: backtracking would need a stack as deep as the value is long. */
     private static final Pattern QUOTED = Pattern.compile("'((?:[^'\\\\]|''|\\\\.)*+)'.*");
 
     private GeneratedConf() {}
@@ -72,7 +72,10 @@ public final class GeneratedConf {
                 .collect(Collectors.joining());
     }
 
-    /** A value as the file wants it: quotes and backslashes doubled, line ends can't be written. */
+    /**
+     * Escapes a value for the file by doubling quotes and backslashes. Line breaks can't be
+     * written.
+     */
     static String quoted(String value) {
         return "'"
                 + value.replace("\\", "\\\\").replace("'", "''").replaceAll("[\\r\\n]+", " ")

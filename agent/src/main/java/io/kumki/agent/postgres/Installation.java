@@ -25,7 +25,7 @@ final class Installation {
     private final ParameterCheck check;
     private final AtomicReference<@Nullable Checked> checked = new AtomicReference<>();
 
-    /** The last parameters that the server was asked about, and what it takes of them. */
+    /** The parameters that were last validated, and those that the server accepted. */
     private record Checked(
             PostgresConfig.Files files,
             SortedMap<String, String> wanted,
@@ -59,11 +59,11 @@ final class Installation {
     }
 
     /**
-     * All parameters the server is to get, without recovery parameters: what it would refuse is
-     * corrected or left out, with one warning each, not repeated when other parameters change. The
-     * server is asked only about changes; blocks.
+     * Returns all parameters for the server, except recovery parameters. Values that it would
+     * refuse are corrected or left out, each with a single warning. Blocks while it validates
+     * changes.
      *
-     * @return a map of the caller's own
+     * @return a map that the caller may change
      */
     synchronized SortedMap<String, String> parameters() {
         PostgresConfig now = config();
@@ -89,7 +89,7 @@ final class Installation {
         return new TreeMap<>(known.taken);
     }
 
-    /** Where the log really lies, which may be another volume. */
+    /** The real WAL directory, which may be on another volume. */
     Path walDirectory() {
         try {
             return dataDir().resolve("pg_wal").toRealPath();
@@ -129,7 +129,7 @@ final class Installation {
     }
 
     /**
-     * @param problem why the server runs with an older configuration than the present one; told
+     * @param problem why the server runs with an older configuration than the present one; reported
      *     until that changes
      */
     void notStartable(Optional<String> problem) {

@@ -39,7 +39,10 @@ public final class LocalPostgres implements PostgresServer {
 
     private static final Logger LOG = LoggerFactory.getLogger(LocalPostgres.class);
 
-    /** Whatever hangs, the loop must go on; what hangs goes on by itself and is asked next time. */
+    /**
+     * The loop must continue even if a call hangs. The call keeps running, and the next iteration
+     * uses its result.
+     */
     private static final Duration OBSERVE_LIMIT = Duration.ofSeconds(2);
 
     private final ExecutorService threads = Executors.newVirtualThreadPerTaskExecutor();
@@ -97,7 +100,8 @@ public final class LocalPostgres implements PostgresServer {
     @Override
     public Future<LocalServer> observe() {
         CompletableFuture<LocalServer> whole = submit(operations::observe);
-        // beside the turn, as it may start programs; the next observation has what it finds
+        // runs outside the loop iteration, because it may start programs; the next observation has
+        // the result
         whole.thenRunAsync(operations.configuration()::lookIfReloaded, threads)
                 .exceptionally(LocalPostgres::notLooked);
         return onContext(
@@ -119,8 +123,8 @@ public final class LocalPostgres implements PostgresServer {
     }
 
     /**
-     * Up to where the server's data can be read now; empty if it doesn't answer. Beside any other
-     * call, and many times a second if somebody waits for a position.
+     * The position up to which the server's data is readable; empty if it doesn't answer. May run
+     * concurrently with other calls, many times a second while a client waits for a position.
      */
     public Future<Optional<Lsn>> walPosition() {
         return call(() -> operations.walPosition().now(afterAWhile));

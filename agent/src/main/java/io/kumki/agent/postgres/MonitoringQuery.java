@@ -21,7 +21,10 @@ import java.util.List;
 import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
-/** The one query of each turn, and how its row reads. Positions come as bytes, sets as JSON. */
+/**
+ * The single query of each loop iteration, and the parser of its row. Positions are bytes, and sets
+ * are JSON.
+ */
 final class MonitoringQuery {
 
     private static final ObjectMapper JSON = new ObjectMapper();
@@ -36,7 +39,8 @@ final class MonitoringQuery {
     MonitoringQuery(int major) {
         String written = major >= 13 ? "written_lsn" : "received_lsn";
         String wal = major >= 13 ? ", 'wal_status', wal_status" : "";
-        // what PostgreSQL synchronises itself isn't ours, except what keeps it from doing so
+        // ignore slots that PostgreSQL synchronises itself, except those that block its
+        // synchronisation
         String failover =
                 major >= 17
                         ? " AND (NOT failover OR r.recovery AND NOT synced"
@@ -199,7 +203,9 @@ final class MonitoringQuery {
                         lsn(row, "receiver_end")));
     }
 
-    /** A connection string that isn't ours may have any form: then nothing is known of it. */
+    /**
+     * A connection string that the agent didn't write may have any form. It then counts as unknown.
+     */
     static ConnInfo lenient(String text) {
         try {
             return ConnInfo.parse(text);

@@ -17,7 +17,7 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Runs programs and scripts: bounded time, bounded captured output, cancellable, in an environment
- * without what belongs to the agent. Calls block: use a virtual thread.
+ * without the agent's own variables. Calls block: use a virtual thread.
  *
  * <p>A program that must end is asked (SIGTERM), and after its grace time killed together with its
  * descendants.
@@ -51,7 +51,7 @@ public final class Programs {
         CompletableFuture<Void> cancelled = new CompletableFuture<>();
         call.cancellation()
                 .onCancel(() -> {
-                    cancelled.complete(null); // before it can end by being asked
+                    cancelled.complete(null); // before SIGTERM can end it
                     family.ask();
                 });
         Ending ending = await(family, call, cancelled);
@@ -132,9 +132,9 @@ public final class Programs {
     }
 
     /**
-     * A process and what it started. They are looked up before anybody is told to end: the children
-     * of a process that has ended can't be found any more, and one left over would go on writing
-     * where the next program works.
+     * A process and its descendants. They are listed before any is signalled, because the children
+     * of an exited process can't be found. A leftover child would keep writing where the next
+     * program works.
      */
     private static final class Family {
         private final Process process;
@@ -153,7 +153,7 @@ public final class Programs {
             }
         }
 
-        /** Asks, waits for the grace time, kills who is left. */
+        /** Sends SIGTERM, waits for the grace time, and kills the remaining processes. */
         synchronized void end(Duration grace) {
             ask();
             members.addAll(process.descendants().toList());

@@ -12,7 +12,7 @@ import java.util.TreeMap;
 import java.util.TreeSet;
 
 /**
- * What a standby is told: whom to stream from, and where else WAL comes from.
+ * A standby's recovery settings: its upstream, and other sources of WAL.
  *
  * @param values by parameter name, for {@code postgresql.conf}
  * @param passLines lines of the pass file; empty without a password
@@ -46,7 +46,7 @@ record RecoverySettings(SortedMap<String, String> values, List<String> passLines
                             TRIGGER,
                             "trigger_file"));
 
-    /** Not told to stop anywhere, whatever an included file says. */
+    /** Clears all recovery targets, including those of included files. */
     private static final List<String> NO_TARGET =
             List.of(
                     "recovery_target",
@@ -68,8 +68,8 @@ record RecoverySettings(SortedMap<String, String> values, List<String> passLines
     }
 
     /**
-     * @param before settings in the generated file now: where the target names nobody, its upstream
-     *     stays
+     * @param before the current settings in the generated file. Their upstream stays if the target
+     *     names none
      */
     static RecoverySettings of(
             StandbyTarget target,
@@ -112,12 +112,12 @@ record RecoverySettings(SortedMap<String, String> values, List<String> passLines
     }
 
     /**
-     * Of the settings that a standby was started with, those that stay in the file when it is
-     * promoted: only a start can change them, so each one taken out would be an error at every
-     * reload and wait for a restart. A primary ignores them.
+     * The standby settings that stay in the file after a promotion. Only a start can change them,
+     * so removing one would cause a pending restart and an error at every reload. A primary ignores
+     * them.
      *
-     * @param written of the standby; with a recovery target nothing stays, as nobody may use it
-     *     again
+     * @param written the standby's settings. With a recovery target none stays, because it must not
+     *     be used again
      */
     static SortedMap<String, String> afterPromotion(SortedMap<String, String> written, int major) {
         SortedMap<String, String> fixed = new TreeMap<>(written);

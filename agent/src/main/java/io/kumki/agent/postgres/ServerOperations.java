@@ -30,12 +30,12 @@ final class ServerOperations {
 
     private static final Logger LOG = LoggerFactory.getLogger(ServerOperations.class);
 
-    /** A statement of the turn must not outlast the turn. */
+    /** A statement must not outlast its loop iteration. */
     private static final Duration STATEMENT_LIMIT = Duration.ofSeconds(2);
 
     /**
-     * A restart's own limit is for its start: the stop isn't cut short for it. One that never ends
-     * is, since the same server goes on where it was, after a recovery.
+     * A restart's limit applies to the start only. This limit ends a stop that hangs. That is safe,
+     * because the same server recovers and continues.
      */
     private static final Duration RESTART_STOP = Duration.ofMinutes(5);
 
@@ -185,8 +185,8 @@ final class ServerOperations {
     }
 
     /**
-     * By the settings that came with the backup; what the configuration has counts where they say
-     * nothing. At a recovery target it would pause for a person who looks, and nobody could lead.
+     * Uses the backup's recovery settings, with the configuration as a fallback. By default the
+     * server would pause at a recovery target, and no member could lead.
      */
     OperationResult recoverBackup(Cancellation cancellation)
             throws IOException, InterruptedException {
@@ -203,7 +203,7 @@ final class ServerOperations {
             if (!recovered.done()) {
                 return recovered;
             }
-            // it ran without hot_standby, and its recovery settings are to go
+            // it ran without hot_standby, and its recovery settings must be removed
             OperationResult stopped = stopToRestart(installation.config().pgCtlTimeout());
             if (!stopped.done()) {
                 return stopped;
@@ -270,7 +270,7 @@ final class ServerOperations {
         return stopped;
     }
 
-    /** A stop that a start follows at once isn't told. */
+    /** The stop within a restart isn't reported. */
     private OperationResult stopToRestart(Duration limit) throws InterruptedException {
         return stopper.stop(StopMode.FAST, Optional.of(limit), ShutdownListener.NONE);
     }
@@ -351,7 +351,7 @@ final class ServerOperations {
         files.write(installation.parameters(), new Role.Standby(settings));
         following.wrote(target);
         if (!process.signal(server.get(), Signal.HUP)) {
-            return new OperationResult.Failed("the server can't be told to reload");
+            return new OperationResult.Failed("the server can't be signalled to reload");
         }
         callbacks.unlessRoleChanges("on_reload", target.remote());
         return new OperationResult.Done("told by reload");

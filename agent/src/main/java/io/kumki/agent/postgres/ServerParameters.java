@@ -14,8 +14,8 @@ import java.util.TreeMap;
 final class ServerParameters {
 
     /**
-     * Controlled by the cluster: also passed on the command line, so that {@code ALTER SYSTEM}
-     * can't win. With the value used if the configuration has none.
+     * Cluster-wide parameters with their defaults. They are also passed on the command line, so
+     * that {@code ALTER SYSTEM} can't override them.
      */
     private static final SortedMap<String, String> CONTROLLED = ControlledParameters.defaults();
 
@@ -65,7 +65,7 @@ final class ServerParameters {
     /**
      * For a start as a standby: raises what the control file shows as larger.
      *
-     * @return what is different from the configuration thereby, and so waits for a restart
+     * @return the raised parameters, which now wait for a restart
      */
     static SortedMap<String, ParameterChange> raiseForStandby(
             SortedMap<String, String> wanted, Optional<ControlFile> control) {

@@ -17,8 +17,8 @@ import org.slf4j.LoggerFactory;
 /**
  * Promotes the standby and waits until it takes writes.
  *
- * <p>Asked for as {@code pg_ctl promote} does: a file and a signal, so that it works without a free
- * connection. The control file tells when recovery ends; the server itself has the last word.
+ * <p>Like {@code pg_ctl promote}, it uses a file and a signal, so it needs no free connection. The
+ * control file shows when recovery ends, and a query confirms it.
  */
 final class ServerPromoter {
 
@@ -80,7 +80,7 @@ final class ServerPromoter {
         }
         OperationResult result = await(server, limit, cancellation);
         if (!result.done()) {
-            // an unread request would promote the standby later, when nobody expects it
+            // an unread request would promote the standby unexpectedly later
             Files.deleteIfExists(request);
         }
         return result;
@@ -128,8 +128,8 @@ final class ServerPromoter {
             }
             deadline.pause(STEP);
         }
-        // what was asked for can't be taken back: left alone, it would become a primary later, when
-        // another one may lead
+        // the request can't be withdrawn, so the server could become a primary while another member
+        // leads
         boolean ended = stopper.end(server);
         return new OperationResult.Failed(
                 "the server is still in recovery, and "

@@ -30,8 +30,7 @@ import org.slf4j.LoggerFactory;
  * A postmaster that died alone left its sessions committing: they are killed, and the server isn't
  * stopped before the last one has ended.
  *
- * <p>The limit counts from after the checkpoint: {@code before_stop} has half of it, not time of
- * its own.
+ * <p>The limit starts after the checkpoint. {@code before_stop} may use half of it.
  */
 final class ServerStopper {
 
@@ -42,7 +41,7 @@ final class ServerStopper {
 
     private static final Duration STEP = Duration.ofMillis(5);
 
-    /** A script that runs longer than this before a stop is in the way of every failover. */
+    /** A script that runs longer than this before a stop delays every failover. */
     private static final Duration SCRIPT_LIMIT = Duration.ofMinutes(5);
 
     /** An immediate shutdown needs milliseconds; a second time-out this short only ends hangs. */
@@ -147,7 +146,7 @@ final class ServerStopper {
     }
 
     /**
-     * @return whether the listener was told, or there is nothing to be told any more
+     * @return whether the listener was called, or no longer needs to be
      */
     private boolean tell(ShutdownListener shutDown) {
         if (shutDown.equals(ShutdownListener.NONE)) {

@@ -15,15 +15,18 @@ import java.util.TreeMap;
 import java.util.stream.Stream;
 
 /**
- * Leaves out libraries that each session would load and that aren't there: with one of them the
- * server lets nobody in from its next reload on, neither a client nor a standby nor the agent.
+ * Leaves out missing libraries that each session would load. After the next reload, such a library
+ * would fail every connection of clients, standbys and the agent.
  *
- * <p>Not {@code shared_preload_libraries}: those are read by a starting server, which had better
- * not run than run without an extension that guards its data.
+ * <p>This doesn't apply to {@code shared_preload_libraries}. A server should fail to start rather
+ * than run without an extension that protects its data.
  */
 public final class SessionLibraries {
 
-    /** The directory of each one's libraries without a directory, below {@code $libdir}. */
+    /**
+     * For each parameter, the directory below {@code $libdir} in which bare library names are
+     * looked up.
+     */
     private static final Map<String, String> PARAMETERS =
             Map.of("local_preload_libraries", "plugins/", "session_preload_libraries", "");
 

@@ -12,9 +12,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * What must be so before the server is stopped for a copy. A data directory that holds something is
- * given up only for a source of the same cluster that lets this member in: a wrong password, a
- * broken network or an address that another cluster has by now is no reason to lose it.
+ * The checks before the server is stopped for a copy. Existing data is replaced only if the source
+ * belongs to the same cluster and admits this member. A wrong password, a broken network or a
+ * reassigned address must not cost the data.
  */
 final class ClonePreparation {
 
@@ -32,7 +32,7 @@ final class ClonePreparation {
     }
 
     /**
-     * @param sizes what the source holds; empty if it didn't tell
+     * @param sizes the sizes at the source; empty if they are unknown
      * @param place where the copy is to go
      * @param beside whether there is room for the copy and the old data
      */
@@ -48,7 +48,7 @@ final class ClonePreparation {
         }
 
         /**
-         * @throws IOException if something else is there than when the copy was prepared
+         * @throws IOException if the directory was replaced since the copy was prepared
          */
         void check(Path dataDir) throws IOException {
             if (place.now(dataDir) == WorkPlace.Now.OTHER) {
@@ -151,7 +151,7 @@ final class ClonePreparation {
                     .addKeyValue("upstream", upstream)
                     .addKeyValue("error", reason(e))
                     .log(
-                            "the slot can't be reserved before the copy; the upstream makes it in its next turn");
+                            "the slot can't be reserved before the copy; the upstream creates it in its next loop iteration");
         }
     }
 

@@ -14,7 +14,7 @@ import java.util.stream.Collectors;
 
 /**
  * The directory in which work on a data directory began. A volume may be mounted over it later, or
- * an operator may restore a backup there: what then lies at the same path isn't what the work made,
+ * an operator may restore a backup there: what then is at the same path isn't what the work made,
  * and must never be removed for it.
  *
  * @param device of the directory, or of its parent if there was none yet
@@ -55,7 +55,7 @@ public record WorkPlace(long device, long inode, Optional<String> system) {
 
     /**
      * After the work's program has ended: notes the cluster that it made, and the directory if that
-     * is new too. Whatever else lies there by now isn't the work's.
+     * is new too. Whatever else is there by now isn't the work's.
      */
     public WorkPlace afterwards(Path dataDir) throws IOException {
         WorkPlace found = of(dataDir);
@@ -88,7 +88,7 @@ public record WorkPlace(long device, long inode, Optional<String> system) {
         }
     }
 
-    /** Whether what lies there may be removed: only what the work made, and no other cluster. */
+    /** Whether what is there may be removed: only what the work made, and no other cluster. */
     boolean madeAll(Path dataDir) throws IOException {
         Optional<String> found = systemIdentifier(dataDir);
         boolean ours = found.isPresent() && found.equals(system);
@@ -112,7 +112,7 @@ public record WorkPlace(long device, long inode, Optional<String> system) {
                 + system.map(identifier -> SYSTEM + "=" + identifier + "\n").orElse("");
     }
 
-    /** From a marker; empty if it says nothing, as those of earlier versions. */
+    /** Reads a marker; empty if it has no such lines, as in earlier versions. */
     static Optional<WorkPlace> parse(String text) {
         Map<String, String> values =
                 text.lines()
