@@ -28,7 +28,7 @@ public sealed interface Action {
 
     record Start(Operation operation) implements Action {}
 
-    /** Stop the server hard, in place of whatever operation runs. */
+    /** Stops the server by force, replacing any running operation. */
     record Fence() implements Action {}
 
     record CancelOperation() implements Action {}
@@ -46,7 +46,7 @@ public sealed interface Action {
 
     record RecordIdentifier(String systemIdentifier, boolean onlyIfAbsent) implements Action {}
 
-    /** Write the own copy of the dynamic configuration to a store that has none. */
+    /** Writes the local copy of the dynamic configuration to etcd, which has none. */
     record WriteOwnConfig() implements Action {}
 
     /** Clear the failover request, if it still is the one of this revision. */
@@ -58,11 +58,11 @@ public sealed interface Action {
     record RefreshLease() implements Action {}
 
     /**
-     * etcd is silent: go on as leader if each of these members agrees.
+     * Continues as leader without etcd, if each of these members confirms it.
      *
      * @param members their REST addresses
      * @param slots this leader's positions, for their own copies of the slots
-     * @param limit who hasn't answered by then didn't agree
+     * @param limit a member that hasn't answered by then hasn't confirmed
      */
     record AskFailsafe(
             SortedMap<MemberName, String> members, SortedMap<String, Lsn> slots, Duration limit)
@@ -91,30 +91,30 @@ public sealed interface Action {
     record CheckpointAfterPromote(int timeline) implements Action {}
 
     /**
-     * Write who may take over, if the key still is of that revision.
+     * Writes which members may take over, if the key still has that revision.
      *
      * @param revision 0: if there is none
      */
     record WriteSync(SyncState state, long revision) implements Action {}
 
-    /** Nobody is promised anything any more: delete the key, if it still is of that revision. */
+    /** Deletes the sync key, if it still has that revision. */
     record DeleteSync(long revision) implements Action {}
 
     /**
-     * Let the server demand the confirmation of these standbys; it counts when the server says so.
+     * Makes commits wait for these standbys. It counts only when the server reports the value.
      *
      * @param value as written into {@code synchronous_standby_names}; empty: what the user
      *     configured
      */
     record SetSyncNames(Optional<String> value) implements Action {}
 
-    /** Whatever primary starts next lets in only the cluster's own roles and standbys. */
+    /** The next primary that starts admits only the cluster's own roles and standbys. */
     record HoldClientsOff() implements Action {}
 
     /** Let clients in again. */
     record AdmitClients() implements Action {}
 
-    /** Let a standby replay on whose replay is paused. */
+    /** Resumes a standby's paused replay. */
     record ResumeReplay() implements Action {}
 
     record ReconcileSlots(List<SlotChange> changes) implements Action {

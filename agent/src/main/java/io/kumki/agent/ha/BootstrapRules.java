@@ -22,7 +22,7 @@ final class BootstrapRules {
             case BootstrapStage.None() -> Optional.empty();
             case BootstrapStage.Won() -> Optional.of(create(s));
             case BootstrapStage.Created() -> Optional.of(finish(s));
-            case BootstrapStage.Ready() -> Optional.of(takeLead(s));
+            case BootstrapStage.Ready() -> Optional.of(takeLeadership(s));
             case BootstrapStage.Failed(String reason) -> Optional.of(discard(s, reason));
             case BootstrapStage.Discarded(String reason) ->
                     Optional.of(
@@ -39,7 +39,7 @@ final class BootstrapRules {
         };
     }
 
-    /** What is half made is discarded, so that another member can begin anew. */
+    /** What is half made is discarded, so that another member can begin again. */
     private static Decision ends(Situation s) {
         String why = "the agent was asked to end while it created the cluster";
         return s.ongoing().isPresent()
@@ -85,16 +85,18 @@ final class BootstrapRules {
     private static Decision finish(Situation s) {
         if (s.ongoing().isPresent()) {
             return Decision.of(
-                    "bootstrap.finishing", "users and scripts are under way", s.memory());
+                    "bootstrap.finishing",
+                    "users are being created and scripts are running",
+                    s.memory());
         }
         return Decision.of(
                 "bootstrap.finishes",
-                "the new server runs: users and scripts are due",
+                "the new server is running; creating users and running scripts",
                 s.memory(),
                 new Action.Start(new Operation.FinishBootstrap()));
     }
 
-    private static Decision takeLead(Situation s) {
+    private static Decision takeLeadership(Situation s) {
         if (s.server().postmaster() == LocalServer.Postmaster.STOPPED) {
             String why = "the new server ended before the cluster was complete";
             return Decision.of(
@@ -115,7 +117,7 @@ final class BootstrapRules {
                     .after(Duration.ofMillis(100));
         }
         List<Action> steps = new ArrayList<>();
-        if (!standbyCluster) { // from the first commit of a client on
+        if (!standbyCluster) { // applies to the first commit of a client
             SyncPlan.namesBeforePromotion(s)
                     .ifPresent(names -> steps.add(new Action.SetSyncNames(Optional.of(names))));
         }

@@ -19,9 +19,8 @@ public final class Candidates {
     private Candidates() {}
 
     /**
-     * Everybody who may still be there, whether its key is or not: the members of the last view
-     * with a leader, those of this view and, if wanted, those that the key of failsafe mode names;
-     * without this member.
+     * All other members that may still exist, with or without a key. They come from the last view
+     * with a leader, from this view and, on request, from the key {@code failsafe}.
      */
     static SortedMap<MemberName, Member> everKnown(Situation s, boolean byFailsafeKey) {
         SortedMap<MemberName, Member> members = new TreeMap<>();
@@ -149,8 +148,8 @@ public final class Candidates {
     }
 
     /**
-     * As {@link #refusals}, when nobody is named to take over: who does needs the votes of others,
-     * so enough of them must be there.
+     * As {@link #refusals}, for a hand-over without a candidate. The successor needs votes, so
+     * enough voters must answer.
      */
     static SortedMap<MemberName, String> refusalsWithVotes(
             Situation s, List<Member> asked, Optional<Lsn> required, boolean onlySyncStandbys) {
@@ -177,8 +176,8 @@ public final class Candidates {
     }
 
     /**
-     * Whether a member that answered could take a free key by itself. Nobody waits for one that
-     * can't, whatever it has: otherwise both would wait indefinitely.
+     * Whether a member that answered could take a free key by itself. No member defers to one that
+     * can't, because both would wait indefinitely.
      */
     static boolean couldLead(Situation s, MemberName name, PeerAnswer.Reached answer) {
         boolean oldTimeline =
@@ -221,8 +220,8 @@ public final class Candidates {
     }
 
     /**
-     * Whether a position is too far behind for an automatic failover. Where the sync key decides
-     * who takes over the lag doesn't matter: what such a member lacks was never acknowledged.
+     * Whether a position is too far behind for an automatic failover. The lag doesn't matter if the
+     * sync key decides, because the missing WAL was never acknowledged.
      */
     static boolean isTooFarBehind(Situation s, Lsn position) {
         return !syncActive(s) && lag(s.cluster(), position) > s.settings().maximumLagOnFailover();
@@ -233,12 +232,12 @@ public final class Candidates {
         SyncState sync = s.cluster().sync();
         return s.settings().synchronousMode() != ClusterSettings.SynchronousMode.OFF
                 && sync.active()
-                && !(s.followsRemote() && SetBackMark.is(sync));
+                && !(s.followsRemote() && RollbackMark.is(sync));
     }
 
     /**
-     * Whether the sync key demands that voters agree. A key of the quorum mode does so until it is
-     * rewritten, even if the mode was changed since.
+     * Whether the sync key requires votes. A key from quorum mode does until it is rewritten, even
+     * if the mode has changed.
      */
     static boolean votesCount(Situation s) {
         boolean quorum =
@@ -250,8 +249,8 @@ public final class Candidates {
     }
 
     /**
-     * How many voters of the sync key must still show that they have nothing beyond the own
-     * position; a member that is no voter itself needs one more. 0 where votes don't count.
+     * How many voters must still report that they have no more WAL than this member; 0 if votes
+     * don't count. A member that isn't a voter needs one more.
      */
     static int missingVotes(Situation s) {
         if (!votesCount(s)) {
@@ -278,10 +277,10 @@ public final class Candidates {
     }
 
     /**
-     * How much of a log belongs to the cluster's line: a log that went on where the cluster left
-     * its timeline counts only up to there, whatever was written to it since.
+     * How far WAL belongs to the cluster's history. WAL on a timeline that the cluster has left
+     * counts only up to the switch.
      *
-     * <p>A standby cluster's timelines are the remote's, of which the own history says nothing.
+     * <p>A standby cluster's timelines are the remote's, of which the local history says nothing.
      *
      * @param timeline 0 if unknown: then the position counts as it is
      */
@@ -304,7 +303,7 @@ public final class Candidates {
         return cluster.status().leaderLsn().map(leader -> leader.bytesBeyond(position)).orElse(0L);
     }
 
-    /** {@code n2: not reachable; n3: …}, or what there is to say when nobody was asked. */
+    /** {@code n2: not reachable; n3: …}, or a note that there is no member to ask. */
     public static String describe(SortedMap<MemberName, String> refusals) {
         if (refusals.isEmpty()) {
             return "no other member with a REST address";

@@ -1,6 +1,6 @@
 package io.kumki.agent.ha;
 
-/** What a copy is made for, which says what it may do to a whole data directory. */
+/** The purpose of a copy, which determines whether it may replace a complete data directory. */
 public enum ClonePurpose {
     /** A standby cluster begins with it, so it may be a copy of any cluster. */
     CREATE,

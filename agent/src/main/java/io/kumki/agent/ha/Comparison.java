@@ -3,26 +3,28 @@ package io.kumki.agent.ha;
 import io.kumki.agent.ha.LocalServer.ControlData;
 import java.util.Optional;
 
-/** What the last comparison of the own log with the leader's says, and whether it still counts. */
+/**
+ * What the last comparison of the local WAL with the leader's says, and whether it still counts.
+ */
 final class Comparison {
 
     /**
-     * Comparisons without an answer, four minutes in all, before a standby follows without: nothing
-     * but a timeline number given twice would make that wrong, and a standby that is missing for
-     * good is worse. Who can't be asked for a moment can't be streamed from either, so it waits.
+     * After this many failed comparisons (four minutes), a standby follows without one. Only a
+     * reused timeline number makes that wrong, and losing a standby permanently is worse. Waiting
+     * costs little, because an unreachable leader can't stream either.
      */
     private static final int COMPARISONS_BEFORE_FOLLOWING = 12;
 
     private Comparison() {}
 
     /** The running server's timeline, else that of its last checkpoint. */
-    static int ownTimeline(Situation s) {
+    static int localTimeline(Situation s) {
         return s.timeline() != 0
                 ? s.timeline()
                 : s.server().control().map(ControlData::timeline).orElse(0);
     }
 
-    /** Of a stopped server: its last checkpoint may be on an earlier one than its log ends on. */
+    /** The newest timeline of a stopped server. Its last checkpoint may be on an earlier one. */
     static int newestTimeline(Situation s) {
         return s.server()
                 .control()
@@ -42,7 +44,7 @@ final class Comparison {
         return current ? rejoin.verdict() : Optional.empty();
     }
 
-    /** The last comparison with this leader found the own log to be a part of its. */
+    /** Whether the last comparison found the local WAL to be a prefix of this leader's. */
     static boolean fits(Situation s) {
         return verdict(s)
                 .filter(verdict ->
@@ -69,7 +71,7 @@ final class Comparison {
         return s.reached(rejoin.retryAtNanos()) && (another || s.reached(rejoin.compareAtNanos()));
     }
 
-    /** Nothing speaks against the log but that it couldn't be looked at. */
+    /** Whether comparisons keep failing, and nothing suggests that the WAL has diverged. */
     static boolean cantBeCompared(Situation s) {
         int own = s.timeline() != 0 ? s.timeline() : newestTimeline(s);
         return verdict(s).orElse(null) instanceof Divergence.Unknown unknown
@@ -77,7 +79,7 @@ final class Comparison {
                 && !Lineage.suspected(s, own);
     }
 
-    /** For people: why a server follows that wasn't compared. */
+    /** For messages: why a server follows that wasn't compared. */
     static String uncompared(Situation s) {
         return cantBeCompared(s) ? verdict(s).map(Comparison::whyUnknown).orElse("") : "";
     }

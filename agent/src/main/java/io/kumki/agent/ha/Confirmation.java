@@ -15,9 +15,7 @@ public enum Confirmation {
     /** {@code remote_apply}. */
     REPLAYED;
 
-    /**
-     * By PostgreSQL's word; the words for commits that wait for no standby count as its default.
-     */
+    /** Parses {@code synchronous_commit}. Values that wait for no standby count as the default. */
     public static Confirmation of(String synchronousCommit) {
         return switch (synchronousCommit) {
             case "remote_write" -> WRITTEN;
@@ -26,7 +24,7 @@ public enum Confirmation {
         };
     }
 
-    /** Up to where commits needn't wait for this standby any more. */
+    /** The position up to which this standby has confirmed commits. */
     Lsn by(Sender sender) {
         return switch (this) {
             case WRITTEN -> sender.writtenLsn();

@@ -11,15 +11,14 @@ import java.util.SortedMap;
 import java.util.TreeMap;
 
 /**
- * A primary that crashes again and again, or whose storage can't take its log: another member takes
- * over if it is better off. If all are as badly off nobody does, since that would only move the
- * crashes: the server stays down and says why, and is started again when its storage has room, or
- * after a long pause.
+ * Rules for a primary that crashes repeatedly or can't write its WAL. A healthier member takes
+ * over. If all have the same trouble, a failover would only move the crashes. The server then stays
+ * down until its storage has room, or for a long pause.
  */
 final class CrashRules {
 
-    /** A server that stays down is tried this seldom, in case what is wrong can't be seen. */
-    private static final Duration SELDOM = Duration.ofMinutes(2);
+    /** The interval between starts of a server that stays down, in case it was fixed unnoticed. */
+    private static final Duration LONG_PAUSE = Duration.ofMinutes(2);
 
     private static final Duration FIRST_PAUSE = Duration.ofSeconds(1);
 
@@ -27,15 +26,15 @@ final class CrashRules {
 
     private CrashRules() {}
 
-    /** Why the lead is better given away, if somebody better off can take it. */
+    /** The reason to hand leadership to a healthier member. */
     static Optional<String> trouble(Situation s) {
-        Optional<String> cause = storage(s).or(() -> lastWords(s));
+        Optional<String> cause = storage(s).or(() -> lastError(s));
         return Crashes.loop(s)
                 .map(loop -> loop + cause.map(text -> ": " + text).orElse(""))
                 .or(() -> storage(s));
     }
 
-    /** What is wrong with the storage, by its room or by the server's last words. */
+    /** The storage problem, judged by free space or the server's last log messages. */
     private static Optional<String> storage(Situation s) {
         Health health = s.server().health();
         return health.ended()
@@ -44,13 +43,13 @@ final class CrashRules {
                 .or(health::lacksRoom);
     }
 
-    private static Optional<String> lastWords(Situation s) {
+    private static Optional<String> lastError(Situation s) {
         return s.server().health().ended().map(Cause::text);
     }
 
     /**
-     * PostgreSQL starts its processes anew after a backend's crash, so the server is up between two
-     * crashes: it is handed over in good order, once for each crash.
+     * PostgreSQL restarts its processes after a backend crashes, so the server runs between
+     * crashes. A clean hand-over is tried once after each crash.
      */
     static Optional<Decision> handsOverWhileUp(Situation s) {
         Crashes crashes = s.memory().crashes();
@@ -85,7 +84,7 @@ final class CrashRules {
                         new Action.Start(new Operation.StepDown(s.stopLimit()))));
     }
 
-    /** Members that can't take over, those included that are as badly off. */
+    /** Members that can't take over, including those that are unhealthy too. */
     static SortedMap<MemberName, String> refusals(Situation s, List<Member> asked) {
         SortedMap<MemberName, String> refusals =
                 Candidates.refusalsWithVotes(s, asked, Optional.empty(), true);
@@ -106,8 +105,8 @@ final class CrashRules {
     }
 
     /**
-     * The server is down, and nobody better off can take over: it stays down, or its next start
-     * waits. Empty: it may be started.
+     * Keeps the server down or delays its start, when no healthier member can take over. Empty if
+     * it may start.
      */
     static Optional<Decision> staysDown(Situation s) {
         Optional<String> storage = storage(s);
@@ -117,14 +116,15 @@ final class CrashRules {
             return staysDown(
                     s,
                     "recovery.storage-stays-down",
-                    storage.get() + "; it is started again once that is over",
-                    SELDOM);
+                    storage.get() + "; the agent starts it again when that is fixed",
+                    LONG_PAUSE);
         }
         if (loop.isEmpty()) {
             return Optional.empty();
         }
         if (allAreImpaired(s)) {
-            return staysDown(s, "recovery.crash-loop-everywhere-stays-down", loop.get(), SELDOM);
+            return staysDown(
+                    s, "recovery.crash-loop-everywhere-stays-down", loop.get(), LONG_PAUSE);
         }
         int beyond = Crashes.recent(s) - s.settings().crashLoop().crashes();
         Duration pause = FIRST_PAUSE.multipliedBy(1L << Math.min(beyond, 10));
@@ -146,7 +146,7 @@ final class CrashRules {
                 : Optional.of(
                         Decision.of(
                                         rule,
-                                        why + "; no other member is better off: " + others(s),
+                                        why + "; no other member is healthier: " + others(s),
                                         s.memory())
                                 .needingOperator()
                                 .after(Duration.ofSeconds(1)));
@@ -156,7 +156,7 @@ final class CrashRules {
         return Candidates.describe(refusals(s, Candidates.toAsk(s, Optional.empty())));
     }
 
-    /** A full volume that isn't full any more; what PostgreSQL said then counts no more. */
+    /** Whether a full volume has room again, which outdates PostgreSQL's last error. */
     private static boolean roomIsBack(Situation s) {
         Health health = s.server().health();
         boolean onlyRoom =
@@ -164,7 +164,7 @@ final class CrashRules {
         return onlyRoom && health.volumes().known() && health.lacksRoom().isEmpty();
     }
 
-    /** Everybody who was asked is up, and as badly off. */
+    /** Whether all members that were asked are running and unhealthy too. */
     private static boolean allAreImpaired(Situation s) {
         List<Member> asked = Candidates.toAsk(s, Optional.empty());
         return !asked.isEmpty()
@@ -173,7 +173,7 @@ final class CrashRules {
 
     private static Duration sinceTrouble(Situation s) {
         List<Long> crashes = s.memory().crashes().atNanos();
-        Duration sinceCrash = crashes.isEmpty() ? SELDOM : s.since(crashes.getLast());
+        Duration sinceCrash = crashes.isEmpty() ? LONG_PAUSE : s.since(crashes.getLast());
         return s.memory().crashedSinceNanos().isPresent()
                 ? Durations.shorter(sinceCrash, s.since(lastStart(s)))
                 : sinceCrash;

@@ -6,12 +6,11 @@ import java.util.List;
 import java.util.Optional;
 
 /**
- * When the server of this member ended against its will while it was the leader's, although it had
- * started well each time.
+ * The crashes of this member's server after successful starts as the leader's primary.
  *
- * @param atNanos the ends, oldest first
- * @param up what ran at the last look; empty unless a primary that this member led with
- * @param handOverTried since the last of them a hand-over in good order was tried
+ * @param atNanos their times, oldest first
+ * @param up the primary that this leader observed last; empty if there was none
+ * @param handOverTried whether a clean hand-over was tried since the last crash
  */
 public record Crashes(List<Long> atNanos, Optional<Life> up, boolean handOverTried) {
 
@@ -25,11 +24,11 @@ public record Crashes(List<Long> atNanos, Optional<Life> up, boolean handOverTri
     }
 
     /**
-     * What ends with a crash.
+     * Identifies one run of the server.
      *
      * @param postmaster when it was started
      * @param memory when its processes were started; newer than the postmaster if a backend's crash
-     *     made it start them anew
+     *     made it start them again
      */
     public record Life(String postmaster, String memory) {}
 
@@ -42,13 +41,13 @@ public record Crashes(List<Long> atNanos, Optional<Life> up, boolean handOverTri
         if (s.server().answer().orElse(null) instanceof LocalServer.Answer.Primary primary) {
             Life life =
                     new Life(primary.info().postmasterStartTime(), primary.info().memoryStart());
-            boolean startedAnew =
+            boolean restarted =
                     known.up
                             .filter(before -> before.postmaster.equals(life.postmaster))
                             .filter(before -> !before.memory.isEmpty() && !life.memory.isEmpty())
                             .filter(before -> !before.memory.equals(life.memory))
                             .isPresent();
-            return (startedAnew ? known.another(s.nowNanos()) : known).with(Optional.of(life));
+            return (restarted ? known.another(s.nowNanos()) : known).with(Optional.of(life));
         }
         if (s.server().postmaster() != LocalServer.Postmaster.STOPPED) {
             return known;
@@ -60,7 +59,7 @@ public record Crashes(List<Long> atNanos, Optional<Life> up, boolean handOverTri
                 : known.with(Optional.empty());
     }
 
-    /** Nobody wanted it to end: no operation, no operator, no fence. */
+    /** Whether a stop would be unplanned: no operation, operator or fence caused it. */
     private static boolean counts(Situation s) {
         return s.iHoldKey()
                 && !s.leaseRanOut()
@@ -93,7 +92,7 @@ public record Crashes(List<Long> atNanos, Optional<Life> up, boolean handOverTri
                         .count();
     }
 
-    /** What a crash loop is called; empty while there is none. */
+    /** Describes the crash loop; empty if there is none. */
     static Optional<String> loop(Situation s) {
         int limit = s.settings().crashLoop().crashes();
         int crashes = recent(s);
@@ -107,15 +106,12 @@ public record Crashes(List<Long> atNanos, Optional<Life> up, boolean handOverTri
                 : Optional.empty();
     }
 
-    /** Why the lead is given away or the server stays down; empty if all is well. */
+    /** Why leadership is given away or the server stays down; empty if all is well. */
     public static Optional<String> trouble(Situation s) {
         return CrashRules.trouble(s);
     }
 
-    /**
-     * Why another member should rather lead, all else being equal. Published, so that the others
-     * know it too.
-     */
+    /** Why another member should lead, all else being equal. The other members read this. */
     public static Optional<String> impairment(Situation s) {
         return s.server().health().lacksRoom().or(() -> loop(s));
     }

@@ -19,7 +19,7 @@ final class DataDirectoryRules {
         return switch (s.server().data()) {
             case DataDirectory.Initialized _ -> Optional.empty();
             case DataDirectory.Empty() -> Optional.of(empty(s, "the data directory is empty"));
-            // a server that runs, or may run unseen, must not lose its key: it would write without
+            // a server that may be running must keep its key, or it could write without one
             case DataDirectory.Unreadable(String why) ->
                     s.server().postmaster() == LocalServer.Postmaster.STOPPED
                             ? Optional.of(keyless(s, "data.unreadable", why))
@@ -38,8 +38,8 @@ final class DataDirectoryRules {
     }
 
     /**
-     * A server runs where no data directory is seen. While it answers, the look at the directory is
-     * doubted; else it is stopped before anything is given away or begun.
+     * A server runs, but its data directory seems to be missing. If it answers, that observation
+     * may be wrong. Otherwise it is stopped before anything else happens.
      */
     private static Optional<Decision> underServer(Situation s) {
         boolean unfinished = s.server().data() instanceof DataDirectory.Unfinished;
@@ -56,8 +56,8 @@ final class DataDirectoryRules {
     }
 
     /**
-     * A directory in which a rewind broke off is never started, and removed only where that is
-     * allowed.
+     * A directory in which a rewind was interrupted is never started, and removed only where that
+     * is allowed.
      */
     private static Decision halfRewound(Situation s) {
         Self.RejoinPolicy policy = s.self().rejoin();
@@ -88,7 +88,8 @@ final class DataDirectoryRules {
         if (!s.reached(s.memory().rejoin().retryAtNanos())) {
             return Decision.of(
                     "data.waits-to-set-aside-again",
-                    found + ": it couldn't be set aside, see the log; let this user write there",
+                    found
+                            + ": it couldn't be set aside, see the log; give the agent's user write access there",
                     s.memory());
         }
         return Decision.of(
@@ -173,7 +174,9 @@ final class DataDirectoryRules {
         return !created && untouched ? bootstrap(s) : waitForLeader(s, found);
     }
 
-    /** What a standby cluster lacks the remote has; its slot there is the remote's own affair. */
+    /**
+     * The remote as a source for a standby cluster without a leader. The remote manages its slots.
+     */
     static Optional<Upstream> remoteSource(Situation s) {
         return s.followsRemote()
                         && Following.longWithoutLeader(s)
@@ -256,15 +259,14 @@ final class DataDirectoryRules {
         return s.cluster().initialize().filter(String::isEmpty).isPresent();
     }
 
-    /** Whom the copy will stream from: there its slot is reserved before the copy starts. */
+    /** The future upstream of the copy, where its slot is reserved before the copy starts. */
     static Optional<Upstream> follows(Situation s) {
         return Following.target(s).upstream();
     }
 
     /**
-     * A member that offers itself ({@code clonefrom}), other than this one and the leader, spread
-     * over tries; else the leader. It must stream on the leader's timeline: a copy of one that is
-     * stranded would be stranded too.
+     * A standby tagged {@code clonefrom}, a different one for each try, or else the leader. It must
+     * stream on the leader's timeline, because a copy of a stranded standby is stranded too.
      */
     static Optional<Upstream> cloneSource(Situation s) {
         int timeline = s.cluster().leaderMember().map(leader -> leader.wal().timeline()).orElse(0);

@@ -5,12 +5,12 @@ import java.time.Duration;
 import java.util.List;
 
 /**
- * What a turn comes to.
+ * The result of a turn.
  *
  * @param rule the rule's stable name: in logs, metrics, {@code GET /decisions}, tests
- * @param reason the facts that led to it, for people
+ * @param reason the facts that led to it, for messages
  * @param actions to be performed in order, up to the first that fails
- * @param memory what later turns must know
+ * @param memory what is kept for later turns
  * @param next when the next turn is due
  * @param severity how much attention it needs
  */

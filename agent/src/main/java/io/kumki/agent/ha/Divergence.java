@@ -1,23 +1,22 @@
 package io.kumki.agent.ha;
 
-/** Whether the local log is a prefix of the leader's. */
+/** Whether the local WAL is a prefix of the leader's. */
 public sealed interface Divergence {
 
-    /** It is: the server may follow as it is. */
+    /** It is: the server may follow unchanged. */
     record None(String reason) implements Divergence {}
 
     /**
-     * It is, but what comes next is gone, at the leader and from the archive: a running standby can
-     * never go on.
+     * It is, but neither the leader nor the archive has the next WAL, so the standby can't
+     * continue.
      */
     record Stranded(String reason) implements Divergence {}
 
     /**
      * It isn't: the server must be rewound or cloned before it may follow.
      *
-     * @param unnoticed PostgreSQL, which compares numbers and places only, would take it for one:
-     *     if it followed, the leader's log would be laid over the own one, and nobody would notice
-     *     again
+     * @param unnoticed PostgreSQL wouldn't detect it, because it compares only timeline numbers and
+     *     positions. Streaming would overwrite the local WAL and hide the divergence
      */
     record Diverged(String reason, boolean unnoticed) implements Divergence {
 
@@ -28,8 +27,8 @@ public sealed interface Divergence {
     }
 
     /**
-     * It could not be found out now (the leader doesn't answer, control file unusable): ask again,
-     * each time a little later.
+     * The comparison failed, for example because the leader didn't answer. It is repeated with
+     * growing pauses.
      *
      * @param times how often in a row
      * @param refused a server answered that this isn't allowed, so asking again changes nothing

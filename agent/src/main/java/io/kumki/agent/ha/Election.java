@@ -63,9 +63,7 @@ final class Election {
         return vacantFor(s).compareTo(PATIENCE) < 0;
     }
 
-    /**
-     * Whom to ask: all that are known, without those that may not lead; the former leader always.
-     */
+    /** The members to ask: all known ones that may lead, and always the former leader. */
     static List<Member> electorate(Situation s) {
         return Candidates.everKnown(s, s.settings().failsafeMode()).values().stream()
                 .filter(member -> member.addresses().apiUrl().isPresent())
@@ -104,7 +102,11 @@ final class Election {
         return no(
                         s,
                         "election.lacks-votes",
-                        missing + " more synchronous voters must answer that they have no more")
+                        "this member needs "
+                                + missing
+                                + (missing == 1 ? " more vote" : " more votes")
+                                + ". A synchronous standby votes if it has no more WAL"
+                                + " and has stopped confirming commits")
                 .after(SOON);
     }
 }

@@ -51,7 +51,7 @@ final class ElectionRules {
         };
     }
 
-    /** Who can't lead a standby cluster may lack just what the remote has. */
+    /** A member that can't lead a standby cluster may only lack WAL that the remote has. */
     private static Decision followsRemoteMeanwhile(Situation s, Decision decision) {
         StandbyTarget target = Following.target(s);
         boolean changes =
@@ -116,7 +116,7 @@ final class ElectionRules {
     }
 
     private static Optional<Decision> waitsAfterRollback(Situation s) {
-        return SetBackElection.keepsFromLead(s, s.server().answer().orElseThrow());
+        return RollbackElection.barsLeadership(s, s.server().answer().orElseThrow());
     }
 
     private static Optional<Decision> cannotReadSyncKey(Situation s) {

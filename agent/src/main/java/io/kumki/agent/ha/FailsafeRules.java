@@ -9,14 +9,13 @@ import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
 /**
- * {@code failsafe_mode}: while etcd is silent, a primary goes on as long as every member that could
- * be promoted agrees.
+ * {@code failsafe_mode}: while etcd is unreachable, a primary continues as long as every member
+ * that could be promoted confirms it.
  *
- * <p>Who may be promoted stands in the key {@code failsafe}, which only a leader writes. Each of
- * them that agrees promises not to run for leader for a {@code ttl}; the leader counts it from
- * before it asked. All and not a majority: the members aren't placed like the etcd servers, so most
- * of them may sit in the half that has no etcd. Only the store's silence is bridged so: a renewal
- * that etcd refused, or a deadline that passed, is not.
+ * <p>The key {@code failsafe} lists these members, and only a leader writes it. A member that
+ * confirms promises not to run for leader for one {@code ttl}, counted from before the request. A
+ * majority isn't enough, because most members may be on the side without etcd. The mode covers
+ * neither a refused renewal nor a deadline that has passed.
  */
 final class FailsafeRules {
 
@@ -72,9 +71,7 @@ final class FailsafeRules {
                 && s.cluster().failsafe().filter(map -> map.containsKey(s.me())).isPresent();
     }
 
-    /**
-     * A slow network must not end what a slow store didn't; what is left of the lease bounds it.
-     */
+    /** Allows for a slow network, within what is left of the lease. */
     private static Duration limit(Situation s, Duration left) {
         Duration half = s.settings().timing().retryTimeout().dividedBy(2);
         Duration patient = half.compareTo(ROUND) > 0 ? half : ROUND;
@@ -91,7 +88,7 @@ final class FailsafeRules {
         return String.join(", ", members.keySet().stream().map(MemberName::value).toList());
     }
 
-    /** Who may be promoted from now on: everybody with a REST address, this leader included. */
+    /** The members that may be promoted from now on: all with a REST address, and this leader. */
     static SortedMap<MemberName, String> members(Situation s) {
         SortedMap<MemberName, String> members = new TreeMap<>();
         s.cluster()
@@ -106,17 +103,17 @@ final class FailsafeRules {
     }
 
     /**
-     * Why this standby may not take a free key, once the members were asked: a leader may go on
-     * without etcd. It would stand in the key {@code failsafe}, so when all who do answer, and none
-     * is a primary, there is none. Empty if this member may take it.
+     * Why this standby may not take a free key; empty if it may. A leader that continues without
+     * etcd is listed in the key {@code failsafe}. So there is none if all listed members answer and
+     * none is a primary.
      */
-    static Optional<Decision> keepsFromLead(Situation s) {
+    static Optional<Decision> barsLeadership(Situation s) {
         SortedMap<MemberName, String> map = s.cluster().failsafe().orElse(new TreeMap<>());
         boolean settled =
                 !s.settings().failsafeMode()
                         || map.isEmpty()
                         || s.peers().isEmpty()
-                        || nobodyElseLeads(s, map);
+                        || noOtherLeads(s, map);
         if (settled) {
             return Optional.empty();
         }
@@ -124,8 +121,7 @@ final class FailsafeRules {
             return Optional.of(
                     Decision.of(
                                     "election.not-in-failsafe",
-                                    "failsafe_mode is on and the key \"failsafe\" doesn't name this member: a leader may"
-                                            + " go on without asking it",
+                                    "failsafe_mode is on and the key \"failsafe\" doesn't name this member: a leader may continue without asking it",
                                     s.memory())
                             .after(RETRY));
         }
@@ -145,13 +141,13 @@ final class FailsafeRules {
                         .after(RETRY));
     }
 
-    /** The same of another member that answered: this one needn't wait for it. */
+    /** Whether failsafe mode keeps another member from the key, so that this one needn't defer. */
     static boolean keepsOther(Situation s, MemberName name) {
         SortedMap<MemberName, String> map = s.cluster().failsafe().orElse(new TreeMap<>());
         return s.settings().failsafeMode()
                 && !map.isEmpty()
                 && !map.containsKey(name)
-                && !nobodyElseLeads(s, map);
+                && !noOtherLeads(s, map);
     }
 
     /** Whether a leader in failsafe mode would ask this member. */
@@ -160,7 +156,7 @@ final class FailsafeRules {
                 && s.cluster().failsafe().filter(map -> map.containsKey(name)).isPresent();
     }
 
-    private static boolean nobodyElseLeads(Situation s, Map<MemberName, String> map) {
+    private static boolean noOtherLeads(Situation s, Map<MemberName, String> map) {
         return map.keySet().stream()
                 .filter(name -> !name.equals(s.me()))
                 .allMatch(name -> isNoPrimary(s.peers().orElseThrow().get(name)));

@@ -3,8 +3,8 @@ package io.kumki.agent.ha;
 import java.util.Optional;
 
 /**
- * A server that may take writes is stopped hard as soon as this member can't prove that it leads.
- * Not in pause: there a person decides.
+ * A server that may take writes is stopped by force as soon as this member can't prove that it
+ * leads. Not in maintenance mode: there an operator decides.
  */
 final class FencingRules {
 
@@ -48,10 +48,7 @@ final class FencingRules {
                         .atOnce());
     }
 
-    /**
-     * A primary that was running before this agent, or whose lead another agent took under its
-     * name.
-     */
+    /** Stops a primary if another agent holds the leader key under this member's name. */
     static Optional<Decision> stopsWhenNamesakeLeads(Situation s) {
         if (s.paused() || !s.namesakeLeads() || !s.couldWrite() || fencing(s)) {
             return Optional.empty();
@@ -72,7 +69,7 @@ final class FencingRules {
                 && s.ongoing().get().operation() instanceof Operation.FenceStop;
     }
 
-    /** Work on the files of a server that serves nobody. */
+    /** Work on the files of a server that has no clients. */
     private static boolean worksOnFiles(Operation operation) {
         return operation instanceof Operation.Clone
                 || operation instanceof Operation.Rewind

@@ -5,13 +5,13 @@ import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.SortedMap;
 
-/** Another member leads, and the own server is up. */
+/** Another member leads, and the local server is up. */
 final class FollowerRules {
 
     /** A WAL receiver tries again every 5 s by default: a short restart isn't worth a change. */
     private static final Duration CASCADE_PATIENCE = Duration.ofSeconds(8);
 
-    /** After so long the upstream that was configured is tried again. */
+    /** After this time the configured upstream is tried again. */
     private static final Duration CASCADE_AVOIDED = Duration.ofMinutes(5);
 
     private FollowerRules() {}
@@ -88,8 +88,8 @@ final class FollowerRules {
     }
 
     /**
-     * A logical slot comes by a restart of the standby: never in pause, nor while the lead is about
-     * to change.
+     * Copying a logical slot restarts the standby. That never happens in maintenance mode or before
+     * a change of leader.
      */
     private static Optional<Decision> copiesSlots(Situation s, StandbyTarget target) {
         Optional<Upstream> primary = Following.leader(s.self(), s.cluster());
@@ -112,7 +112,7 @@ final class FollowerRules {
                         new Action.Start(new Operation.CopySlots(primary.get(), missing, target))));
     }
 
-    /** A cascade whose upstream sends nothing goes on from the leader for a while. */
+    /** A cascading standby whose upstream sends nothing streams from the leader for a while. */
     private static Optional<Decision> leavesUpstream(Situation s, StandbyTarget target) {
         Optional<Upstream> upstream =
                 target.upstream().filter(from -> Following.cascade(s).equals(Optional.of(from)));
@@ -140,7 +140,7 @@ final class FollowerRules {
                         "follower.leaves-upstream",
                         "nothing is received from "
                                 + upstream.get()
-                                + ": the leader feeds this member for "
+                                + ": streaming from the leader for "
                                 + CASCADE_AVOIDED.toMinutes()
                                 + " min",
                         memory,

@@ -21,9 +21,9 @@ public final class Following {
     private Following() {}
 
     /**
-     * The {@link #feeder} if there is one, else the leader; nobody without a leader, or when it
-     * would be this member. With the tag {@code nostream} only the archive; the leader of a standby
-     * cluster follows the remote, and so do all its members while none leads.
+     * The {@link #feeder} if there is one, otherwise the leader if that is another member. With the
+     * tag {@code nostream}, only the archive. In a standby cluster the leader follows the remote,
+     * and so do all members while there is no leader.
      */
     public static StandbyTarget target(Situation s) {
         Optional<StandbyTarget.Archive> archive =
@@ -45,8 +45,8 @@ public final class Following {
     }
 
     /**
-     * An election takes a moment, and nobody changes its upstream for that. If none succeeds, the
-     * members of a standby cluster get from the remote what they may lack to be elected.
+     * Standbys keep their upstream during a short election. If it fails, the members of a standby
+     * cluster get missing WAL from the remote.
      */
     static boolean longWithoutLeader(Situation s) {
         return s.vacant()
@@ -59,9 +59,9 @@ public final class Following {
     }
 
     /**
-     * No upstream yet: a standby that must run before it is known which member it follows. It goes
-     * on with its last upstream, unless its data was copied since: the last upstream may have other
-     * WAL under the same timeline number.
+     * The target of a standby that must start before its upstream is known. It keeps its last
+     * upstream, unless its data was copied since. That upstream may have other WAL under the same
+     * timeline number.
      */
     static StandbyTarget nobody(Situation s) {
         boolean copied =
@@ -77,8 +77,7 @@ public final class Following {
     }
 
     /**
-     * Whose log the own one is compared with and rewound to: the leader's; in a standby cluster the
-     * remote's, whoever leads here.
+     * The server to compare with and to rewind to: the leader, or the remote of a standby cluster.
      */
     static Optional<Upstream> reference(Situation s) {
         return s.followsRemote()
@@ -95,9 +94,8 @@ public final class Following {
     }
 
     /**
-     * The member that a member's tag {@code replicatefrom} names, while it can feed it: it is
-     * there, its server is up or coming up, and the way from it to the leader doesn't lead in a
-     * circle. Empty: the leader feeds it.
+     * The member that the tag {@code replicatefrom} names, if its server is running or starting and
+     * the cascade has no cycle. Empty if the leader is the upstream.
      */
     static Optional<Member> feeder(MemberName fed, Tags tags, ClusterView cluster) {
         return tags.replicatefrom()
@@ -139,7 +137,7 @@ public final class Following {
     }
 
     /**
-     * Whether {@code member} gets its log from {@code me}, or from a circle; the leader gets none.
+     * Whether {@code member} gets its WAL from {@code me}, or from a circle; the leader gets none.
      */
     private static boolean inCircle(MemberName me, Member member, ClusterView cluster) {
         Optional<Member> step = Optional.of(member);

@@ -10,21 +10,20 @@ import java.util.Optional;
 import java.util.OptionalLong;
 
 /**
- * An operator names the member that takes over, by a failover, and the leader's server gives no
- * answer: it hangs, is down, or takes long to start or to stop. So there is nothing to wait for.
+ * An operator requests a failover while the leader's server doesn't answer. It hangs, is down, or
+ * is slow to start or stop, so a clean hand-over isn't possible.
  *
  * <ol>
  *   <li>The candidate must be able to take over.
- *   <li>The server is stopped hard, in place of whatever work is done on it.
+ *   <li>The server is stopped by force, in place of whatever work is done on it.
  *   <li>The leader key is given away; the request stays, and the candidate takes the key by it.
  * </ol>
  *
- * <p>A stop in good order that began for this very request goes on. If it hangs, a second request
- * cuts it short.
+ * <p>A clean stop that began for this request continues. If it hangs, a second request ends it.
  */
 final class ForcedFailoverRules {
 
-    /** A server that answers again within this time hands over in good order, and loses nothing. */
+    /** A server that answers again within this time hands over cleanly, and loses nothing. */
     private static final Duration PATIENCE = Duration.ofSeconds(5);
 
     private ForcedFailoverRules() {}
@@ -78,13 +77,13 @@ final class ForcedFailoverRules {
                                 Optional.empty())
                         : Decision.of(
                                         "failover.stops-silent-server",
-                                        asksFor + ": it is stopped hard",
+                                        asksFor + ": stopping it by force",
                                         s.memory().withCrashedSince(since),
                                         new Action.Fence())
                                 .atOnce());
     }
 
-    /** Down, or on its way up or down; what was left behind by a dead postmaster is ended first. */
+    /** Whether the server is stopped, starting or stopping. Orphaned processes are ended first. */
     private static boolean down(Situation s) {
         return switch (s.server().postmaster()) {
             case STOPPED, STARTING, STOPPING -> s.server().control().isPresent();
@@ -104,7 +103,7 @@ final class ForcedFailoverRules {
                 && s.ongoing().map(work -> mayBeCutShort(work.operation())).orElse(true);
     }
 
-    /** Work on a server that leads. Its data directory is whole whenever this is cut short. */
+    /** Work on a leader's server that leaves the data directory intact if it is interrupted. */
     private static boolean mayBeCutShort(Operation operation) {
         return operation instanceof Operation.StartPrimary
                 || operation instanceof Operation.StartStandby

@@ -5,11 +5,10 @@ import java.util.Locale;
 import java.util.Optional;
 
 /**
- * What the server lives on, and what it died of.
+ * The server's free space, and the cause of its last crash.
  *
  * @param volumes the room it has
- * @param ended what its end left as a cause, while it is down after an end that wasn't clean; empty
- *     if nothing was found
+ * @param ended the cause of the crash while the server is down; empty if none was found
  */
 public record Health(Volumes volumes, Optional<Cause> ended) {
 
@@ -17,8 +16,8 @@ public record Health(Volumes volumes, Optional<Cause> ended) {
     public static final Health UNKNOWN = new Health(Volumes.UNKNOWN, Optional.empty());
 
     /**
-     * Less than this is no room: two segments of the usual size. A promotion begins a new one, and
-     * so does recovery at its end.
+     * The minimum free space: two segments of the usual size. A promotion begins a new segment, and
+     * so does the end of recovery.
      */
     static final long NEEDED_BYTES = 32L << 20;
 
@@ -28,13 +27,13 @@ public record Health(Volumes volumes, Optional<Cause> ended) {
      * Why a server ended.
      *
      * @param kind what can be done about it
-     * @param text for people, such as PostgreSQL's last words
+     * @param text a description, such as PostgreSQL's last log message
      */
     public record Cause(Kind kind, String text) {
 
         /** What can be done about it. */
         public enum Kind {
-            /** The volume or a quota is full: it goes away with room. */
+            /** The volume or a quota is full. Free space fixes it. */
             NO_ROOM,
             /** The storage doesn't do what it should: read-only, I/O errors. */
             STORAGE,

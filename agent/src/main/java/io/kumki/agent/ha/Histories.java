@@ -9,7 +9,7 @@ import java.util.Optional;
 /** The history of timelines as a leader publishes it. */
 public final class Histories {
 
-    /** So many of the numbers left out in a row are named; more would only fill the key. */
+    /** The maximum of consecutive skipped numbers to list. More would only fill the key. */
     private static final int LONGEST_GAP = 20;
 
     private static final String SKIPPED = "skipped";
@@ -27,13 +27,12 @@ public final class Histories {
     }
 
     /**
-     * The local history file's entries; those that were published before keep the time and the
-     * leader they were published with, the newest one is this member's promotion.
+     * The entries of the local history file. Published entries keep their time and leader. The
+     * newest entry is this member's promotion.
      *
-     * <p>A promotion skips numbers whose history files lie in the archive: of a member that was
-     * promoted there and lost, or of an earlier life of the cluster. They get an entry as well: the
-     * cluster's timeline is one more than the last entry's, and whoever comes back from such a
-     * timeline left the cluster's where the skipping one did.
+     * <p>A promotion skips numbers whose history files are in the archive, from a lost member or an
+     * earlier cluster. They get entries too, because the cluster's timeline is the last entry's
+     * plus one. A skipped timeline counts as diverged at the position of that promotion.
      *
      * @param timeline the current one
      * @param max newest entries kept; 0 keeps all

@@ -4,8 +4,8 @@ import java.time.Duration;
 import java.util.Optional;
 
 /**
- * The system identifier guards that a data directory of another cluster never takes part; the
- * leases of its keys, that no two nodes of one name do.
+ * Keeps out data of another cluster (by its system identifier) and a second node with the same name
+ * (by its lease).
  */
 final class IdentityRules {
 
@@ -28,7 +28,7 @@ final class IdentityRules {
                         + ", the cluster's is "
                         + cluster.get()
                         + ": it belongs to another cluster; nothing was touched. Point this member to an empty data directory,"
-                        + " or remove the cluster from the store if that one is stale";
+                        + " or remove the cluster from etcd if it is stale";
         if (s.iHoldKey()) {
             return Optional.of(
                     Decision.of(
@@ -48,10 +48,7 @@ final class IdentityRules {
                                 new Action.Exit(reason, Action.ExitKind.FATAL)));
     }
 
-    /**
-     * A store that knows no cluster, and a data directory that is one: the primary's member
-     * introduces it.
-     */
+    /** If etcd has no cluster but the data directory has one, the primary's member registers it. */
     static Optional<Decision> recordsMissingIdentifier(Situation s) {
         if (s.cluster().systemIdentifier().isPresent()
                 || s.server().control().isEmpty()
@@ -73,7 +70,7 @@ final class IdentityRules {
             return Optional.of(
                     Decision.of(
                             "identity.standby-waits-for-primary",
-                            "the store knows no cluster, and this data directory is a standby's: start the member with the"
+                            "etcd has no cluster, and this data directory is a standby's: start the member with the"
                                     + " primary first",
                             s.memory()));
         }
@@ -94,7 +91,7 @@ final class IdentityRules {
         return Optional.of(
                 Decision.of(
                                 "identity.introduces-cluster",
-                                "the store knows no cluster; this data directory's identifier is "
+                                "etcd has no cluster; this data directory's identifier is "
                                         + control.systemIdentifier(),
                                 s.memory(),
                                 new Action.RecordIdentifier(control.systemIdentifier(), true))
@@ -110,7 +107,7 @@ final class IdentityRules {
                 ? Optional.of(
                         Decision.of(
                                         "identity.restored-backup-leads",
-                                        "the store knows no cluster, and the data directory is a restored backup"
+                                        "etcd has no cluster, and the data directory is a restored backup"
                                                 + " (recovery.signal)",
                                         s.memory(),
                                         new Action.AcquireLeadership())
@@ -118,7 +115,7 @@ final class IdentityRules {
                 : Optional.empty();
     }
 
-    /** Two nodes of one name: the one that came later goes, before it does any harm. */
+    /** Of two nodes with one name, the later one exits before it does any harm. */
     static Optional<Decision> leavesNameToAnother(Situation s) {
         if (s.self().namesake().isEmpty()) {
             return Optional.empty();
@@ -150,13 +147,13 @@ final class IdentityRules {
                                 .atOnce());
     }
 
-    /** The key goes with its lease, or the other agent shows that it lives. */
+    /** Waits until the key expires, or the other agent proves to be running. */
     static Optional<Decision> waitsForLease(Situation s) {
         return s.namesakeLeads()
                 ? Optional.of(
                         Decision.of(
                                 "identity.waits-for-lease",
-                                NAMESAKE + ": it is waited for until that lease has ended",
+                                NAMESAKE + "; waiting until that lease ends",
                                 s.memory()))
                 : Optional.empty();
     }

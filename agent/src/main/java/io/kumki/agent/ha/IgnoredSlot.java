@@ -3,8 +3,7 @@ package io.kumki.agent.ha;
 import java.util.Optional;
 
 /**
- * An element of {@code ignore_slots}: a slot with all that is given here is somebody else's and is
- * never dropped.
+ * An element of {@code ignore_slots}. A slot that matches all given values is never dropped.
  *
  * @param type {@code physical} or {@code logical}
  */

@@ -5,8 +5,8 @@ import io.kumki.dcs.cluster.MemberName;
 import java.util.Optional;
 
 /**
- * A leader key that names this member, on a lease that no agent of this machine has had: the agent
- * before this one was another program or its notes are lost, or another node has the same name.
+ * The leader key names this member, but this machine never had its lease. Either the previous agent
+ * was another program or lost its notes, or another node has the same name.
  */
 public final class Inheritance {
 
@@ -28,12 +28,12 @@ public final class Inheritance {
                         .filter(sender -> sender.state().equals("streaming"))
                         .map(LocalServer.Sender::applicationName)
                         .anyMatch(name -> isOther(s, name));
-        boolean anybodyStreams =
+        boolean anotherStreams =
                 s.cluster().members().values().stream()
                         .filter(member -> !member.name().equals(s.me()))
                         .map(Member::status)
                         .anyMatch(status -> status.state().equals("streaming"));
-        return feeds || s.paused() && !anybodyStreams;
+        return feeds || s.paused() && !anotherStreams;
     }
 
     private static boolean isOther(Situation s, String name) {

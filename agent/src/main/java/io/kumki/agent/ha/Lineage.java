@@ -5,21 +5,21 @@ import io.kumki.dcs.cluster.MemberName;
 import java.util.Optional;
 
 /**
- * Whose log the own one is. Two members that don't know of each other can be promoted to one
- * timeline number. PostgreSQL tells timelines apart by number alone, and a WAL receiver writes from
- * the beginning of a segment: it would lay the other log over the own one, after which no
- * comparison shows that they differed. So the logs are compared before such a member follows.
+ * Which member wrote the local WAL. Two members that can't reach each other can be promoted to the
+ * same timeline number, and PostgreSQL compares only numbers. A WAL receiver writes from the
+ * beginning of a segment, so it would overwrite the evidence. The WAL is therefore compared before
+ * such a member follows.
  *
- * @param leader who wrote the log of that timeline; this member itself if it was a primary, or if
- *     the log came from two
+ * @param leader the member that wrote this timeline; this member if it was a primary, or if the WAL
+ *     has two sources
  * @param timeline the one that was written or received last
  */
 public record Lineage(MemberName leader, int timeline) {
 
-    /** The timeline that bootstrap begins: nobody is promoted to it, so there is only one. */
+    /** The timeline that bootstrap begins. It is unique, because no promotion leads to it. */
     private static final int FIRST = 1;
 
-    /** What this turn shows; the memory's if that is nothing new. */
+    /** The lineage after this turn's observation. */
     static Optional<Lineage> refresh(Situation s) {
         Optional<Lineage> known = s.memory().lineage();
         if (s.server().primary()) {
@@ -45,9 +45,9 @@ public record Lineage(MemberName leader, int timeline) {
     }
 
     /**
-     * While etcd is silent a server goes on with the upstream that its settings name. If that isn't
-     * the member that wrote the own log, the log counts as the own one, which is compared before
-     * any leader is followed.
+     * While etcd is unreachable, a server keeps its configured upstream. If another member wrote
+     * the earlier WAL, the result counts as this member's. It is then compared before any leader is
+     * followed.
      */
     private Lineage mixedWith(Situation s, Optional<MemberName> sender) {
         boolean another =
@@ -72,7 +72,7 @@ public record Lineage(MemberName leader, int timeline) {
                 .findFirst();
     }
 
-    /** Before the data directory is replaced by, or made fit, what this server has. */
+    /** Records the source before a clone or rewind. */
     static Memory copies(Situation s, Memory memory, Optional<Upstream> source) {
         int timeline = Comparison.leaderTimeline(s);
         return memory.withLineage(
@@ -82,9 +82,9 @@ public record Lineage(MemberName leader, int timeline) {
     }
 
     /**
-     * Whether the own log may be another one than the leader's although the numbers fit.
+     * Whether the local WAL may differ from the leader's although the timeline numbers match.
      *
-     * @param own the own timeline
+     * @param own the local timeline
      */
     static boolean doubtful(Situation s, int own) {
         if (s.followsRemote() || !s.otherLeads() || s.self().tags().nostream()) {
@@ -96,30 +96,29 @@ public record Lineage(MemberName leader, int timeline) {
             return !s.cluster().leader().equals(Optional.of(writer))
                     && (writer.equals(s.me()) || own > FIRST);
         }
-        // a former primary that was told to follow nobody, before this agent was started
+        // a former primary that an earlier agent started without an upstream
         return s.server().control().filter(LocalServer.ControlData::alone).isPresent();
     }
 
     /**
-     * Whether something speaks for another log, and it isn't only that nobody has looked: without a
-     * comparison such a server never follows.
+     * Whether there is evidence of different WAL. Such a server never follows without a comparison.
      *
-     * @param own the own timeline
+     * @param own the local timeline
      */
     static boolean suspected(Situation s, int own) {
-        boolean ofSomeoneElse =
+        boolean ofAnotherWriter =
                 known(s, own)
                         .filter(line ->
                                 line.leader.equals(s.me()) || own == Comparison.leaderTimeline(s))
                         .isPresent();
-        return doubtful(s, own) && (ofSomeoneElse || known(s, own).isEmpty());
+        return doubtful(s, own) && (ofAnotherWriter || known(s, own).isEmpty());
     }
 
     /**
-     * Whether this agent hasn't seen yet whose log the own one is. Whom the server followed before
-     * it may follow again; nobody else before the logs are compared.
+     * Whether this agent hasn't seen yet which member wrote the local WAL. The server may keep its
+     * upstream, but gets a new one only after a comparison.
      *
-     * @param own the own timeline
+     * @param own the local timeline
      */
     static boolean unknown(Situation s, int own) {
         return own > FIRST

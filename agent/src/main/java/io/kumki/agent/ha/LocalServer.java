@@ -18,8 +18,9 @@ import java.util.TreeMap;
  * @param pendingRestart parameters that wait for a restart
  * @param slotsReady logical slots of a standby, and whether a promotion now would lose nothing of
  *     each
- * @param health its volumes, and what it died of
- * @param clientsHeldOff whether the server's access file lets in only the cluster's own roles
+ * @param health its volumes, and the cause of its last crash
+ * @param clientsHeldOff whether the server's {@code pg_hba.conf} lets in only the cluster's own
+ *     roles
  * @param refuses whether it refused to answer, with an error of its own: it is alive, although
  *     nothing else is known of it
  */
@@ -90,7 +91,7 @@ public record LocalServer(
     public enum Postmaster {
         /** No process of the server. */
         STOPPED,
-        /** No postmaster, but processes that it left behind: a session may go on and commit. */
+        /** No postmaster, but processes that it left behind: a session may continue and commit. */
         ORPHANED,
         /** A postmaster that doesn't accept connections yet. */
         STARTING,
@@ -108,7 +109,7 @@ public record LocalServer(
         /** Missing or empty. */
         record Empty() implements DataDirectory {}
 
-        /** There is something, but it can't be read or is no data directory: never overwritten. */
+        /** It is unreadable or isn't a data directory. It is never overwritten. */
         record Unreadable(String why) implements DataDirectory {}
 
         /** Work has begun in it and not ended: it must never be started. */
@@ -122,7 +123,7 @@ public record LocalServer(
     public enum UnfinishedWork {
         CLONE,
         REWIND,
-        /** A new cluster whose creation broke off. */
+        /** A new cluster whose creation was interrupted. */
         BOOTSTRAP
     }
 
@@ -130,7 +131,7 @@ public record LocalServer(
      * The control file, as {@code pg_controldata} prints it.
      *
      * @param standbySignal whether a recovery configuration is there: it would start as a standby
-     * @param alone whether that names nobody to stream from
+     * @param alone whether that configuration names no upstream
      * @param backupLabel whether a {@code backup_label} file is there
      * @param canRewind {@code wal_log_hints} on or data checksums: pg_rewind can work with it
      * @param restored a backup that was restored by hand ({@code recovery.signal} alone): it would
@@ -317,7 +318,7 @@ public record LocalServer(
                         confirms);
             }
 
-            /** How far this standby's log goes. */
+            /** The end of this standby's WAL. */
             public Lsn position() {
                 return receivedLsn.max(replayedLsn);
             }
@@ -330,7 +331,7 @@ public record LocalServer(
      * @param senders WAL senders
      * @param sync what it demands of them
      * @param memoryStart when its processes began, which is later than the postmaster if a
-     *     backend's crash made it start them anew; empty if unknown
+     *     backend's crash made it start them again; empty if unknown
      */
     public record ServerInfo(
             String postmasterStartTime,
@@ -342,7 +343,7 @@ public record LocalServer(
             senders = List.copyOf(senders);
         }
 
-        /** Of which it isn't known whether its processes began with the postmaster. */
+        /** Without the start time of its processes. */
         public ServerInfo(
                 String postmasterStartTime, int version, List<Sender> senders, SyncSetting sync) {
             this(postmasterStartTime, version, senders, sync, "");
@@ -358,8 +359,8 @@ public record LocalServer(
      * {@code synchronous_standby_names}.
      *
      * @param inForce the value as a session sees it
-     * @param checkpointerIdle whether the checkpointer waited for work at that moment, and so has
-     *     read what it was told before; false if that isn't known
+     * @param checkpointerIdle whether the checkpointer was waiting for work, and so has processed
+     *     earlier reloads; false if unknown
      * @param confirmation what commits wait for
      * @param commitsWait whether one waited at that moment
      */
@@ -379,7 +380,7 @@ public record LocalServer(
     /**
      * A WAL receiver.
      *
-     * @param status PostgreSQL's word; {@code streaming} when WAL flows
+     * @param status as PostgreSQL reports it; {@code streaming} when WAL flows
      * @param senderHost host of its connection string, empty if unknown
      * @param senderPort port of its connection string, 0 if unknown
      * @param slotName the slot it uses, empty if none
@@ -418,11 +419,10 @@ public record LocalServer(
      * @param plugin of a logical slot, else empty
      * @param restartLsn zero if no WAL is reserved
      * @param xmin whether a physical slot holds back vacuum
-     * @param walStatus PostgreSQL's word, empty if unknown; {@code lost} means that the slot is
-     *     useless
-     * @param leftover a logical slot on a standby that isn't a synchronised one, though PostgreSQL
-     *     synchronises here: if the primary has a slot of the class {@code failover} by that name,
-     *     it refuses to go on
+     * @param walStatus as PostgreSQL reports it, empty if unknown; {@code lost} means that the slot
+     *     is useless
+     * @param leftover an unsynchronized logical slot on a standby where PostgreSQL synchronizes
+     *     slots. It blocks that if the primary has a {@code failover} slot with the same name
      */
     public record Slot(
             String name,
@@ -455,9 +455,9 @@ public record LocalServer(
     }
 
     /**
-     * What is left of an observation after an operation ended: what the server said before counts
-     * no more. If the operation may have made a primary of it, it counts as one that runs, and if
-     * it worked on the data directory nothing is known of that, until somebody has looked.
+     * What remains valid of an observation after an operation, until the next one. The server's
+     * answer is dropped. A server that may have become a primary counts as running, and a replaced
+     * data directory as unknown.
      */
     public LocalServer unseenSince(Operation ended) {
         boolean restarted =
@@ -487,7 +487,7 @@ public record LocalServer(
         return postmaster == Postmaster.RUNNING;
     }
 
-    /** Whether its processes are there and nothing at all comes from them. */
+    /** Whether its processes exist but give neither an answer nor an error. */
     public boolean silent() {
         return running() && answer.isEmpty() && !refuses;
     }

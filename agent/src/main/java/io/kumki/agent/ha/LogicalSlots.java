@@ -46,10 +46,9 @@ final class LogicalSlots {
     }
 
     /**
-     * Slots that this primary can't serve although a consumer has used them, and how far that one
-     * is: the WAL after it is gone, or the slot didn't get here before the failover. A new slot
-     * would begin later, and PostgreSQL would let the consumer go on behind the gap. It is made
-     * only when an operator has taken it out of the configuration and put it back.
+     * Used slots that this primary can't serve, with their consumers' positions. Their WAL is gone,
+     * or they weren't copied before the failover. A new slot would silently skip changes. So it is
+     * created only after an operator removes it from the configuration and adds it again.
      */
     static SortedMap<String, Lsn> lost(Situation s) {
         SortedMap<String, Lsn> lost = new TreeMap<>();
@@ -104,8 +103,8 @@ final class LogicalSlots {
     }
 
     /**
-     * Configured slots of which a promotion of that member would lose nothing, but one of this
-     * member might; empty if it isn't the better one by their number.
+     * The logical slots that are ready on that member but not here; empty unless it has more ready
+     * slots.
      */
     static SortedSet<String> readyOnlyAt(Situation s, PeerAnswer.Reached other) {
         SortedSet<String> there = new TreeSet<>();

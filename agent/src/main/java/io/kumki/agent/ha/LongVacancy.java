@@ -7,9 +7,9 @@ import java.util.List;
 import java.util.OptionalLong;
 
 /**
- * Nobody has led for long, and this member may not lead by itself: it may lack commits, or another
- * must come first that doesn't come. It goes on as its rules say. But now a person must know it,
- * and what to do.
+ * There has been no leader for a long time, and this member may not lead by itself. It may lack
+ * commits, or defer to a member that doesn't act. It continues to wait, and reports what an
+ * operator must do.
  */
 final class LongVacancy {
 
@@ -22,7 +22,9 @@ final class LongVacancy {
 
     private LongVacancy() {}
 
-    /** Since when nobody has been known to lead; a member that is about to be promoted doesn't. */
+    /**
+     * When the time without a working leader began. A member that isn't promoted yet doesn't count.
+     */
     static OptionalLong since(Situation s) {
         if (s.etcdSilent()) {
             return s.memory().leaderlessSinceNanos();
@@ -47,7 +49,7 @@ final class LongVacancy {
         return !List.of("replica", "uninitialized", "demoted").contains(leader.status().role());
     }
 
-    /** The same decision, or one that says what a person must do. */
+    /** The same decision, or one that says what an operator must do. */
     static Decision explained(Situation s, Decision waits) {
         OptionalLong since = s.memory().leaderlessSinceNanos();
         Duration limit = Durations.longer(SHORTEST, s.settings().timing().ttl().multipliedBy(2));
@@ -78,24 +80,24 @@ final class LongVacancy {
         return switch (rule) {
             case "election.tagged-nofailover" ->
                     "Start another member, or remove the tag nofailover from this one";
-            case "election.unfit" -> "Put that right, or start another member";
+            case "election.unfit" -> "Fix that, or start another member";
             case "election.server-silent" ->
                     "Restart its server with " + s.self().command("restart");
             case "election.not-synchronous" ->
-                    "By the key \"sync\" only "
-                            + names(SetBackMark.voters(s.cluster().sync()))
+                    "According to the key \"sync\", only "
+                            + names(RollbackMark.voters(s.cluster().sync()))
                             + " can be sure to have every acknowledged commit. Start one of these. If"
                             + " all of them are lost: "
                             + FAILOVER;
             case "election.not-in-failsafe" ->
                     "Start "
                             + names(s.cluster().failsafe().orElseThrow().keySet())
-                            + ". If one of them is lost, and its server surely is no primary any more:"
+                            + ". If one of them is lost, and you are sure that its server isn't a primary:"
                             + " kumkictl edit-config --set failsafe_mode=false";
-            case "election.set-back-waits" -> "See there";
+            case "election.set-back-waits" -> "Start the members that don't answer";
             case "data.waits-for-leader" ->
                     "Start a member that has the cluster's data. If there is none, restore a backup";
-            default -> "If that can't end: " + FAILOVER;
+            default -> "If you can't fix that: " + FAILOVER;
         };
     }
 

@@ -12,44 +12,42 @@ import java.util.TreeMap;
 import java.util.function.Consumer;
 
 /**
- * What a member remembers from one turn to the next; everything else is looked at anew. Instants
+ * What a member remembers from one turn to the next; everything else is looked at again. Instants
  * are monotonic nanoseconds.
  *
- * @param lastLocked who led, and who was a member, when a leader was last seen
+ * @param lastLocked the leader and the members in the last view with a leader
  * @param wasPrimary whether the server, when it last answered, was a primary
- * @param bootstrap how far an own bootstrap is
+ * @param bootstrap the progress of this member's bootstrap
  * @param stepDown a planned hand-over by this leader
- * @param yieldUntilNanos until then this member doesn't run for leader: it has just given the lead
- *     away or couldn't take it
- * @param vacancy since when nobody leads, and what the log looked like then
- * @param crashedSinceNanos since when this holder's server is down against its will, or runs and
- *     gives no answer
- * @param rejoin how far the return as a standby is
+ * @param yieldUntilNanos until then this member doesn't run for leader: it has just given
+ *     leadership away or couldn't take it
+ * @param vacancy when the leader key became free, and the WAL position then
+ * @param crashedSinceNanos when this leader's server failed or stopped answering
+ * @param rejoin the progress of rejoining as a standby
  * @param slotsSeenNanos slot name to when its member was last seen, on the leader
  * @param checkpointedTimeline the timeline on which this primary has completed a checkpoint; 0 for
  *     none
- * @param request which request for another leader is stored, and since when it is seen
+ * @param request the stored request for another leader, and when it was first seen
  * @param avoided the upstream of a cascade that sent nothing
  * @param slotsCopied until then no logical slots are copied again
  * @param startLimit how long this holder's server may take to start after a restart that asked for
  *     it; empty: {@code primary_start_timeout}
- * @param sync how far the leader is with synchronous replication
+ * @param sync the leader's progress with synchronous replication
  * @param electedOn the revision of the sync key by which this member won the last election; 0 if
  *     there was no key
- * @param standstill since when this standby doesn't move although its leader is ahead
+ * @param standstill when this standby stopped advancing although its leader is ahead
  * @param begunNanos first turn of this agent: what it promised before isn't remembered
- * @param crashes how often the server ended against its will while this member led
- * @param leavesSync how far this standby is that tells the leader not to wait for it, because it
- *     goes
- * @param lineage whose log the own one is, as far as this agent saw it
- * @param leadLapsed whether the lead was ever in doubt since this server was a primary that led:
- *     the lease ran out, the store named another leader or none, or the agent is new
- * @param storeTrust whether the store was set back
+ * @param crashes how often the server ended unexpectedly while this member led
+ * @param leavesSync the progress of leaving the synchronous standbys before a planned stop
+ * @param lineage which member wrote the local WAL, as far as this agent saw
+ * @param leadLapsed whether leadership was ever in doubt since this server was a primary that led:
+ *     the lease ran out, etcd named another leader or none, or the agent is new
+ * @param storeTrust whether etcd was rolled back
  * @param slotUse which slots had an owner, and which are unused
  * @param timelines which timelines belong to the cluster
  * @param remoteSeen how often this standby leader was seen streaming from the remote
  * @param promotions what came of the last tries
- * @param leaderlessSinceNanos since when nobody has been known to lead
+ * @param leaderlessSinceNanos when the time without a working leader began
  * @param voteRetryAtNanos the earliest time at which this standby tries again to stop confirming
  *     commits
  * @param reinitSinceNanos when this member began to announce a reinitialization
@@ -125,7 +123,7 @@ public record Memory(
         slotsSeenNanos = Collections.unmodifiableSortedMap(new TreeMap<>(slotsSeenNanos));
     }
 
-    /** The last view in which somebody led. */
+    /** The last view with a leader. */
     public record LastLocked(MemberName leader, SortedMap<MemberName, Member> members) {
         public LastLocked {
             members = Collections.unmodifiableSortedMap(new TreeMap<>(members));
@@ -140,7 +138,7 @@ public record Memory(
     /**
      * @param proof what is shown of the demand in force
      * @param namesAreTheUsers {@code synchronous_standby_names} was given back to the user
-     * @param silence who confirms nothing
+     * @param silence the standbys that confirm nothing
      */
     public record Sync(
             Optional<SyncProof> proof,
@@ -154,16 +152,16 @@ public record Memory(
         }
     }
 
-    /** Who named it as {@code replicatefrom} streams from the leader until then. */
+    /** Until then this standby streams from the leader instead of its {@code replicatefrom}. */
     public record Avoided(MemberName member, long untilNanos) {}
 
-    /** What was last done to the server and failed; the next that works ends it. */
+    /** The last operation on the server, if it failed. */
     public enum FailedWork {
         RESTART,
         STOP
     }
 
-    /** How far an own bootstrap is. */
+    /** The progress of this member's bootstrap. */
     public sealed interface BootstrapStage {
         record None() implements BootstrapStage {}
 
@@ -173,7 +171,7 @@ public record Memory(
         /** The server runs as a primary; users are due. */
         record Created() implements BootstrapStage {}
 
-        /** All is done but taking the lead. */
+        /** All is done but taking leadership. */
         record Ready() implements BootstrapStage {}
 
         record Failed(String reason) implements BootstrapStage {}
@@ -186,9 +184,9 @@ public record Memory(
      * A planned hand-over.
      *
      * @param requestRevision revision of the request that it serves
-     * @param candidate who shall take over; empty: whoever can
+     * @param candidate the member to take over; empty for any
      * @param startedNanos when it began
-     * @param shutdown the end of the log, once no commit can follow
+     * @param shutdown the end of the WAL, once no commit can follow
      * @param failure why the server could not be stopped
      */
     public record StepDown(
@@ -201,14 +199,14 @@ public record Memory(
         /** The last position that standbys can have, and when it was known. */
         public record Shutdown(Lsn lastLsn, long knownNanos) {}
 
-        /** One that begins without a request, to whoever can take over. */
+        /** A hand-over without a request, to any member that can take over. */
         static StepDown unasked(long nowNanos) {
             return new StepDown(0, Optional.empty(), nowNanos, Optional.empty(), Optional.empty());
         }
     }
 
     /**
-     * @param receivedAtStart the own position when the vacancy was first seen: growth since then
+     * @param receivedAtStart the local position when the vacancy was first seen: growth since then
      *     shows a living primary
      */
     public record Vacancy(long sinceNanos, Lsn receivedAtStart) {}
@@ -229,7 +227,7 @@ public record Memory(
         return edited(d -> d.stepDown = value);
     }
 
-    /** This member agreed to leave the lead to another until then. */
+    /** This member promised to leave leadership to another until then. */
     public Memory leavingLeadUntil(long nanos) {
         boolean longer = yieldUntilNanos.isPresent() && yieldUntilNanos.getAsLong() - nanos > 0;
         return longer ? this : withYieldUntil(OptionalLong.of(nanos));

@@ -3,7 +3,10 @@ package io.kumki.agent.ha;
 import java.time.Duration;
 import java.util.Optional;
 
-/** An operation runs: the turn keeps the lead alive beside it and ends what has lost its ground. */
+/**
+ * An operation is running. The turn keeps the leadership, and cancels work that is no longer
+ * allowed.
+ */
 final class OngoingRules {
 
     /** A checkpoint before a stop usually takes less. */
@@ -13,7 +16,7 @@ final class OngoingRules {
 
     /**
      * A clean stop of a leader may take as long as it needs, because a hard one could lose commits.
-     * When that is too long a person decides.
+     * When that is too long an operator decides.
      */
     static Optional<Decision> stopHangs(Situation s) {
         Situation.Ongoing stop = s.ongoing().orElseThrow();
@@ -31,7 +34,7 @@ final class OngoingRules {
                                         "the server takes no writes and has been stopping for "
                                                 + takes.toSeconds()
                                                 + " s. Its checkpoint may take long. If it hangs,"
-                                                + " this stops it hard: "
+                                                + " stop it by force with: "
                                                 + LongVacancy.FAILOVER,
                                         s.memory())
                                 .needingOperator()

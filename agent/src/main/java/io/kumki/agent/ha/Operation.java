@@ -28,7 +28,7 @@ public sealed interface Operation {
                 || this instanceof DemoteCluster;
     }
 
-    /** Whether the data directory is another one after this, or an unfinished one. */
+    /** Whether it replaces the data directory, or may leave it incomplete. */
     default boolean replacesData() {
         return this instanceof Bootstrap
                 || this instanceof DiscardBootstrap
@@ -62,10 +62,10 @@ public sealed interface Operation {
     }
 
     /**
-     * Copy the data directory anew.
+     * Copy the data directory again.
      *
      * @param source empty: a method that needs no source
-     * @param follows whom the copy will stream from; empty: nobody, or not known
+     * @param follows the future upstream of the copy; empty if there is none or it is unknown
      */
     record Clone(
             Optional<Upstream> source,
@@ -111,8 +111,8 @@ public sealed interface Operation {
     }
 
     /**
-     * @param lastTimeline recovery looks for none after it, so that a history file in the archive
-     *     which belongs to nobody can't stop it; empty: the newest there is
+     * @param lastTimeline recovery ignores later timelines, so that a stray history file in the
+     *     archive can't stop it; empty for the newest
      */
     record StartStandby(StandbyTarget target, OptionalInt lastTimeline) implements Operation {
 
@@ -143,7 +143,7 @@ public sealed interface Operation {
     /**
      * A clean stop for a planned hand-over; standbys get everything.
      *
-     * @param limit after it the server is stopped hard; empty: it may take for ever
+     * @param limit after it the server is stopped by force; empty for no limit
      */
     record StepDown(Optional<Duration> limit) implements Operation {
         @Override
@@ -153,7 +153,7 @@ public sealed interface Operation {
     }
 
     /**
-     * A clean stop of the primary of a cluster that becomes a standby cluster; the end of its log
+     * A clean stop of the primary of a cluster that becomes a standby cluster; the end of its WAL
      * is archived, where it archives.
      */
     record DemoteCluster() implements Operation {
@@ -164,9 +164,9 @@ public sealed interface Operation {
     }
 
     /**
-     * A clean stop against the clock.
+     * A clean stop with a deadline.
      *
-     * @param limit after it the server is stopped hard
+     * @param limit after it the server is stopped by force
      */
     record StopInTime(Duration limit) implements Operation {
         @Override

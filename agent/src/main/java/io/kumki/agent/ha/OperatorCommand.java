@@ -9,7 +9,7 @@ public sealed interface OperatorCommand {
     record RestartNow(ScheduledRestart.Conditions conditions) implements OperatorCommand {}
 
     /**
-     * Clone this member anew.
+     * Clone this member again.
      *
      * @param force end a running operation first
      */

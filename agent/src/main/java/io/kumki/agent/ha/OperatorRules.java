@@ -36,7 +36,7 @@ final class OperatorRules {
                     s,
                     "restart.would-start-a-second-primary",
                     new CommandRefusal.NotPossible(
-                            "the server is stopped, and started as it is it would be a primary without the"
+                            "the server is stopped, and would start as a primary without the"
                                     + " leader key"));
         }
         Optional<String> old = stopped && !standby ? oldData(s) : Optional.empty();
@@ -45,7 +45,7 @@ final class OperatorRules {
                     s,
                     "restart.would-start-old-data",
                     new CommandRefusal.NotPossible(
-                            "the server is stopped, and started as it is it would be a primary with"
+                            "the server is stopped, and would start as a primary with"
                                     + " old data: "
                                     + old.get()
                                     + ". Start the member that led last. After \"kumkictl resume\""
@@ -82,7 +82,7 @@ final class OperatorRules {
     /** Why others may have led since this stopped server was a primary. */
     private static Optional<String> oldData(Situation s) {
         if (s.iHoldKey()) {
-            if (StoreTrust.leadIsOld(s)) {
+            if (StoreTrust.leaderKeyIsOld(s)) {
                 return Optional.of("etcd was rolled back, so its leader key may be old");
             }
             return SyncTakeover.mayClaim(s)
@@ -98,7 +98,9 @@ final class OperatorRules {
                 : Optional.of(SyncTakeover.whyItMayLack(s));
     }
 
-    /** A {@code primary_start_timeout} of 0 is about crashes: nobody asks for a failover here. */
+    /**
+     * A {@code primary_start_timeout} of 0 applies to crashes. A restart must not cause a failover.
+     */
     private static Duration startLimit(Situation s, ScheduledRestart.Conditions conditions) {
         if (conditions.timeoutSeconds().isPresent()) {
             return Duration.ofSeconds(conditions.timeoutSeconds().getAsInt());
@@ -124,7 +126,7 @@ final class OperatorRules {
         String wanted = conditions.postgresVersion().get();
         OptionalInt limit = numeric(wanted);
         if (limit.isEmpty()) {
-            return Optional.of("\"" + wanted + "\" is no PostgreSQL version");
+            return Optional.of("\"" + wanted + "\" isn't a PostgreSQL version");
         }
         return version < limit.getAsInt()
                 ? Optional.empty()
@@ -149,6 +151,6 @@ final class OperatorRules {
     }
 
     static Decision refuse(Situation s, String rule, CommandRefusal refusal) {
-        return Decision.of(rule, refusal.toString(), s.memory(), new Action.RefuseCommand(refusal));
+        return Decision.of(rule, refusal.describe(), s.memory(), new Action.RefuseCommand(refusal));
     }
 }

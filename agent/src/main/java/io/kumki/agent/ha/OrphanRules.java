@@ -3,8 +3,8 @@ package io.kumki.agent.ha;
 import java.util.Optional;
 
 /**
- * The postmaster is gone and processes of its server go on: their commits are still acknowledged.
- * Nothing is started, and no lead given away, before they have ended.
+ * The postmaster is gone, but its sessions can still commit. They are ended before a server starts
+ * or the leader key is released.
  */
 final class OrphanRules {
 

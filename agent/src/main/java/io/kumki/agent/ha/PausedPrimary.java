@@ -10,8 +10,8 @@ import java.util.Optional;
 import java.util.TreeMap;
 
 /**
- * No member holds the leader key in maintenance mode, and the own server is a primary: may it take
- * the key?
+ * No member holds the leader key in maintenance mode, and the local server is a primary: may it
+ * take the key?
  *
  * <p>Maintenance mode stops no server. So an operator may have started old data, or a former
  * primary still runs beside the one that replaced it. If such a server led, the members with the
@@ -36,7 +36,9 @@ final class PausedPrimary {
         }
         if (StoreTrust.commitsInDoubt(s)) {
             Optional<Decision> setBack =
-                    s.leadsByClock() ? Optional.empty() : SetBackElection.keepsFromLead(s, primary);
+                    s.leadsByClock()
+                            ? Optional.empty()
+                            : RollbackElection.barsLeadership(s, primary);
             if (setBack.isPresent()) {
                 return setBack.get();
             }
@@ -61,8 +63,8 @@ final class PausedPrimary {
     }
 
     /**
-     * Why data that a primary wrote on this timeline isn't the cluster's. Two members may have
-     * begun timelines of one number: the history tells which of them led.
+     * Why data that a primary wrote on this timeline isn't the cluster's. If two members began
+     * timelines with one number, the history shows which of them led.
      */
     static Optional<String> whyStale(Situation s, int timeline) {
         int cluster = s.cluster().history().clusterTimeline();

@@ -18,12 +18,12 @@ public sealed interface PeerAnswer {
      * @param timeline 0 if it didn't say
      * @param watchdogFailed a watchdog that it requires isn't there
      * @param readySlots logical slots of which its promotion would lose nothing
-     * @param complete its position is the end of its log; otherwise it may have more, which it
+     * @param complete its position is the end of its WAL; otherwise it may have more, which it
      *     hasn't replayed since it was started
      * @param impaired why another member should rather lead, all else being equal: no room, or its
      *     server crashed again and again
-     * @param foreignTimeline why its log isn't the cluster's, see {@link Timelines}
-     * @param unable why nobody should wait for it to lead, although it has more WAL
+     * @param foreignTimeline why its WAL isn't the cluster's, see {@link Timelines}
+     * @param unable why other members shouldn't defer to it, even if it has more WAL
      * @param confirmsCommits its vote isn't final; see {@link FinalVotes}
      */
     record Reached(
@@ -70,7 +70,7 @@ public sealed interface PeerAnswer {
                     false);
         }
 
-        /** Without logical slots, all of its log replayed, and not impaired. */
+        /** Without logical slots, all of its WAL replayed, and not impaired. */
         public Reached(
                 boolean primary,
                 String state,

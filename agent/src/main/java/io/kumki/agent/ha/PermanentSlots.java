@@ -57,7 +57,7 @@ final class PermanentSlots {
         return slots;
     }
 
-    /** Logical slots that can't be, because a member's slot has the name. */
+    /** Logical slots that can't be created, because a member's slot has the same name. */
     static List<SlotChange> conflicts(Situation s) {
         SortedSet<String> ofMembers = ofMembers(s);
         List<SlotChange> conflicts = new ArrayList<>();

@@ -12,14 +12,14 @@ import java.util.TreeMap;
 import java.util.TreeSet;
 
 /**
- * Who is a primary, by the members' own answers: the store isn't needed for it, only the addresses
- * that were last known. It changes nothing by itself; fences do. It tells when they failed.
+ * Which members answer that they are primaries. This needs only their last known addresses, not
+ * etcd. It changes nothing, but reports when fencing has failed.
  *
  * <p>Two must be seen in two rounds, one after the other: in one round a hand-over could come
  * between the answers.
  *
- * @param seen who was a primary in the last round
- * @param primaries who were so at the same time, two at least; empty if there is no sign of it
+ * @param seen the primaries of the last round
+ * @param primaries two or more members that were primaries at the same time; otherwise empty
  */
 public record PrimaryCensus(SortedSet<MemberName> seen, SortedSet<MemberName> primaries) {
 
@@ -31,9 +31,8 @@ public record PrimaryCensus(SortedSet<MemberName> seen, SortedSet<MemberName> pr
     }
 
     /**
-     * Whom to ask; empty if nothing speaks for a second primary. With a store that answers, the
-     * members' keys show whether there may be one; without it everybody is asked who was known
-     * last.
+     * The members to ask; empty if nothing suggests a second primary. While etcd answers, the
+     * member keys show whether there may be one. Otherwise all known members are asked.
      */
     public static List<Member> toAsk(Situation s) {
         SortedMap<MemberName, Member> others = new TreeMap<>();
@@ -77,7 +76,7 @@ public record PrimaryCensus(SortedSet<MemberName> seen, SortedSet<MemberName> pr
             switch (answer.getValue()) {
                 case PeerAnswer.Reached reached when reached.primary() -> now.add(answer.getKey());
                 case PeerAnswer.Reached _, PeerAnswer.NoPosition _ -> still.remove(answer.getKey());
-                // who doesn't answer now may still be what it was
+                // an unreachable member may still be a primary
                 case PeerAnswer.Unreachable _ -> {}
             }
         }
@@ -92,7 +91,7 @@ public record PrimaryCensus(SortedSet<MemberName> seen, SortedSet<MemberName> pr
         return seen.size() > 1 && primaries.isEmpty();
     }
 
-    /** For people; empty if there is no sign of two. */
+    /** For messages; empty if there is no sign of two. */
     public Optional<String> alarm() {
         return primaries.isEmpty() ? Optional.empty() : Optional.of(String.join(", ", names()));
     }

@@ -30,7 +30,7 @@ final class PrimaryElection {
                             + ", the cluster on "
                             + clusterTimeline);
         }
-        boolean onlyMarked = SetBackMark.is(s.cluster().sync()) && s.leadsByClock();
+        boolean onlyMarked = RollbackMark.is(s.cluster().sync()) && s.leadsByClock();
         if (!onlyMarked && !SyncTakeover.hasEveryCommit(s)) {
             return fence(s, "election.primary-not-synchronous", SyncTakeover.whyItMayLack(s));
         }

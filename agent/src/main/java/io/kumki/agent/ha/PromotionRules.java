@@ -60,7 +60,7 @@ final class PromotionRules {
     }
 
     private static Optional<Decision> holdsKeyFromBackup(Situation s) {
-        return StoreTrust.leadIsOld(s) && !SyncTakeover.askedForByHand(s)
+        return StoreTrust.leaderKeyIsOld(s) && !SyncTakeover.askedForByHand(s)
                 ? givesUp(
                         s,
                         "leader.set-back-gives-up-lead",

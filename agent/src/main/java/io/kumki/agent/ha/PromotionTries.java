@@ -8,14 +8,14 @@ import java.util.Optional;
 /**
  * What came of this member's last promotions.
  *
- * <p>Before a promotion the member replaces the sync key by one that names nobody else ({@link
- * SyncTakeover}). If the promotion then fails for good reasons, such as a disk or a hook, nobody
- * could lead any more. So the member puts the replaced key back before it gives the leader key
- * away. Everybody whom that key names still has every acknowledged commit:
+ * <p>Before a promotion the member replaces the sync key with one that names only itself ({@link
+ * SyncTakeover}). If a disk or a hook then makes every promotion fail, no member could lead. So the
+ * member restores the replaced key before it releases the leader key. All members in that key still
+ * have every acknowledged commit:
  *
  * <ol>
  *   <li>The old leader's server waited for all of them when the key was replaced. Its agent can't
- *       change that while the key isn't the one it knows.
+ *       change that, because its writes to the key fail.
  *   <li>This member's server has acknowledged nothing since: PostgreSQL removes {@code
  *       standby.signal} before a promoted server takes writes. Once the file was seen missing, the
  *       replaced key is forgotten.
@@ -31,10 +31,10 @@ public record PromotionTries(int failed, long lastNanos, String why, Optional<Sy
 
     static final PromotionTries NONE = new PromotionTries(0, 0, "", Optional.empty());
 
-    /** One failure may be chance, and this member may have the most WAL. */
+    /** A single failure may be transient, and this member may have the most WAL. */
     private static final int MANY = 2;
 
-    /** What was wrong so long ago may have been put right. */
+    /** Older failures don't count, because their cause may have been fixed. */
     private static final Duration COUNTS_FOR = Duration.ofMinutes(10);
 
     PromotionTries failedOnce(String reason, long nowNanos) {
@@ -61,7 +61,9 @@ public record PromotionTries(int failed, long lastNanos, String why, Optional<Sy
         return mayHaveWritten || setBack ? recent.replacing(Optional.empty()) : recent;
     }
 
-    /** With the key that this member is about to replace; its own from an earlier try isn't one. */
+    /**
+     * Remembers the key that this member will replace, unless it is its own from an earlier try.
+     */
     PromotionTries electedBy(Situation s) {
         SyncState sync = s.cluster().sync();
         return SyncTakeover.onlyMine(s, sync) ? this : replacing(Optional.of(sync));
@@ -97,14 +99,12 @@ public record PromotionTries(int failed, long lastNanos, String why, Optional<Sy
                                         sync.modRevision()));
     }
 
-    /**
-     * Why nobody should wait for this member to lead, although it has more WAL. Published, so that
-     * the others know it.
-     */
+    /** Why other members shouldn't defer to this one, even if it has more WAL. They read this. */
     public static Optional<String> unable(Situation s) {
         PromotionTries tries = s.memory().promotions();
         return tries.failed < MANY
                 ? Optional.empty()
-                : Optional.of(tries.failed + " promotions of it failed, the last: " + tries.why);
+                : Optional.of(
+                        tries.failed + " of its promotions failed, the last with: " + tries.why);
     }
 }

@@ -9,10 +9,10 @@ public sealed interface Prospect {
     record Fits(String reason) implements Prospect {}
 
     /**
-     * The remote lacks the end of the local log.
+     * The remote lacks the end of the local WAL.
      *
-     * @param from where the logs part
-     * @param bytes of log that would be discarded
+     * @param from where the WAL diverges
+     * @param bytes of WAL that would be discarded
      */
     record Loses(Lsn from, long bytes) implements Prospect {}
 

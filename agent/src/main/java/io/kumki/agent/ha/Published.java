@@ -7,10 +7,10 @@ import io.kumki.dcs.cluster.Tags;
 import java.util.Optional;
 import java.util.OptionalLong;
 
-/** What this member tells the others about itself, in the words of the wire contract. */
+/** What this member publishes about itself, in the terms of the wire contract. */
 public final class Published {
 
-    /** The contract's version that we speak: peers decide by it what they may expect. */
+    /** The version of the wire contract. Other members use it to detect features. */
     public static final String WIRE_VERSION = "4.1.4";
 
     static final String CREATING_REPLICA = "creating replica";
@@ -18,10 +18,9 @@ public final class Published {
     private Published() {}
 
     /**
-     * Until when this member leads, as it tells load balancers (monotonic): the lease's end, but
-     * not any more from the moment in which it begins to step down. While etcd is silent nothing
-     * brings a server back as primary that can't write any more: it has stepped down, though its
-     * lease goes on.
+     * Until when this member reports leadership to load balancers (monotonic). That is the end of
+     * the lease, unless it has begun to step down. While etcd is unreachable, a stopped primary
+     * isn't restarted, so it counts as stepped down.
      */
     public static OptionalLong leadsUntil(Situation s) {
         boolean goesOn = s.couldWrite() || s.settings().standbyCluster().isPresent();
@@ -105,12 +104,12 @@ public final class Published {
         return s.iHoldKey() && s.memory().stepDown().isEmpty() ? "primary" : "demoted";
     }
 
-    /** The word for a standby: in a standby cluster one of them leads. */
+    /** The role of a standby, which may be the leader of a standby cluster. */
     private static String standby(Situation s) {
         return s.leads() && s.followsRemote() ? "standby_leader" : "replica";
     }
 
-    /** The own member entry. */
+    /** The local member entry. */
     public static Member member(Situation s, Optional<ScheduledRestart> scheduledRestart) {
         String role = role(s);
         boolean leads = s.iHoldKey() && role.equals("primary");
@@ -136,7 +135,7 @@ public final class Published {
                 s.server().health().volumes().coarse());
     }
 
-    /** As configured, but for what it says while it goes. */
+    /** The configured tags, with {@code nosync} while it leaves the synchronous standbys. */
     public static Tags tags(Situation s) {
         return SyncLeave.tags(s);
     }

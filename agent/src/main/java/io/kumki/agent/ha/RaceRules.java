@@ -37,7 +37,7 @@ final class RaceRules {
                     RaceRules::isOnOldTimeline,
                     // the other members
                     RaceRules::asksAll,
-                    FailsafeRules::keepsFromLead,
+                    FailsafeRules::barsLeadership,
                     RivalRules::decide,
                     RaceRules::needsVotes,
                     // the former leader
@@ -116,8 +116,8 @@ final class RaceRules {
     }
 
     /**
-     * A request alone proves no stepping down: the key may have gone by etcd's doing before its
-     * holder read the request.
+     * A request doesn't prove that the leader stepped down. etcd may have dropped the key before
+     * the leader read the request.
      */
     private static boolean hasSteppedDown(Situation s, Optional<MemberName> asked) {
         return switch (asked.map(name -> answers(s).get(name)).orElse(null)) {
@@ -129,8 +129,8 @@ final class RaceRules {
     }
 
     /**
-     * A log that grows although nobody leads comes from a primary that lives: etcd may have lost
-     * its lease.
+     * WAL that grows although there is no leader comes from a primary that lives: etcd may have
+     * lost its lease.
      */
     private static Optional<Decision> walFlows(Situation s, LocalServer.Answer.Standby standby) {
         Memory.Vacancy vacancy = s.memory().vacancy().orElseThrow();

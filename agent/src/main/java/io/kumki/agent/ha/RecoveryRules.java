@@ -23,7 +23,7 @@ final class RecoveryRules {
         }
         ControlData control = s.server().control().get();
         if (s.paused() && !(s.otherLeads() && stoppedByUs(s))) {
-            return Optional.of(inPause(s));
+            return Optional.of(inMaintenance(s));
         }
         if (s.iHoldKey()) {
             return Optional.of(holder(s, control));
@@ -44,7 +44,7 @@ final class RecoveryRules {
         return s.memory().rejoin().rewound() || s.memory().yieldUntilNanos().isPresent();
     }
 
-    private static Decision inPause(Situation s) {
+    private static Decision inMaintenance(Situation s) {
         return s.iHoldKey()
                 ? Decision.of(
                         "pause.stopped-leader-gives-up",
@@ -58,8 +58,8 @@ final class RecoveryRules {
     }
 
     /**
-     * The key was never lost, so nobody else was promoted: the crashed primary may go on where it
-     * was.
+     * The key was never lost, so no other member was promoted: the crashed primary may continue
+     * where it was.
      */
     private static Decision holder(Situation s, ControlData control) {
         if (s.followsRemote()) {
@@ -73,7 +73,7 @@ final class RecoveryRules {
                             new Action.ReleaseLeadership(Optional.empty()))
                     .atOnce();
         }
-        if (StoreTrust.leadIsOld(s)) {
+        if (StoreTrust.leaderKeyIsOld(s)) {
             return Decision.of(
                             "recovery.set-back-gives-up-lead",
                             "etcd was rolled back, so others may have led since its leader key was written",
@@ -155,8 +155,8 @@ final class RecoveryRules {
     }
 
     /**
-     * A {@code primary_start_timeout} of 0 is about crashes. After a clean stop, such as that of a
-     * switchover that the agent didn't live to end, the last commits may be here alone.
+     * A {@code primary_start_timeout} of 0 applies to crashes. After a clean stop, such as an
+     * interrupted switchover, only this server may have the last commits.
      */
     private static Duration startLimit(Situation s, ControlData control) {
         Duration limit = s.settings().primaryStartTimeout();
@@ -165,9 +165,9 @@ final class RecoveryRules {
     }
 
     /**
-     * The key shows that nobody else led, unless the store was restored from a backup; an agent
-     * that is new, or that lost touch, can't see that. So it looks for a later timeline. The
-     * control file has that of the last checkpoint, a leader tells its own at once.
+     * The key proves that no other member led, unless etcd was restored from a backup. A new or
+     * disconnected agent can't detect that, so it checks for a later timeline. The control file has
+     * only the last checkpoint's timeline, but a leader publishes its own at once.
      */
     private static Optional<Decision> othersLedSince(Situation s, ControlData control) {
         int own = Math.max(control.timeline(), s.cluster().history().clusterTimeline());
@@ -208,7 +208,7 @@ final class RecoveryRules {
      */
     static final Duration MINIMUM_START = Duration.ofSeconds(10);
 
-    /** Gives the key away if somebody could take over; empty if nobody can. */
+    /** Releases the key if another member could take over; otherwise empty. */
     static Optional<Decision> handOver(Situation s, String why) {
         List<Member> asked = Candidates.toAsk(s, Optional.empty());
         if (asked.isEmpty()) {
@@ -222,7 +222,7 @@ final class RecoveryRules {
                             s.memory(),
                             new Action.AskMembers(asked)));
         }
-        // a member in the same trouble is no help against it, but better than a server that is down
+        // an unhealthy successor is acceptable unless this server's trouble is of the same kind
         SortedMap<MemberName, String> refusals =
                 CrashRules.trouble(s).isPresent()
                         ? CrashRules.refusals(s, asked)
@@ -240,8 +240,8 @@ final class RecoveryRules {
     }
 
     /**
-     * A switchover loses nothing, which can't be promised any more: what follows is a failover, and
-     * the member with most takes over, whoever was asked for.
+     * Removes a due switchover, because a hand-over without loss is no longer certain. The member
+     * with the most WAL takes over instead of the candidate.
      */
     private static Decision withoutSwitchover(Situation s, Decision gives) {
         FailoverRequest request = s.cluster().failover();
@@ -257,8 +257,7 @@ final class RecoveryRules {
     }
 
     /**
-     * Nobody leads: the server runs as a standby that follows nobody, so that it can take part in
-     * the election.
+     * Without a leader, the server starts as a standby so that it can take part in the election.
      */
     private static Decision alone(Situation s) {
         if (!s.yieldIsOver()) {

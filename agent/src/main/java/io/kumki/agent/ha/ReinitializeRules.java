@@ -41,7 +41,7 @@ final class ReinitializeRules {
                             .after(Duration.ofMillis(200))
                     : OperatorRules.refuse(s, "reinitialize.busy", OperatorRules.busy(s));
         }
-        Optional<Decision> leaves = SyncLeave.first(s, "an operator asked for a fresh copy");
+        Optional<Decision> leaves = SyncLeave.first(s, "an operator requested a new base backup");
         if (leaves.isPresent()) {
             return leaves.get();
         }
@@ -63,7 +63,7 @@ final class ReinitializeRules {
                         : DataDirectoryRules.cloneSource(s);
         return Decision.of(
                 "reinitialize.clones",
-                "an operator asked for a fresh copy",
+                "an operator requested a new base backup",
                 Lineage.copies(s, s.memory().withRejoin(Rejoin.FRESH), source),
                 new Action.Start(
                         new Operation.Clone(

@@ -7,10 +7,10 @@ import java.util.OptionalLong;
 import java.util.function.Consumer;
 
 /**
- * The way back as a standby.
+ * The progress of rejoining as a standby.
  *
- * @param verdict the last comparison with a leader's log
- * @param verdictLeader with whom, and on which timeline it was
+ * @param verdict the last comparison with a leader's WAL
+ * @param verdictLeader the leader and timeline of that comparison
  * @param rewindFailures rewinds after which nothing streamed; a failed one counts as {@link
  *     RejoinRules#REWIND_TRIES}
  * @param rewound a rewind succeeded and the server wasn't started since
@@ -18,10 +18,10 @@ import java.util.function.Consumer;
  * @param cloneFailures failed clones in a row
  * @param failedStarts failed starts in a row
  * @param restartTried a restart was tried because nothing streamed
- * @param retryAtNanos not before then the next try of what failed
- * @param compareAtNanos not before then the next comparison with the remote of a standby cluster
- * @param stalledSinceNanos since when nothing streams or is replayed although the leader is known
- * @param replayedLast the position replayed at the last look
+ * @param retryAtNanos the earliest time to repeat the failed step
+ * @param compareAtNanos the earliest time for the next comparison
+ * @param stalledSinceNanos when streaming and replay stopped although there is a leader
+ * @param replayedLast the replay position of the last observation
  * @param failedAtNanos when the last start failed
  */
 public record Rejoin(

@@ -7,9 +7,8 @@ import java.util.Optional;
 import java.util.OptionalInt;
 
 /**
- * The ladder by which a member comes back to follow a leader: compare the logs; then follow, rewind
- * or clone. A clone removes the old directory, so it happens only where the configuration allows
- * it.
+ * The steps by which a member rejoins a leader: compare the WAL, then follow, rewind or clone. A
+ * clone replaces the old data, so the configuration must allow it.
  */
 final class RejoinRules {
 
@@ -18,27 +17,24 @@ final class RejoinRules {
 
     private static final Duration SOON = Duration.ofMillis(200);
 
-    /**
-     * A standby that streams nothing for so long compares its log with the leader's, whatever the
-     * timelines say.
-     */
+    /** After this time without a stream, a standby compares its WAL even if the timelines match. */
     private static final Duration STALL_BEFORE_CHECK = Duration.ofSeconds(5);
 
-    /** A standby whose log is fine and that still streams nothing for so long is restarted once. */
+    /** After this time without a stream, a standby with matching WAL is restarted once. */
     private static final Duration STALL_BEFORE_RESTART = Duration.ofSeconds(30);
 
     /**
-     * The same if the leader is on a later timeline: a server that was started so that it looks for
-     * none can't go on to it ({@link Timelines#start}).
+     * The same if the leader is on a later timeline. A server that was started on a fixed timeline
+     * can't follow it ({@link Timelines#start}).
      */
     private static final Duration STALL_BEFORE_NEXT_TIMELINE = Duration.ofSeconds(10);
 
-    /** Failed starts after a rewind or a clone before the logs are compared again. */
+    /** Failed starts after a rewind or a clone before the WAL is compared again. */
     private static final int STARTS_AFTER_REPAIR = 3;
 
     /**
-     * A standby that can't go on for want of log, as a comparison not older than {@link
-     * Aftermath#LONGEST_PAUSE} has found, for so long is copied anew, where allowed.
+     * After this time, a standby whose next WAL is gone gets a new base backup, if allowed. The
+     * comparison that shows this is at most {@link AfterOperation#LONGEST_PAUSE} old.
      */
     private static final Duration STALL_BEFORE_CLONE = Duration.ofSeconds(75);
 
@@ -65,7 +61,7 @@ final class RejoinRules {
             return start(
                     s,
                     fitsLeader ? target : Following.nobody(s),
-                    "its data directory was made to fit");
+                    "its data directory was rewound or copied");
         }
         if (ordinary) {
             return startsWhatFits(
@@ -92,7 +88,7 @@ final class RejoinRules {
                             : assess(
                                     s,
                                     leader.orElseThrow(),
-                                    times + " checks failed, the last by: " + why);
+                                    times + " checks failed, the last with: " + why);
             case Divergence.None(String why) -> startsWhatFits(s, target, why);
             case Divergence.Stranded(String why) -> startsWhatFits(s, target, why);
             case Divergence.Diverged(String why, boolean unnoticed) ->
@@ -102,7 +98,7 @@ final class RejoinRules {
         };
     }
 
-    /** A standby cluster goes on serving reads from the data that it has. */
+    /** A standby cluster continues serving reads from the data that it has. */
     private static Decision withoutRepair(
             Situation s, StandbyTarget target, String why, boolean unnoticed) {
         if (s.followsRemote()) {
@@ -113,14 +109,14 @@ final class RejoinRules {
                             + " serves the data that it has. \"kumkictl promote-cluster\" lets it take writes");
         }
         return unnoticed
-                ? needsHand(s, why)
-                : start(s, target, "nothing else is allowed although " + why);
+                ? needsOperator(s, why)
+                : start(s, target, "no repair is allowed, although " + why);
     }
 
     /**
-     * A history file in the archive that belongs to nobody's timeline, such as that of a lost
-     * member's promotion or of an earlier life of the cluster, stops a standby that looks for the
-     * newest timeline, though its log is the leader's. So every other try looks for none.
+     * The archive may have a stray history file, from a lost member or an earlier cluster. It stops
+     * a standby that follows the newest timeline, even with matching WAL. So every second start
+     * ignores later timelines.
      */
     private static Decision startsWhatFits(Situation s, StandbyTarget target, String why) {
         int leaders = Comparison.leaderTimeline(s);
@@ -130,7 +126,7 @@ final class RejoinRules {
         }
         return Decision.of(
                 "rejoin.starts-on-leaders-timeline",
-                Rung.FOLLOW.because(
+                RejoinStep.FOLLOW.because(
                         why
                                 + ", but it can't be started: perhaps the archive has a history file of"
                                 + " a timeline that no member is on, so this start ignores timelines after "
@@ -147,15 +143,15 @@ final class RejoinRules {
     }
 
     private static String notTheLeaders(Situation s) {
-        return "its WAL of timeline " + Comparison.ownTimeline(s) + " may not be the leader's";
+        return "its WAL of timeline " + Comparison.localTimeline(s) + " may not be the leader's";
     }
 
     /**
-     * A running standby that is about to follow another server, with a log that may not be that
+     * A running standby that is about to follow another server, with WAL that may not be that
      * one's.
      */
     static Optional<Decision> comparesFirst(Situation s) {
-        int own = Comparison.ownTimeline(s);
+        int own = Comparison.localTimeline(s);
         boolean asked = Lineage.doubtful(s, own) || Lineage.unknown(s, own);
         if (!asked || Comparison.fits(s) || Comparison.cantBeCompared(s)) {
             return Optional.empty();
@@ -169,7 +165,7 @@ final class RejoinRules {
         if (Comparison.verdict(s).orElse(null) instanceof Divergence.Diverged(String found, _)) {
             return Optional.of(
                     Repair.rewindOrClone(s, leader.orElseThrow(), found)
-                            .orElseGet(() -> needsHand(s, found)));
+                            .orElseGet(() -> needsOperator(s, found)));
         }
         return Optional.of(
                 Comparison.mayCompare(s)
@@ -184,7 +180,7 @@ final class RejoinRules {
                                 .after(SOON));
     }
 
-    private static Decision needsHand(Situation s, String why) {
+    private static Decision needsOperator(Situation s, String why) {
         return Decision.of(
                 "rejoin.needs-hand",
                 why
@@ -194,7 +190,9 @@ final class RejoinRules {
                 s.memory());
     }
 
-    /** Without a clean end a log can't be compared; where it can't get one, only a copy is left. */
+    /**
+     * WAL can be compared only after a clean shutdown. If crash recovery fails, only a copy helps.
+     */
     private static Decision recoversCrash(Situation s, ControlData control) {
         if (control.backupLabel()) {
             // recovery alone would begin at the wrong checkpoint
@@ -211,7 +209,7 @@ final class RejoinRules {
                 : recover;
     }
 
-    /** A standby that crashed: pg_rewind wants one that was shut down cleanly. */
+    /** Recovers a crashed standby, because pg_rewind requires a clean shutdown. */
     private static Optional<Decision> endsRecovery(Situation s, ControlData control, String why) {
         Rejoin rejoin = s.memory().rejoin();
         boolean due =
@@ -229,8 +227,8 @@ final class RejoinRules {
     private static Decision singleUser(Situation s, String why) {
         return Decision.of(
                 "rejoin.recovers-crash",
-                "before the first rung: crash recovery in single-user mode, at most "
-                        + Rung.text(Rung.Limits.CRASH_RECOVERY)
+                "before step 1: crash recovery in single-user mode, at most "
+                        + RejoinStep.text(RejoinStep.Limits.CRASH_RECOVERY)
                         + ", because "
                         + why,
                 s.memory(),
@@ -267,7 +265,7 @@ final class RejoinRules {
         }
         if (verdict.get() instanceof Divergence.Diverged(String why, _)) {
             return Repair.rewindOrClone(s, leader.orElseThrow(), why)
-                    .orElseGet(() -> needsHand(s, why));
+                    .orElseGet(() -> needsOperator(s, why));
         }
         if (delayed(s)) {
             return Decision.of(
@@ -291,7 +289,7 @@ final class RejoinRules {
         if (!s.paused() && !rejoin.restartTried() && stalled.compareTo(patience) > 0) {
             return Decision.of(
                     "rejoin.restarts-stalled-standby",
-                    Rung.RESTART.because(found + " although its WAL matches"),
+                    RejoinStep.RESTART.because(found + " although its WAL matches"),
                     s.memory().withRejoin(rejoin.withRestartTried()),
                     new Action.Start(new Operation.Restart(s.settings().primaryStartTimeout())));
         }
@@ -319,7 +317,7 @@ final class RejoinRules {
                 && standby.delayed();
     }
 
-    /** What the standby needs is gone for good, so no restart helps. */
+    /** What the standby needs is gone permanently, so no restart helps. */
     private static Decision stranded(Situation s, Duration stalled, String why) {
         if (stalled.compareTo(STALL_BEFORE_CLONE) <= 0) {
             return Decision.of("rejoin.stranded", why, s.memory()).after(Duration.ofSeconds(1));
@@ -329,7 +327,7 @@ final class RejoinRules {
                         Decision.of(
                                 "rejoin.needs-hand",
                                 why
-                                        + "; a fresh copy isn't allowed"
+                                        + "; a new base backup isn't allowed"
                                         + " (postgresql.remove_data_directory_on_diverged_timelines,"
                                         + " maintenance mode): "
                                         + s.self().command("reinit")
@@ -339,7 +337,7 @@ final class RejoinRules {
 
     /**
      * The leader of a standby cluster gets nothing from the remote: perhaps the remote failed over,
-     * and the own log went beyond. Empty: there is nothing to do but to wait.
+     * and the local WAL went beyond. Empty: there is nothing to do but to wait.
      */
     static Optional<Decision> behindRemote(Situation s, String found) {
         Optional<Upstream> remote = Following.reference(s);
@@ -389,8 +387,8 @@ final class RejoinRules {
     }
 
     /**
-     * A standby that is starting for long: replay may take hours, but a log that left the leader's
-     * never comes to an end.
+     * A standby has been starting for a long time. Replay may take hours, but with diverged WAL it
+     * never ends.
      */
     static Optional<Decision> stuckInStart(Situation s) {
         Rejoin rejoin = s.memory().rejoin();
@@ -418,7 +416,9 @@ final class RejoinRules {
         };
     }
 
-    /** One that was started with nobody to follow may need the leader's log to come up. */
+    /**
+     * A standby that was started without an upstream may need the leader's WAL to finish starting.
+     */
     private static Decision followsInStart(Situation s, String found) {
         StandbyTarget target = Following.target(s);
         return Decision.of(
@@ -461,7 +461,7 @@ final class RejoinRules {
     private static Decision assess(Situation s, Upstream leader, String why) {
         return Decision.of(
                 "rejoin.compares-logs",
-                "before the first rung: compare the WAL, about 10 s, because " + why,
+                "before step 1: compare the WAL, about 10 s, because " + why,
                 s.memory(),
                 new Action.Start(new Operation.Assess(leader, Comparison.leaderTimeline(s))));
     }
@@ -469,7 +469,7 @@ final class RejoinRules {
     private static Decision start(Situation s, StandbyTarget target, String why) {
         return Decision.of(
                 "rejoin.starts-standby",
-                Rung.FOLLOW.because(why),
+                RejoinStep.FOLLOW.because(why),
                 s.memory(),
                 new Action.Start(
                         Timelines.start(

@@ -4,8 +4,8 @@ import java.time.Duration;
 import java.util.Optional;
 
 /**
- * How often in a row this standby leader was seen streaming from the remote. PostgreSQL says
- * "streaming" for an instant also when the remote is about to refuse, so one look proves nothing.
+ * How often in a row this standby leader was seen streaming from the remote. One observation proves
+ * nothing, because PostgreSQL briefly reports "streaming" before a refusal too.
  *
  * @param lastNanos when it was seen last
  */

@@ -49,7 +49,7 @@ public final class RemoteSource {
         return target(StandbyTarget.Source.REMOTE, self, remote);
     }
 
-    /** What every member of a standby cluster follows that nobody leads. */
+    /** What every member of a standby cluster follows while there is no leader. */
     static StandbyTarget meanwhile(Self self, StandbyCluster remote) {
         return target(StandbyTarget.Source.REMOTE_MEANWHILE, self, remote);
     }
@@ -62,7 +62,7 @@ public final class RemoteSource {
                 Optional.of(archive(remote, remote.recoveryMinApplyDelay())));
     }
 
-    /** The archive serves every member; only who follows the remote waits before it applies. */
+    /** Every member uses the archive. Only a member that follows the remote delays its replay. */
     static StandbyTarget.Archive archive(StandbyCluster remote) {
         return archive(remote, Optional.empty());
     }

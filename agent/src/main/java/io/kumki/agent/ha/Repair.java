@@ -5,8 +5,8 @@ import java.time.Duration;
 import java.util.Optional;
 
 /**
- * The rungs of {@link RejoinRules}' ladder that change a data directory whose log doesn't fit the
- * leader's: rewind it, else replace it by a copy, which only a setting allows.
+ * The steps of {@link RejoinRules} that change a diverged data directory. It is rewound, or else
+ * replaced with a base backup if a setting allows that.
  */
 final class Repair {
 
@@ -52,7 +52,7 @@ final class Repair {
                                     .after(SOON)
                             : Decision.of(
                                     "rejoin.rewinds",
-                                    Rung.REWIND.because(why + tried(failures)),
+                                    RejoinStep.REWIND.because(why + tried(failures)),
                                     Lineage.copies(s, s.memory(), Optional.of(leader)),
                                     new Action.Start(new Operation.Rewind(leader))));
         }
@@ -60,11 +60,11 @@ final class Repair {
                 s, why + (failures > 0 ? "; pg_rewind didn't help" : "; pg_rewind can't be used"));
     }
 
-    /** The own data is worth more than a place behind the leader. */
+    /** Keeps local data that may be the last copy of something, instead of rejoining. */
     private static Optional<Decision> kept(Situation s, String why) {
         return s.followsRemote()
                 ? SiteData.keptBecause(s).map(because -> SiteData.keeps(s, why + "; " + because))
-                : keepsNewerLog(s, why);
+                : keepsNewerWal(s, why);
     }
 
     /**
@@ -72,7 +72,7 @@ final class Repair {
      * than a member. So an operator chose it, or something went wrong, and this member may have the
      * last copy of acknowledged commits.
      */
-    private static Optional<Decision> keepsNewerLog(Situation s, String why) {
+    private static Optional<Decision> keepsNewerWal(Situation s, String why) {
         int own = Math.max(s.timeline(), Comparison.newestTimeline(s));
         int leaders = Comparison.leaderTimeline(s);
         boolean newer =
@@ -100,7 +100,7 @@ final class Repair {
     /** pg_rewind compares numbers only: with the leader's number it would change nothing. */
     static boolean rewindIsNext(Situation s) {
         boolean sameNumber =
-                Comparison.ownTimeline(s)
+                Comparison.localTimeline(s)
                         == Comparison.leaderTimeline(s); // a remote's isn't known here
         return s.self().rejoin().canRewind()
                 && s.memory().rejoin().rewindFailures() < RejoinRules.REWIND_TRIES
@@ -116,7 +116,7 @@ final class Repair {
                 : "";
     }
 
-    /** A fresh copy in place of the data directory, where that is allowed. */
+    /** A new base backup in place of the data directory, where that is allowed. */
     static Optional<Decision> clone(Situation s, String why) {
         Optional<Decision> kept = kept(s, why);
         if (kept.isPresent()) {
@@ -134,8 +134,7 @@ final class Repair {
                     Decision.of(
                                     "rejoin.waits-to-leave-duty",
                                     why
-                                            + "; until the leader has taken this member off the key \"sync\" a fresh"
-                                            + " copy could be promoted",
+                                            + "; until the leader has taken this member off the key \"sync\" a new base backup could be promoted",
                                     s.memory())
                             .after(SOON));
         }
@@ -144,7 +143,7 @@ final class Repair {
                 ? Optional.of(
                         Decision.of(
                                 "rejoin.clones",
-                                Rung.CLONE.because(why),
+                                RejoinStep.CLONE.because(why),
                                 Lineage.copies(s, s.memory(), source),
                                 new Action.Start(
                                         new Operation.Clone(
@@ -157,7 +156,7 @@ final class Repair {
                 : Optional.empty();
     }
 
-    /** Whether the leader's isn't the only other copy that is up to date. */
+    /** Whether another standby has an up-to-date copy. */
     static boolean anotherStreams(Situation s) {
         return s.cluster().members().values().stream()
                 .filter(member -> !member.name().equals(s.me()))

@@ -30,7 +30,7 @@ final class RequestedElection {
         return dueRequest(s).flatMap(request -> requested(s, request));
     }
 
-    /** An operator asked for somebody. */
+    /** A request with or without a candidate. */
     private static Optional<Decision> requested(Situation s, FailoverRequest request) {
         if (request.candidate().filter(s.me()::equals).isPresent()) {
             if (lacksLastRecord(s, request, s.timeline(), s.position())) {
@@ -101,7 +101,7 @@ final class RequestedElection {
                 : Optional.empty();
     }
 
-    /** The key may be gone by etcd's doing, so the former leader is asked even now. */
+    /** etcd may have dropped the key by itself, so the former leader is still asked. */
     private static Decision takesOnRequest(Situation s, FailoverRequest request) {
         List<Member> formerLeader =
                 electorate(s).stream()
@@ -125,7 +125,7 @@ final class RequestedElection {
                         .after(SOON);
             }
         }
-        return FailsafeRules.keepsFromLead(s)
+        return FailsafeRules.barsLeadership(s)
                 .orElseGet(() ->
                         take(
                                 s,
@@ -134,8 +134,8 @@ final class RequestedElection {
     }
 
     /**
-     * A switchover loses nothing: its candidate must have all that the leader published when it
-     * stepped down. A manual failover may lose something, by the operator's will.
+     * A switchover loses nothing, so its candidate needs all WAL that the leader published. With a
+     * failover, the operator accepts a loss.
      */
     private static boolean lacksLastRecord(
             Situation s, FailoverRequest request, int timeline, Lsn position) {

@@ -74,7 +74,7 @@ final class RivalRules {
                         rival.name
                                 + " is on timeline "
                                 + timeline
-                                + ", which a leader began that was lost before it could say so")
+                                + ", whose leader was lost before it published that timeline")
                 : Optional.empty();
     }
 
@@ -116,7 +116,7 @@ final class RivalRules {
                         s,
                         "election.other-is-better-off",
                         rival.name
-                                + " has equally tolerable WAL position; of this member: "
+                                + " has equally tolerable WAL position, and this member is unhealthy: "
                                 + trouble.get())
                 : Optional.empty();
     }
@@ -154,9 +154,8 @@ final class RivalRules {
     }
 
     /**
-     * Whether a timeline is later than another, and than any that the cluster's history has: its
-     * leader was lost before it wrote that. What others have beyond its beginning isn't known, and
-     * counts less.
+     * Whether a timeline is later than another and than the published history. Its leader was then
+     * lost before publishing it. It outranks longer WAL on earlier timelines.
      */
     private static boolean isLaterLine(Situation s, int timeline, int other) {
         return !s.followsRemote()

@@ -5,9 +5,8 @@ import java.util.Optional;
 import java.util.function.Function;
 
 /**
- * The policy: one ordered list of rules. The first rule that answers decides; their order is what
- * settles conflicts. Safety comes first: what ends a lost leadership stands before everything that
- * could wait for something.
+ * The policy: one ordered list of rules. The first rule that applies decides. Rules that end a lost
+ * leadership come before all rules that could wait.
  */
 public final class Rules {
 
@@ -17,7 +16,7 @@ public final class Rules {
 
     private static final List<Rule> ORDER =
             List.of(
-                    // no lead without a lease
+                    // no leadership without a lease
                     FencingRules::stopsWhenLeaseRanOut,
                     IdentityRules::leavesNameToAnother,
                     FencingRules::stopsWhenNamesakeLeads,
@@ -48,7 +47,7 @@ public final class Rules {
 
     /** Decides one turn. There is always a decision, if only to wait. */
     public static Decision decide(Situation raw) {
-        Situation s = raw.withMemory(Recollection.refresh(raw));
+        Situation s = raw.withMemory(MemoryUpdate.refresh(raw));
         return first(ORDER, s)
                 .orElseGet(() ->
                         Decision.of(

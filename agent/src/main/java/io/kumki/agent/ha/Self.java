@@ -18,7 +18,7 @@ import java.util.TreeMap;
  * @param rejoin how far it may go by itself to follow again
  * @param slots what it does with replication slots
  * @param unfit why it must not be promoted now, such as a required guard that isn't there
- * @param unguarded why its server must not go on as a primary either
+ * @param unguarded why its server must not continue as a primary either
  * @param customBootstrap it creates a cluster by a command of the operator's
  * @param namesake what shows that another agent has this name, and came first
  * @param cluster the arguments that name this cluster in a {@code kumkictl} command

@@ -5,8 +5,8 @@ import java.time.Duration;
 import java.util.Optional;
 
 /**
- * The agent is asked to end: the server is stopped cleanly first and the lead given away as soon as
- * no commit can follow. In pause the server is left alone, and the key too.
+ * The agent is asked to end: the server is stopped cleanly first and leadership given away as soon
+ * as no commit can follow. In maintenance mode the server is left alone, and the key too.
  */
 final class ShutdownRules {
 

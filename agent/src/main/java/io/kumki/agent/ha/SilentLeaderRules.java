@@ -15,9 +15,7 @@ import java.util.OptionalLong;
  */
 final class SilentLeaderRules {
 
-    /**
-     * One look that took too long shows nothing, even with a {@code primary_start_timeout} of 0.
-     */
+    /** One slow observation proves nothing, even with a {@code primary_start_timeout} of 0. */
     private static final Duration SHORTEST_LIMIT = Duration.ofSeconds(10);
 
     /** How long a switchover waits for a server that may only be busy. */
@@ -55,11 +53,11 @@ final class SilentLeaderRules {
         }
         return RecoveryRules.handOver(s, since)
                 .map(decision -> StartingRules.stopsFirst(s, decision))
-                .orElseGet(() -> needsPerson(s, since));
+                .orElseGet(() -> needsOperator(s, since));
     }
 
-    /** Nobody can take over by itself, and the server is no use any more. */
-    static Decision needsPerson(Situation s, String since) {
+    /** The server is unusable, and no other member can take over by itself. */
+    static Decision needsOperator(Situation s, String since) {
         List<Member> asked = Candidates.toAsk(s, Optional.empty());
         return Decision.of(
                         "leader.needs-person",
@@ -81,7 +79,7 @@ final class SilentLeaderRules {
         return Decision.of("leader.server-silent", reason, s.memory());
     }
 
-    /** A switchover loses nothing, so it needs a server that can be stopped in good order. */
+    /** A switchover loses nothing, so it needs a server that can be stopped cleanly. */
     private static Optional<Decision> answersSwitchover(Situation s, Duration silent) {
         FailoverRequest request = s.cluster().failover();
         boolean due =

@@ -8,8 +8,7 @@ import java.util.Optional;
 import java.util.OptionalInt;
 
 /**
- * When the data of a standby cluster may be made the remote's, which discards what only this
- * cluster has.
+ * When a standby cluster may be rewound to its remote, which discards what only this cluster has.
  *
  * <p>The standby leader goes first, and only if the remote is the one that it followed before or
  * that an operator has named for this. The others keep their data until the leader streams: if the
@@ -22,7 +21,7 @@ final class SiteData {
 
     private SiteData() {}
 
-    /** Why this member's data stays as it is for now; empty if it may be made the remote's. */
+    /** Why this member's data is kept for now; empty if it may be rewound or replaced. */
     static Optional<String> keptBecause(Situation s) {
         if (s.otherLeads()) {
             return leaderStreams(s)
@@ -54,7 +53,7 @@ final class SiteData {
         return s.settings().standbyCluster().flatMap(StandbyCluster::address);
     }
 
-    /** Whether this cluster's log is known to be a part of this remote's. */
+    /** Whether this cluster's WAL is known to be a part of this remote's. */
     static boolean followedBefore(Situation s) {
         return address(s).isPresent() && address(s).equals(s.cluster().status().remote());
     }
@@ -89,7 +88,7 @@ final class SiteData {
     }
 
     /**
-     * Goes on with the data as it is. A stopped server is started on its own timeline, so that it
+     * Continues with the data as it is. A stopped server is started on its own timeline, so that it
      * serves reads and no history file of the remote's archive stops it.
      */
     static Decision keeps(Situation s, String why) {

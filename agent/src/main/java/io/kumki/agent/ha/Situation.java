@@ -14,12 +14,12 @@ import java.util.SortedMap;
 /**
  * Everything a turn decides from. Instants with "nanos" are on the monotonic clock.
  *
- * @param cluster as read in this turn; after a silent store the last view with {@link
+ * @param cluster as read in this turn; if etcd is unreachable, the last view with {@link
  *     Leadership.Unknown}
  * @param server as observed in this turn
  * @param followsTarget whether the recovery settings in force are those that {@link
  *     Following#target} asks for
- * @param lease the own lease
+ * @param lease the local lease
  * @param ongoing the operation that runs
  * @param command what an operator waits for
  * @param peers answers of other members, if they were asked in this turn
@@ -42,10 +42,10 @@ public record Situation(
         Instant wallClock) {
 
     /**
-     * @param leaseId the store's id, empty before the first grant
+     * @param leaseId etcd's id, empty before the first grant
      * @param sentNanos when the last good refresh was sent
      * @param leaderUntilNanos up to when this member leads for sure; empty if it doesn't lead. It
-     *     may lie in the past: then the lead is lost
+     *     may lie in the past: then leadership is lost
      * @param resetAtNanos when the armed watchdog resets this machine unless a renewal comes before
      */
     public record Lease(
@@ -62,7 +62,10 @@ public record Situation(
             return new Lease(leaseId, sentNanos, leaderUntilNanos, nanos);
         }
 
-        /** What comes first of the lease's end and the machine's; empty without the lead. */
+        /**
+         * The end of the lease or the watchdog's reset, whichever is first; empty without
+         * leadership.
+         */
         public OptionalLong endNanos() {
             return endsWithReset() ? resetAtNanos : leaderUntilNanos;
         }
@@ -95,24 +98,24 @@ public record Situation(
         return settings.pause();
     }
 
-    /** The store gave no answer: nothing is known about who leads. */
+    /** Whether etcd gave no answer, so that the leader is unknown. */
     public boolean etcdSilent() {
         return cluster.leadership() instanceof Leadership.Unknown;
     }
 
-    /** What hides who leads; empty text while that is known. */
+    /** Why the leader is unknown; empty if it is known. */
     String silence() {
         return cluster.leadership() instanceof Leadership.Unknown unknown ? unknown.why() : "";
     }
 
-    /** Nothing but the store's silence hides who leads. */
+    /** Whether the leader is unknown only because etcd is unreachable. */
     boolean onlyStoreSilent() {
         return cluster.leadership() instanceof Leadership.Unknown unknown && unknown.storeSilent();
     }
 
     /**
-     * The cluster gets its log from a remote ({@code standby_cluster}): nobody here writes, and
-     * what a member lacks the remote has.
+     * Whether the cluster gets its WAL from a remote ({@code standby_cluster}). No member writes
+     * then, and the remote has any missing WAL.
      */
     boolean followsRemote() {
         return settings.standbyCluster().isPresent();
@@ -136,7 +139,7 @@ public record Situation(
     }
 
     /**
-     * Lease left as leader; zero without the lead or past its deadline. An armed watchdog ends it
+     * Lease left as leader; zero without leadership or past its deadline. An armed watchdog ends it
      * earlier: a server that isn't stopped by then goes down with the machine.
      */
     public Duration leaseLeft() {
@@ -150,7 +153,7 @@ public record Situation(
         return !leaseLeft().isZero();
     }
 
-    /** Whether this member leads, by the key or, while the store is silent, by its own clock. */
+    /** Whether this member leads, by the key or, while etcd is unreachable, by its own clock. */
     boolean leads() {
         return iHoldKey() || etcdSilent() && leadsByClock();
     }
@@ -168,9 +171,9 @@ public record Situation(
     }
 
     /**
-     * Time that must be left of the lease when a clean stop begins: half of it for the clean stop,
-     * half for the hard one. Before a watchdog it is at most half of what is left when the next
-     * renewal is due: an ordinary renewal mustn't come too late.
+     * The lease time that must be left when a stop begins: half for a clean stop, half for a forced
+     * one. With a watchdog it is at most half of what is left at the next renewal, so that a
+     * regular renewal is in time.
      */
     public Duration stopMargin() {
         Duration quarter = settings.timing().ttl().dividedBy(4);
@@ -200,7 +203,7 @@ public record Situation(
         return server.postmaster() != LocalServer.Postmaster.STOPPED && startsAsPrimary();
     }
 
-    /** What the last look showed may be over by now: such an operation ends with a primary. */
+    /** Whether the operation ends with a primary, whatever the last observation showed. */
     public boolean makesPrimary(Operation operation) {
         return switch (operation) {
             case Operation.Promote(), Operation.StartPrimary _, Operation.RecoverBackup() -> true;
@@ -257,13 +260,13 @@ public record Situation(
         return instantNanos.isEmpty() || nowNanos - instantNanos.getAsLong() >= 0;
     }
 
-    /** Whether the time in which this member leaves the lead to others is over. */
+    /** Whether the time in which this member leaves leadership to others is over. */
     public boolean yieldIsOver() {
         return reached(memory.yieldUntilNanos());
     }
 
     /**
-     * The own position in the log: flushed on a primary, the larger of received and replayed on a
+     * The local position in the WAL: flushed on a primary, the larger of received and replayed on a
      * standby.
      */
     public Lsn position() {

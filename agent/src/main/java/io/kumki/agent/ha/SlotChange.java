@@ -25,22 +25,22 @@ public sealed interface SlotChange {
     /**
      * Ask the primary whether a copied logical slot is safe to use after a promotion.
      *
-     * @param primary empty while nobody leads: the last answer stands
+     * @param primary empty while there is no leader; the last answer then remains valid
      * @param physical the slot there that holds back catalog rows on behalf of this server
      */
     record Verify(String name, Optional<Upstream> primary, String physical) implements SlotChange {}
 
     /**
-     * A logical slot that isn't made anew, since its consumer would miss changes without an error.
+     * A logical slot that isn't made again, since its consumer would miss changes without an error.
      *
      * @param confirmed what the consumer has
      * @param now where a new slot would begin
      */
     record Lost(String name, Lsn confirmed, Lsn now) implements SlotChange {}
 
-    /** Goes on as it is, and somebody should know why that is no good. */
+    /** The slot stays as it is, but its problem is reported. */
     record Report(String name, String why) implements SlotChange {}
 
-    /** Nothing can be done, and somebody should know why. */
+    /** The slot can't be created, and the reason is reported. */
     record Skip(String name, String why) implements SlotChange {}
 }

@@ -16,15 +16,15 @@ import java.util.regex.Pattern;
 /**
  * Which slots this server should have, and what must change to get there.
  *
- * <p>Every server keeps a slot for every other member and the permanent ones, so that nobody misses
- * WAL after a change of leader. On a standby the slots are moved along with what the leader
- * publishes, never past the own replay. A slot goes with its owner. One that never had an owner
- * goes when it wasn't used for long, but a logical one on the primary stays: it can't be made again
- * without a new copy of the data. Ignored ones aren't touched.
+ * <p>Every server keeps the permanent slots and one for each other member, so that no WAL is
+ * missing after a failover. A standby advances them to the leader's published positions, never past
+ * its own replay. A slot is dropped with its owner, or after a long idle time if it never had one.
+ * Ignored slots stay. So does an unowned logical slot on the primary, because its consumer would
+ * need a new copy of the data.
  */
 final class SlotPlan {
 
-    /** Slots by which Citus moves and splits shards; they are its own affair. */
+    /** Slots that Citus manages itself, to move and split shards. */
     private static final Pattern OF_CITUS =
             Pattern.compile("citus_shard_(move|split)_slot(_(0|[1-9][0-9]*)){2,3}");
 
@@ -123,7 +123,7 @@ final class SlotPlan {
         return wanted;
     }
 
-    /** Nobody owns it, it is useless, or it holds something back that nobody needs. */
+    /** Whether the slot has no owner, is unusable, or retains something needlessly. */
     private static boolean mustGo(
             Situation s,
             LocalServer.Slot slot,
@@ -181,7 +181,7 @@ final class SlotPlan {
         return slot.walStatus().equals("lost");
     }
 
-    /** Another standby than the leader feeds it. */
+    /** Whether it streams from a standby instead of the leader. */
     private static boolean cascades(Situation s, Member member) {
         return Following.feeder(member.name(), member.tags(), s.cluster())
                 .filter(feeder -> !s.cluster().leadership().heldBy(feeder.name()))

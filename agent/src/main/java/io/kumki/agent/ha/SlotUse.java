@@ -9,8 +9,8 @@ import java.util.TreeMap;
 import java.util.TreeSet;
 
 /**
- * What this member remembers of its server's slots: a slot that belonged to a member or to the
- * configuration goes with its owner, any other one only when it wasn't used for long.
+ * What this member remembers of its server's slots. A slot of a member or of the configuration is
+ * dropped with its owner, any other after a long idle time.
  *
  * @param owned slots here that have or had an owner since this agent began
  * @param idle the others that aren't in use

@@ -58,9 +58,9 @@ final class StandbyLeaderRules {
             return holds(s, "");
         }
         String stalled =
-                "; nothing is received from "
+                "; nothing has been received from "
                         + target.described()
-                        + " since "
+                        + " for "
                         + s.since(since.getAsLong()).toSeconds()
                         + " s";
         return s.paused()

@@ -12,17 +12,19 @@ import java.util.Optional;
  */
 public record StandbyTarget(Source source, Optional<Upstream> upstream, Optional<Archive> archive) {
 
-    /** Where the log comes from. */
+    /** Where the WAL comes from. */
     public enum Source {
-        /** A member of the own cluster. */
+        /** A member of the local cluster. */
         MEMBER,
         /** The remote of a standby cluster; without an upstream its archive only. */
         REMOTE,
-        /** The remote too, by a member that doesn't lead, while nobody does. */
+        /** The remote, for any member while there is no leader. */
         REMOTE_MEANWHILE,
         /** The archive only. */
         ARCHIVE,
-        /** Nobody known: a running standby keeps its last upstream, a stopped one its settings. */
+        /**
+         * No new upstream: a running standby keeps its last one, and a stopped one its settings.
+         */
         LAST,
         /** The last upstream, under an {@code application_name} that no commit waits for. */
         LAST_WITHOUT_CONFIRMING
@@ -49,7 +51,7 @@ public record StandbyTarget(Source source, Optional<Upstream> upstream, Optional
         return source == Source.REMOTE;
     }
 
-    /** For people. */
+    /** For messages. */
     public String described() {
         return upstream.map(Upstream::toString)
                 .orElse(

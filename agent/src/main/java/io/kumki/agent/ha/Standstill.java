@@ -5,13 +5,12 @@ import java.time.Duration;
 import java.util.Optional;
 
 /**
- * A standby that neither receives nor replays anything while it is known to lack something that its
- * leader has. A leader that writes nothing keeps nobody waiting, so it makes no standstill; nor do
- * a replay that was paused or is delayed on purpose, and the tag {@code nostream}.
+ * A standby that neither receives nor replays although its leader has more WAL. This excludes an
+ * idle leader, paused or delayed replay, and the tag {@code nostream}.
  *
  * @param received position when it last moved
  * @param replayed position when it last moved
- * @param sinceNanos since when both are unchanged and the leader is ahead
+ * @param sinceNanos when both stopped changing while the leader was ahead
  * @param seenNanos when that was last seen: what wasn't looked at doesn't count
  */
 public record Standstill(Lsn received, Lsn replayed, long sinceNanos, long seenNanos) {
@@ -36,9 +35,7 @@ public record Standstill(Lsn received, Lsn replayed, long sinceNanos, long seenN
         return new Standstill(received, replayed, sinceNanos, nanos);
     }
 
-    /**
-     * For how long; empty as soon as this situation's look at the server shows another position.
-     */
+    /** Its duration; empty as soon as the server shows another position. */
     public static Optional<Duration> lasting(Situation s) {
         return lacking(s)
                 .flatMap(standby -> s.memory().standstill().filter(still -> still.matches(standby)))

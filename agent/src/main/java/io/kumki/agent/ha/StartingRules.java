@@ -27,7 +27,8 @@ final class StartingRules {
             if (waited.compareTo(limit) > 0) {
                 Optional<Decision> handOver = RecoveryRules.handOver(known, since(waited));
                 return handOver.map(decision -> stopsFirst(known, decision))
-                        .or(() -> Optional.of(SilentLeaderRules.needsPerson(known, since(waited))));
+                        .or(() ->
+                                Optional.of(SilentLeaderRules.needsOperator(known, since(waited))));
             }
         }
         boolean follows = s.otherLeads() || s.iHoldKey() && s.followsRemote();
@@ -51,7 +52,9 @@ final class StartingRules {
         return "the server hasn't come up for " + waited.toSeconds() + " s";
     }
 
-    /** The key is given away when the server is stopped: it could come up at any moment. */
+    /**
+     * Stops the server before the key is released, because it could finish starting at any moment.
+     */
     static Decision stopsFirst(Situation s, Decision handOver) {
         return handOver.questions().isEmpty()
                 ? Decision.of(

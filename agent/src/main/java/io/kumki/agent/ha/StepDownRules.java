@@ -16,14 +16,14 @@ import java.util.OptionalLong;
 import java.util.SortedMap;
 
 /**
- * A planned hand-over: look before (somebody must be able to take over), stop cleanly, look again
- * (somebody must have everything up to the last record), give the key away; take the lead back if
- * nobody has.
+ * A planned hand-over. The leader checks that a member can take over, and stops its server cleanly.
+ * It releases the key once a member has the last WAL record. If none gets it, the leader starts its
+ * primary again.
  */
 final class StepDownRules {
 
     /**
-     * How long a stopped leader waits for a member that has everything before it takes the lead
+     * How long a stopped leader waits for a member that has everything before it takes leadership
      * back.
      */
     static final Duration HAND_OVER_BUDGET = Duration.ofSeconds(5);
@@ -38,7 +38,7 @@ final class StepDownRules {
 
     private StepDownRules() {}
 
-    /** A running leader looks at the request. */
+    /** A running leader handles the request. */
     static Optional<Decision> answersRequest(Situation s) {
         FailoverRequest request = s.cluster().failover();
         if (!request.present()) {
@@ -56,7 +56,9 @@ final class StepDownRules {
         }
         if (request.leader().filter(leader -> !leader.equals(s.me())).isPresent()) {
             return clear(
-                    s, "switchover.names-another-leader", request.leader().get() + " isn't leader");
+                    s,
+                    "switchover.names-another-leader",
+                    request.leader().get() + " isn't the leader");
         }
         if (request.candidate().filter(s.me()::equals).isPresent()) {
             return clear(s, "switchover.names-the-leader", s.me() + " already leads");
@@ -65,11 +67,11 @@ final class StepDownRules {
             return clear(
                     s,
                     "switchover.needs-candidate-in-pause",
-                    "in maintenance mode only to a named candidate");
+                    "maintenance mode requires a named candidate");
         }
         List<Member> asked = Candidates.toAsk(s, request.candidate());
         if (asked.isEmpty()) {
-            return clear(s, "switchover.nobody-to-ask", "no (such) member with a REST address");
+            return clear(s, "switchover.nobody-to-ask", "no suitable member has a REST address");
         }
         if (s.peers().isEmpty()) {
             return Optional.of(
@@ -127,8 +129,8 @@ final class StepDownRules {
     }
 
     /**
-     * The leader of a standby cluster writes nothing, so it needn't stop; but the remote may be
-     * gone for ever, so who takes over must have what this server has.
+     * The leader of a standby cluster writes nothing, so it needn't stop. The remote may be lost,
+     * so the successor must have all WAL of this server.
      */
     private static Decision standbyHandsOver(
             Situation s, FailoverRequest request, List<Member> asked) {
@@ -229,8 +231,8 @@ final class StepDownRules {
     }
 
     /**
-     * While the server still waits for its senders: no commit can follow, so the key may go as soon
-     * as somebody has all.
+     * While the server waits for its senders, no commit can follow. So the key is released as soon
+     * as a member has all WAL.
      */
     static Optional<Decision> releasesEarly(Situation s) {
         return s.iHoldKey() && s.memory().stepDown().flatMap(StepDown::shutdown).isPresent()
@@ -270,9 +272,9 @@ final class StepDownRules {
     }
 
     /**
-     * The stop was ended by its limit, so nobody knows the end of the log. A synchronous standby
-     * has confirmed every commit that was acknowledged here; nobody else may take over now. Where a
-     * quorum confirms, no single one need have everything: its members vote, whoever is asked for.
+     * The stop exceeded its limit, so the end of the WAL is unknown. Only a synchronous standby may
+     * take over, because it has every acknowledged commit. In a quorum no single standby is sure
+     * to, so the members vote even if a candidate was named.
      */
     private static Decision cutShort(Situation s, StepDown stepDown) {
         String why = "the server did not shut down cleanly";
@@ -364,7 +366,7 @@ final class StepDownRules {
 
     private static Decision takeBack(Situation s, StepDown stepDown, String why) {
         List<Action> actions = new ArrayList<>();
-        if (stepDown.requestRevision() != 0) { // else nobody asked: it was a crash loop
+        if (stepDown.requestRevision() != 0) { // a crash loop has no request
             actions.add(clearOwn(stepDown));
         }
         actions.addAll(
@@ -383,9 +385,9 @@ final class StepDownRules {
     }
 
     /**
-     * Gives the key up and leaves it alone for a while, so that somebody else takes it.
+     * Gives the key up and leaves it alone for a while, so that another member takes it.
      *
-     * @param last the end of the own log if the server was stopped cleanly for it
+     * @param last the end of the local WAL if the server was stopped cleanly for it
      */
     static Decision givesAway(Situation s, String rule, String why, Optional<Lsn> last) {
         OptionalLong until = OptionalLong.of(s.nowNanos() + HAND_OVER_BUDGET.toNanos());

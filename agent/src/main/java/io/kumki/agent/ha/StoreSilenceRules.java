@@ -3,10 +3,10 @@ package io.kumki.agent.ha;
 import java.time.Duration;
 import java.util.Optional;
 
-/** etcd doesn't answer: nothing is known about who leads, so only a valid lease counts. */
+/** etcd doesn't answer. The leader is unknown, so only a valid lease counts. */
 final class StoreSilenceRules {
 
-    /** How soon a leader asks a silent store again. */
+    /** How soon a leader asks an unreachable etcd again. */
     private static final Duration RETRY = Duration.ofMillis(500);
 
     private StoreSilenceRules() {}

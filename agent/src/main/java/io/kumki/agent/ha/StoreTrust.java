@@ -15,15 +15,14 @@ import java.util.SortedMap;
 import java.util.TreeMap;
 
 /**
- * Whether the store may say what was true long ago. Revisions only grow (etcd: "API guarantees"),
- * so one that is smaller than what this member has seen comes from an etcd that was restored from a
- * backup, or that lost its data: its leader key may name anybody, and its sync key somebody who
- * lacks acknowledged commits. Each key's own revision is looked at, too: {@code etcdutl snapshot
- * restore --bump-revision} lets the store's go on.
+ * Whether etcd may return outdated keys. Revisions only grow (etcd: "API guarantees"), so a smaller
+ * one means that etcd was restored or lost its data. Its leader key may then name any member, and
+ * its sync key one that lacks acknowledged commits. The revisions of single keys are checked too,
+ * because {@code etcdutl snapshot restore --bump-revision} raises only the global one.
  *
- * @param seen what the store said last
+ * @param seen what etcd said last
  * @param ttl that was in force then
- * @param doubt what is not to be believed
+ * @param doubt which keys are unreliable
  */
 public record StoreTrust(ClusterView seen, Duration ttl, Optional<Doubt> doubt) {
 
@@ -31,10 +30,10 @@ public record StoreTrust(ClusterView seen, Duration ttl, Optional<Doubt> doubt) 
             new StoreTrust(ClusterView.EMPTY, Duration.ZERO, Optional.empty());
 
     /**
-     * @param upTo keys that were written later are to be believed again
+     * @param upTo keys that were written after this revision are reliable
      * @param sinceNanos when it arose
-     * @param ttl so long who led by the lost store may go on leading
-     * @param known who was a member before
+     * @param ttl how long the former leader may continue with its lost lease
+     * @param known the members before the rollback
      * @param commitsWaited whether commits waited for standbys then
      */
     public record Doubt(
@@ -83,7 +82,7 @@ public record StoreTrust(ClusterView seen, Duration ttl, Optional<Doubt> doubt) 
 
     private Doubt doubt(Situation s) {
         SortedMap<MemberName, Member> known = new TreeMap<>();
-        SetBackMark.voters(seen.sync()).forEach(name -> known.put(name, Member.nameOnly(name)));
+        RollbackMark.voters(seen.sync()).forEach(name -> known.put(name, Member.nameOnly(name)));
         doubt.ifPresent(earlier -> known.putAll(earlier.known));
         s.memory().lastLocked().ifPresent(last -> known.putAll(last.members()));
         known.putAll(seen.members());
@@ -97,13 +96,13 @@ public record StoreTrust(ClusterView seen, Duration ttl, Optional<Doubt> doubt) 
     }
 
     /**
-     * Only who leads writes the sync key. Where there is none, a new lead shows it, or one that
-     * lasts: the key of somebody who doesn't lead is gone after a ttl.
+     * Only a leader writes the sync key, so a new one ends the doubt. Without one, a new or lasting
+     * leader key does, because a stale key expires after one ttl.
      */
     private static boolean isOver(Situation s, Doubt doubt) {
         SyncState sync = s.cluster().sync();
         if (sync.modRevision() != 0) {
-            return sync.modRevision() > doubt.upTo && !SetBackMark.is(sync);
+            return sync.modRevision() > doubt.upTo && !RollbackMark.is(sync);
         }
         return s.cluster().leadership() instanceof Leadership.Held held
                 && (held.createRevision() > doubt.upTo
@@ -111,14 +110,14 @@ public record StoreTrust(ClusterView seen, Duration ttl, Optional<Doubt> doubt) 
     }
 
     /**
-     * Whether nobody can tell by the sync key who has every acknowledged commit. In a standby
-     * cluster nothing is acknowledged.
+     * Whether the sync key can't show which member has every acknowledged commit. A standby cluster
+     * acknowledges none.
      */
     static boolean commitsInDoubt(Situation s) {
         if (s.followsRemote()) {
             return false;
         }
-        return SetBackMark.is(s.cluster().sync())
+        return RollbackMark.is(s.cluster().sync())
                 || s.memory()
                         .storeTrust()
                         .doubt
@@ -127,9 +126,7 @@ public record StoreTrust(ClusterView seen, Duration ttl, Optional<Doubt> doubt) 
                         .isPresent();
     }
 
-    /**
-     * How long somebody may still lead by a lease of the lost store, which this one doesn't know.
-     */
+    /** How long a member may still lead with a lease that etcd has lost. */
     static Duration lostLeaseLeft(Situation s) {
         return s.memory()
                 .storeTrust()
@@ -140,7 +137,7 @@ public record StoreTrust(ClusterView seen, Duration ttl, Optional<Doubt> doubt) 
     }
 
     /** Whether the leader key, which names this member, is one that it has not taken itself. */
-    static boolean leadIsOld(Situation s) {
+    static boolean leaderKeyIsOld(Situation s) {
         return s.cluster().leadership() instanceof Leadership.Held held
                 && isOld(s, held.createRevision());
     }

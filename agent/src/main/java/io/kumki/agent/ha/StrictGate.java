@@ -8,27 +8,26 @@ import java.util.List;
 import java.util.Optional;
 
 /**
- * Whom a restarted primary lets in, in strict mode.
+ * When a restarted primary admits clients in strict mode.
  *
- * <p>A commit that waits for a standby is on the primary's disk already, and is visible after a
- * restart although nobody has confirmed it; a standby that takes over then doesn't have it. So
- * clients are held off until whoever the sync key lets take over has the log up to its end as it
- * was when the server began to wait again.
+ * <p>A commit that waits for a standby is already on the primary's disk. After a restart it is
+ * visible without confirmation, and a failover could lose it. So clients are kept out until every
+ * possible successor has the WAL from before the restart.
  */
 final class StrictGate {
 
     /** A standby that comes back is seen this soon. */
     private static final Duration AGAIN = Duration.ofMillis(200);
 
-    /** There is nobody yet to wait for. */
+    /** The interval while there is no standby to wait for. */
     private static final Duration LATER = Duration.ofSeconds(1);
 
     private StrictGate() {}
 
     /**
-     * @param memory with what this look showed
+     * @param memory updated with this observation
      * @param action lets clients in
-     * @param again when to look again while clients are held off
+     * @param again when to check again while clients are kept out
      */
     record Next(Memory memory, Optional<Action> action, Optional<Duration> again) {}
 
@@ -57,7 +56,7 @@ final class StrictGate {
             return admitted(s.memory());
         }
         if (!s.iHoldKey() && !s.etcdSilent()) {
-            // in pause it goes on without the key, and nothing is promised
+            // in maintenance mode it continues without the key, and nothing is promised
             return s.paused()
                     ? admitted(s.memory())
                     : new Next(s.memory(), Optional.empty(), Optional.empty());
@@ -71,7 +70,10 @@ final class StrictGate {
                         memory, Optional.empty(), Optional.of(demand.count() > 0 ? AGAIN : LATER));
     }
 
-    /** The plan looks only while etcd answers; one look twice would prove nothing. */
+    /**
+     * Updates the proof while etcd is unreachable. Otherwise {@link SyncPlan} does, and one
+     * observation must not count twice.
+     */
     private static Memory looked(Situation s, SyncDemand demand, Answer.Primary primary) {
         Memory.Sync before = s.memory().sync();
         SyncProof proof = SyncProof.look(before.proof(), demand, primary);
@@ -85,7 +87,10 @@ final class StrictGate {
         return new Next(memory, Optional.of(new Action.AdmitClients()), Optional.empty());
     }
 
-    /** The key is this leader's, and whoever it lets take over has what is confirmed. */
+    /**
+     * Whether the key is this leader's, and every successor that it allows has the confirmed
+     * commits.
+     */
     private static boolean backed(Situation s, SyncDemand demand) {
         SyncState key = s.cluster().sync();
         return key.leader().filter(s.me()::equals).isPresent()

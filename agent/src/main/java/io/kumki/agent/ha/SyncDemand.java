@@ -17,12 +17,12 @@ import java.util.stream.Collectors;
  * names} have confirmed it.
  *
  * @param kind how it is written
- * @param count not more than there are names; 0 if nobody's confirmation is demanded by name
+ * @param count at most the number of names; 0 if no standby is required by name
  * @param names compared ignoring case, as PostgreSQL does
- * @param anybody {@code *}: somebody must confirm, whoever it is. Nothing can be built on that, so
- *     then there are no names and the count is 0
+ * @param wildcard {@code *}: any standby may confirm. That guarantees nothing about a particular
+ *     one, so there are no names and the count is 0
  */
-record SyncDemand(Kind kind, int count, SortedSet<String> names, boolean anybody) {
+record SyncDemand(Kind kind, int count, SortedSet<String> names, boolean wildcard) {
 
     /** Which standbys count. */
     enum Kind {
@@ -59,8 +59,8 @@ record SyncDemand(Kind kind, int count, SortedSet<String> names, boolean anybody
         return new SyncDemand(kind, count, all, false);
     }
 
-    /** Somebody must confirm; nothing is known of who. */
-    static SyncDemand somebody(Kind kind) {
+    /** Any one standby must confirm. */
+    static SyncDemand anyStandby(Kind kind) {
         return new SyncDemand(kind, 0, none(), true);
     }
 
@@ -68,9 +68,9 @@ record SyncDemand(Kind kind, int count, SortedSet<String> names, boolean anybody
         return names.contains(name.value());
     }
 
-    /** Whether commits wait for anybody at all. */
+    /** Whether commits wait for a standby at all. */
     boolean active() {
-        return anybody || count > 0;
+        return wildcard || count > 0;
     }
 
     /** The value of the parameter. */
@@ -79,7 +79,7 @@ record SyncDemand(Kind kind, int count, SortedSet<String> names, boolean anybody
             return "";
         }
         List<String> parts =
-                anybody ? List.of("*") : names.stream().map(SyncDemand::quoted).toList();
+                wildcard ? List.of("*") : names.stream().map(SyncDemand::quoted).toList();
         String list = String.join(",", parts);
         return switch (kind) {
             case ANY -> "ANY " + Math.max(1, count) + " (" + list + ")";
@@ -94,7 +94,7 @@ record SyncDemand(Kind kind, int count, SortedSet<String> names, boolean anybody
                 : "\"" + name.replace("\"", "\"\"") + "\"";
     }
 
-    /** Reads a value that PostgreSQL has accepted; what can't be read demands nobody. */
+    /** Parses a value that PostgreSQL has accepted. An unreadable value requires no standby. */
     static SyncDemand parse(String value) {
         String text = value.strip();
         Matcher list = LIST.matcher(text);
@@ -120,7 +120,7 @@ record SyncDemand(Kind kind, int count, SortedSet<String> names, boolean anybody
             String quoted = entry.group(2);
             String name = quoted == null ? entry.group(1) : quoted.replace("\"\"", "\"");
             if (name.equals("*")) { // PostgreSQL takes it so with quotes too
-                return somebody(kind);
+                return anyStandby(kind);
             }
             names.add(name);
             at = entry.end();

@@ -9,11 +9,11 @@ import java.util.OptionalLong;
 import java.util.TreeMap;
 
 /**
- * A synchronous standby that is about to go tells the leader first, or each commit would wait for
- * it until it is back or missed.
+ * A synchronous standby notifies the leader before it stops. Otherwise commits would wait until it
+ * returns or times out.
  *
- * @param sinceNanos when it began to say so
- * @param freeNanos since when the sync key doesn't name it; empty while it does
+ * @param sinceNanos when it first notified the leader
+ * @param freeNanos when the sync key stopped naming it; empty while it does
  */
 public record SyncLeave(long sinceNanos, OptionalLong freeNanos) {
 
@@ -21,28 +21,28 @@ public record SyncLeave(long sinceNanos, OptionalLong freeNanos) {
     private static final Duration SOON = Duration.ofMillis(200);
 
     /**
-     * The key lets go first, the leader's server after it, and only the first can be seen here: a
-     * turn of the leader that follows at once, and a reload.
+     * The time for the leader's next turn and a reload. Its server stops waiting after the key
+     * changes, which a standby can't observe.
      */
     static final Duration SERVER_FOLLOWS = Duration.ofSeconds(1);
 
     /**
      * Waits until the sync key doesn't name this member, and the leader's server doesn't either.
      *
-     * @param why what it goes for
-     * @return empty when it may go: also if the leader takes too long, or nothing is known of it
+     * @param why the reason for stopping
+     * @return empty when it may stop, also if the leader is too slow or unknown
      */
     static Optional<Decision> first(Situation s, String why) {
         SyncState key = s.cluster().sync();
         Optional<SyncLeave> begun = s.memory().leavesSync();
-        boolean inDuty =
+        boolean maySync =
                 s.synchronousMode() != SynchronousMode.OFF
                         && s.server().standby()
                         && s.otherLeads()
                         && key.leader().equals(s.cluster().leader())
                         && !s.self().tags().nosync();
         boolean named = key.namesStandby(s.me());
-        if (!inDuty || !named && begun.isEmpty()) {
+        if (!maySync || !named && begun.isEmpty()) {
             return Optional.empty();
         }
         long since = begun.map(SyncLeave::sinceNanos).orElse(s.nowNanos());
@@ -63,7 +63,7 @@ public record SyncLeave(long sinceNanos, OptionalLong freeNanos) {
                                 "sync.leaves-duty",
                                 why
                                         + ", and commits wait for this standby until the leader takes"
-                                        + " it off the key \"sync\" and its server has followed",
+                                        + " it off the key \"sync\" and has reloaded its server",
                                 s.memory().withLeavesSync(Optional.of(leave)))
                         .after(SOON));
     }
@@ -76,7 +76,7 @@ public record SyncLeave(long sinceNanos, OptionalLong freeNanos) {
         return Candidates.syncActive(s) && s.cluster().sync().names(s.me());
     }
 
-    /** It goes, or has gone and is back. */
+    /** Forgets the notice when the command and its operation are over. */
     static Memory ended(Situation s, Memory memory) {
         return s.command().isEmpty() && s.ongoing().isEmpty()
                 ? memory.withLeavesSync(Optional.empty())

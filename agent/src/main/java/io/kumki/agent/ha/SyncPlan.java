@@ -12,23 +12,20 @@ import java.util.OptionalLong;
 import java.util.SortedSet;
 
 /**
- * The leader's next step of synchronous replication: one in a turn, decided from what store and
- * server say in that turn. Which steps are safe is the business of {@link SyncSteps}.
+ * The leader's next step in synchronous replication. Each turn takes one, based on what etcd and
+ * the server report. {@link SyncSteps} determines which steps are safe.
  */
 final class SyncPlan {
 
-    /**
-     * While a change is under way the leader looks again this soon. A sender that was told to
-     * reload has done so by then.
-     */
+    /** The interval between checks during a change. WAL senders have reloaded by then. */
     private static final Duration AGAIN = Duration.ofMillis(200);
 
     private SyncPlan() {}
 
     /**
-     * @param memory with what this look showed
+     * @param memory updated with this observation
      * @param action the next step
-     * @param again when to look again if more is to come
+     * @param again when to check again if more steps follow
      */
     record Next(Memory memory, Optional<Action> action, Optional<Duration> again) {}
 
@@ -41,7 +38,7 @@ final class SyncPlan {
         SyncSilence silence = s.memory().sync().silence().look(primary, s.nowNanos());
         SyncState stored = s.cluster().sync();
         OptionalLong unanswered = s.memory().sync().unanswered();
-        boolean onItsWay = unanswered.equals(OptionalLong.of(stored.modRevision()));
+        boolean inFlight = unanswered.equals(OptionalLong.of(stored.modRevision()));
         Memory memory =
                 s.memory()
                         .withSync(
@@ -49,7 +46,7 @@ final class SyncPlan {
                                         Optional.of(proof),
                                         false,
                                         silence,
-                                        onItsWay ? unanswered : OptionalLong.empty()));
+                                        inFlight ? unanswered : OptionalLong.empty()));
         boolean others = !stored.leader().filter(s.me()::equals).isPresent();
         if (!SyncTakeover.mayClaim(s)) { // the leader key is given up
             return new Next(memory, Optional.empty(), Optional.of(AGAIN));
@@ -57,7 +54,7 @@ final class SyncPlan {
         if (others || StoreTrust.commitsInDoubt(s)) {
             return new Next(memory, Optional.of(claim(s)), Optional.of(AGAIN));
         }
-        if (onItsWay) { // one of the two comes too late, and then it is known which
+        if (inFlight) { // only one of the two writes can succeed, and the next read shows which
             return new Next(
                     memory,
                     Optional.of(write(s, stored.syncQuorum(), stored.standbys())),
@@ -88,8 +85,8 @@ final class SyncPlan {
     }
 
     /**
-     * Somebody may have written what reads as the same and isn't: with {@code 2 (a)} commits wait
-     * for a second standby for ever.
+     * Rewrites a value that only parses the same. With {@code 2 (a)}, commits would wait
+     * indefinitely for a second standby.
      */
     private static Optional<Action> asWritten(Answer.Primary primary, SyncDemand wanted) {
         return primary.info().sync().inForce().equals(wanted.text())
@@ -97,7 +94,7 @@ final class SyncPlan {
                 : Optional.of(new Action.SetSyncNames(Optional.of(wanted.text())));
     }
 
-    /** First the promise goes, then what was done to keep it. */
+    /** Deletes the sync key first, and only then stops waiting for standbys. */
     private static Next off(Situation s) {
         if (s.cluster().sync().modRevision() != 0) {
             return new Next(
@@ -114,7 +111,7 @@ final class SyncPlan {
                 Optional.empty());
     }
 
-    /** This member has every acknowledged commit, and so far nobody else is sure to. */
+    /** This member has every acknowledged commit, and so far no other member is sure to. */
     static Action claim(Situation s) {
         return write(s, 0, List.of());
     }
@@ -125,7 +122,7 @@ final class SyncPlan {
                 s.cluster().sync().modRevision());
     }
 
-    /** As the members write themselves. */
+    /** The names as the members spell them. */
     private static List<MemberName> members(Situation s, SortedSet<String> names) {
         List<MemberName> members = new ArrayList<>();
         for (String name : names) {
@@ -142,14 +139,14 @@ final class SyncPlan {
     static Optional<String> namesBeforePromotion(Situation s) {
         return switch (s.synchronousMode()) {
             case OFF -> Optional.empty();
-            case ON -> Optional.of(nobodyYet(s, SyncDemand.Kind.FIRST));
-            case QUORUM -> Optional.of(nobodyYet(s, SyncDemand.Kind.ANY));
+            case ON -> Optional.of(withoutStandbys(s, SyncDemand.Kind.FIRST));
+            case QUORUM -> Optional.of(withoutStandbys(s, SyncDemand.Kind.ANY));
         };
     }
 
-    private static String nobodyYet(Situation s, SyncDemand.Kind kind) {
+    private static String withoutStandbys(Situation s, SyncDemand.Kind kind) {
         return (s.settings().synchronousModeStrict()
-                        ? SyncDemand.somebody(kind)
+                        ? SyncDemand.anyStandby(kind)
                         : SyncDemand.NOBODY)
                 .text();
     }

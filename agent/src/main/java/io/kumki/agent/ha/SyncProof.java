@@ -5,25 +5,24 @@ import io.kumki.dcs.cluster.Lsn;
 import java.util.Optional;
 
 /**
- * How far it is shown that every acknowledged commit has been confirmed as the server's demand
- * says.
+ * The progress of proving that every acknowledged commit was confirmed as the server requires.
  *
- * <p>A reload reaches the processes of a server one by one, and the value that a session shows
- * proves only that it began. Commits go on waiting for what the WAL senders know, and they don't
- * wait at all until the checkpointer has noted that they must, which may be after a long
- * checkpoint. So it takes three looks:
+ * <p>A reload reaches the server's processes one by one, so a session's value proves only that it
+ * began. Commits wait according to the WAL senders' value. They don't wait at all until the
+ * checkpointer has reloaded, which may follow a long checkpoint. So the proof takes three
+ * observations:
  *
  * <ol>
  *   <li>The server shows the value.
- *   <li>At a later look it still does, the checkpointer waits for work (so it has read the value),
- *       and every sender's priority fits. The end of the log at that moment is the baseline: from
- *       there on every commit waits for what is demanded.
+ *   <li>Later it still does, the checkpointer is idle (so it has reloaded), and every sender's
+ *       priority fits. The end of the WAL at that moment is the baseline. Every later commit waits
+ *       as required.
  *   <li>As many standbys as are demanded have everything up to the baseline: then it is settled.
  * </ol>
  *
  * @param inForce the value as the server shows it
- * @param server when the server was started: another one begins anew
- * @param baseline the end of the log when the value was in force everywhere
+ * @param server when the server was started; a restart resets the proof
+ * @param baseline the end of the WAL when the value was in force everywhere
  * @param settled once true it stays so as long as the value does
  */
 public record SyncProof(String inForce, String server, Optional<Lsn> baseline, boolean settled) {

@@ -13,13 +13,12 @@ import java.util.TreeMap;
 /**
  * Which standbys are connected, have something to confirm, and confirm nothing.
  *
- * <p>PostgreSQL keeps the connection of a standby that fell silent until {@code wal_sender_timeout}
- * (60 s), and commits wait for it so long. Only the position that it confirmed tells: one that
- * receives nothing any more may well go on answering. With {@code remote_apply} that is the
- * position that it has replayed. It tells that one only every ten seconds unless a commit waits for
- * it, so without a commit that waits nobody is behind.
+ * <p>PostgreSQL keeps a silent standby connected until {@code wal_sender_timeout} (60 s), and
+ * commits wait that long. Only its confirmed position shows this, because it may still answer
+ * without receiving. With {@code remote_apply} that is the replay position, which an idle standby
+ * reports only every ten seconds. So in that mode a standby is behind only while a commit waits.
  *
- * @param server when the primary's server was started: with another one all begins anew
+ * @param server when the primary was started; a restart resets all observations
  * @param heard by application name in lower case
  */
 public record SyncSilence(String server, SortedMap<String, Heard> heard) {
@@ -31,7 +30,7 @@ public record SyncSilence(String server, SortedMap<String, Heard> heard) {
 
     /**
      * @param confirmed up to where commits didn't wait for it
-     * @param sinceNanos since when it has been behind with that
+     * @param sinceNanos when it was first seen behind at that position
      */
     public record Heard(Lsn confirmed, long sinceNanos) {}
 
@@ -39,7 +38,7 @@ public record SyncSilence(String server, SortedMap<String, Heard> heard) {
         heard = Collections.unmodifiableSortedMap(new TreeMap<>(heard));
     }
 
-    /** What another look shows. */
+    /** Adds an observation. */
     SyncSilence look(Answer.Primary primary, long nowNanos) {
         boolean same = server.equals(primary.info().postmasterStartTime());
         SortedMap<String, Heard> now = new TreeMap<>();

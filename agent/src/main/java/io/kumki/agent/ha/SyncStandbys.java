@@ -15,9 +15,9 @@ import java.util.stream.Stream;
 /**
  * Whose confirmation commits should wait for.
  *
- * <p>PostgreSQL knows a standby by {@code application_name} alone, which anybody may set. So a
- * member counts only while one connection has its name, and that one uses the member's slot (or,
- * without slots, comes from its address): with two of one name nobody can tell who confirmed.
+ * <p>PostgreSQL identifies a standby only by {@code application_name}, which any client can set. So
+ * a member counts only while exactly one connection has its name. That connection must use the
+ * member's slot or, without slots, come from its address.
  */
 final class SyncStandbys {
 
@@ -44,12 +44,14 @@ final class SyncStandbys {
         if (!names.isEmpty()) {
             return SyncDemand.of(kind, Math.min(count, names.size()), names);
         }
-        return s.settings().synchronousModeStrict() ? SyncDemand.somebody(kind) : SyncDemand.NOBODY;
+        return s.settings().synchronousModeStrict()
+                ? SyncDemand.anyStandby(kind)
+                : SyncDemand.NOBODY;
     }
 
     /**
-     * Best first: who confirms commits already goes on doing so, unless it confirms nothing any
-     * more and another does.
+     * Best first. A synchronous standby keeps its place, unless it has stopped confirming and
+     * another confirms.
      */
     private static List<Candidate> eligible(Situation s, Answer.Primary primary) {
         List<Candidate> connected =
@@ -85,7 +87,7 @@ final class SyncStandbys {
                         .anyMatch(other -> other.confirmed().compareTo(one.confirmed()) >= 0);
     }
 
-    /** The words sort by themselves: sync, quorum, potential, async. */
+    /** The states sort in reverse alphabetical order: sync, quorum, potential, async. */
     private static final Comparator<Candidate> ORDER =
             Comparator.comparing((Candidate one) -> one.member().tags().nofailover())
                     .thenComparing(
@@ -137,7 +139,7 @@ final class SyncStandbys {
                 .filter(sender -> same(name, sender.applicationName()));
     }
 
-    /** A slot serves one connection at a time, and only the member is told to use its own. */
+    /** A slot serves one connection at a time, and only its member is configured to use it. */
     private static boolean comesFrom(Situation s, Member member, Sender sender) {
         if (s.self().slots().used()) {
             return sender.slotName().equals(SlotNames.of(member.name()));
@@ -187,13 +189,13 @@ final class SyncStandbys {
                 .count();
     }
 
-    /** Whether each connection knows already whether it is demanded. */
+    /** Whether every WAL sender has reloaded the setting. */
     static boolean knownToSenders(SyncDemand demand, Answer.Primary primary) {
         return primary.info().senders().stream()
                 .filter(sender -> sender.state().equals("streaming"))
                 .allMatch(sender ->
                         sender.syncPriority() > 0
-                                == (demand.anybody()
+                                == (demand.wildcard()
                                         || demand.names().contains(sender.applicationName())));
     }
 }

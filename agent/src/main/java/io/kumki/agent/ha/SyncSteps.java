@@ -6,14 +6,13 @@ import java.util.SortedSet;
 import java.util.TreeSet;
 
 /**
- * From what the sync key promises and what the server demands to what is wanted, one safe step at a
- * time.
+ * Moves the sync key and the server's setting to the desired state, one safe step at a time.
  *
- * <p>The key says who may take over: a voter V whom Q other voters (of all V and the leader) tell
- * that they have nothing beyond it. The server demands that n of S confirm a commit. So Q + 1 of V
- * have seen every acknowledged commit between them exactly if any Q + 1 of V and any n of S have
- * one in common, which is: {@code |V ∪ S| < Q + 1 + n}. That the key is <i>backed</i>. (The leader
- * as a voter has everything anyway.) With {@code synchronous_mode: on} n is |S| and Q is 0.
+ * <p>The key lets one of the voters V take over if Q others (of V and the leader) have no more WAL.
+ * The server requires n of S to confirm a commit. Q + 1 voters together have every acknowledged
+ * commit if they share a member with any n of S: {@code |V ∪ S| < Q + 1 + n}. The key is then
+ * <i>backed</i>. The leader as a voter has everything anyway. With {@code synchronous_mode: on}, n
+ * is |S| and Q is 0.
  *
  * <ol>
  *   <li>A key that the server doesn't back is cut down at once.
@@ -21,11 +20,11 @@ import java.util.TreeSet;
  *   <li>The key changes only to one that is backed by the demand in force. What was acknowledged
  *       before that demand counts too: it must be <i>settled</i>, that is, n of S have everything
  *       written before it came into force. A key that lets fewer take over needs no such proof.
- *   <li>If the next demand doesn't back the key, the key goes first to one that both back.
+ *   <li>If the next demand doesn't back the key, the key first changes to one that both back.
  * </ol>
  *
- * Each step is taken from what store and server say, never from what was asked for; so a crash
- * between any two of them leaves a backed key.
+ * Each step is based on what etcd and the server report, never on what was requested. So a crash
+ * between two steps leaves a backed key.
  */
 final class SyncSteps {
 
@@ -34,8 +33,8 @@ final class SyncSteps {
     /**
      * The sync key of this leader.
      *
-     * @param standbys who may take over beside the leader
-     * @param quorum how many other voters must agree
+     * @param standbys the members besides the leader that may take over
+     * @param quorum how many other voters must have no more WAL
      */
     record Key(int quorum, SortedSet<String> standbys) {
         static final Key EMPTY = new Key(0, set(List.of()));
@@ -51,12 +50,12 @@ final class SyncSteps {
 
     /** What to do next. */
     sealed interface Step {
-        /** Write the key, if nobody else has. */
+        /** Write the key, if no other member has. */
         record WriteKey(Key key) implements Step {}
 
         record Demand(SyncDemand demand) implements Step {}
 
-        /** Nothing before the demand in force is settled. */
+        /** Wait until the demand in force is settled. */
         record Settle() implements Step {}
 
         /** All is as wanted. */
@@ -64,7 +63,7 @@ final class SyncSteps {
     }
 
     /**
-     * @param key as the store has it
+     * @param key as etcd has it
      * @param inForce what the server says that it demands
      * @param settled whether {@code inForce.count()} of its names have everything that was written
      *     before it came into force
@@ -99,7 +98,7 @@ final class SyncSteps {
                 || key.quorum() + 1 + demand.count() > union(key.standbys(), demand.names()).size();
     }
 
-    /** Who is gone leaves before anybody new comes in: the key stays larger meanwhile. */
+    /** Removes lost standbys before it adds new ones, so that the key stays larger meanwhile. */
     private static SyncDemand stage(SyncDemand inForce, SyncDemand wanted) {
         SortedSet<String> kept = common(inForce.names(), wanted.names());
         if (kept.isEmpty()
@@ -114,7 +113,7 @@ final class SyncSteps {
         return SyncDemand.of(wanted.kind(), count, kept);
     }
 
-    /** Those who are wanted on are there, so they will have caught up soon. */
+    /** Whether enough standbys remain. They are connected, so they will catch up soon. */
     private static boolean canSettle(SyncDemand inForce, SyncDemand wanted) {
         return inForce.count() > 0
                 && common(inForce.names(), wanted.names()).size() >= inForce.count();

@@ -11,13 +11,12 @@ import java.util.OptionalLong;
 /**
  * What a new leader does about synchronous replication before its server is promoted.
  *
- * <p>The old leader may still be writing to the key, and what it wrote last decides: a standby that
- * it took off the key may lack what it acknowledged since. So the new leader first writes the key
- * itself, comparing with the revision that it was elected by. From then on the old one's writes
- * fail, and it lets go of nobody whom it couldn't take off. If the old one was faster the new one's
- * write fails, and it looks again.
+ * <p>The old leader may still write to the key, and a standby that it removed may lack later
+ * commits. So the new leader first writes the key, on condition of the revision by which it was
+ * elected. From then on the old leader's writes fail, and its commits keep waiting for the same
+ * standbys. If the old leader was faster, the new leader's write fails and it decides again.
  *
- * <p>The new key names nobody but the new leader: no standby has confirmed anything to it yet.
+ * <p>The new key names only the new leader, because no standby has confirmed anything to it yet.
  */
 final class SyncTakeover {
 
@@ -59,22 +58,22 @@ final class SyncTakeover {
                 || sync.names(s.me()) && sync.syncQuorum() == 0;
     }
 
-    /** For people, when it hasn't. */
+    /** Explains why it may lack commits. */
     static String whyItMayLack(Situation s) {
         SyncState sync = s.cluster().sync();
         String found = "the key \"sync\" names " + sync.leader().orElseThrow() + " as the leader";
         if (sync.isUnreadable()) {
             found = "the key \"sync\" can't be read";
-        } else if (SetBackMark.is(sync)) {
+        } else if (RollbackMark.is(sync)) {
             found = "etcd was rolled back, and the key \"sync\" with it";
         }
         return found + ", so this server may lack acknowledged commits";
     }
 
     /**
-     * Whether a primary that holds the leader key may write the sync key as its own: it has every
-     * acknowledged commit, won the leader key by this very sync key, or has led all the time since
-     * the sync key was its own. A key that says nothing is the leader's to repair.
+     * Whether a leading primary may write the sync key as its own. It must have every acknowledged
+     * commit, have been elected by this key, or have led without interruption. It may also repair
+     * an unreadable key.
      */
     static boolean mayClaim(Situation s) {
         return s.followsRemote()
@@ -89,7 +88,7 @@ final class SyncTakeover {
         return s.memory().electedOn().equals(OptionalLong.of(s.cluster().sync().modRevision()));
     }
 
-    /** A failover by hand may lose something, by the operator's will. */
+    /** Whether an operator requested a failover to this member, and so accepts a loss. */
     static boolean askedForByHand(Situation s) {
         FailoverRequest request = s.cluster().failover();
         return request.present()
@@ -107,14 +106,14 @@ final class SyncTakeover {
                 steps.add(new Action.DeleteSync(sync.modRevision()));
             }
         } else if (!onlyMine(s, sync) || s.memory().promotions().replaced().isPresent()) {
-            // a second try: that the first one's key is put back may still be on its way
+            // also on a second try, because the write that restores the old key may still arrive
             steps.add(SyncPlan.claim(s));
         }
         steps.add(new Action.SetSyncNames(SyncPlan.namesBeforePromotion(s)));
         return steps;
     }
 
-    /** It names this member as the leader, and nobody else. */
+    /** It names this member as the leader, and no other member. */
     static boolean onlyMine(Situation s, SyncState sync) {
         return sync.leader().filter(s.me()::equals).isPresent()
                 && sync.standbys().isEmpty()

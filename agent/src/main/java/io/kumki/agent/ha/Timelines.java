@@ -10,15 +10,15 @@ import java.util.TreeMap;
  * Which timelines belong to the cluster: those that one of its leaders began. A standby may replay
  * another one from the archive, where a test restore with this cluster's settings wrote it.
  *
- * <p>The leader key names a leader before it begins a timeline; its member key, and then the key
- * {@code history}, tell the timeline's number afterwards. So a timeline that is newer than all that
- * were told is foreign, unless the last leader was lost before it told its own.
+ * <p>The leader key names a leader before it begins a timeline. Its member key and the key {@code
+ * history} publish the number afterwards. So a timeline newer than all published ones is foreign,
+ * unless the last leader was lost before it published its own.
  *
  * @param newest the newest timeline that a leader of this cluster had; 0 if unknown. It never
  *     decreases, so an etcd that was restored from a backup takes nothing back
  * @param ownBelonged whether this agent has seen the local server on a timeline of the cluster
  * @param term the revision at which the last leader key of another member was created; 0 for none
- * @param told whether a leader has told its timeline since
+ * @param told whether a leader has published its timeline since
  */
 public record Timelines(int newest, boolean ownBelonged, long term, boolean told) {
 
@@ -71,7 +71,7 @@ public record Timelines(int newest, boolean ownBelonged, long term, boolean told
     }
 
     /**
-     * Replay never makes a primary: an agent or a person did. One that runs beside the leader
+     * Replay never makes a primary: an agent or an operator did. One that runs beside the leader
      * doesn't count. In a standby cluster all timelines are the remote's, and belong.
      */
     private static int begunHere(Situation s) {
@@ -111,9 +111,9 @@ public record Timelines(int newest, boolean ownBelonged, long term, boolean told
     }
 
     /**
-     * Starts the stopped server as a standby. If its log is on {@code timeline}, it doesn't look
-     * for a newer one that somebody else wrote to the archive. A member that gets its log from
-     * there alone must, or it would follow no promotion.
+     * Starts the stopped server as a standby. If its WAL is on {@code timeline}, it ignores newer
+     * ones in the archive. A member that reads only the archive can't do that, because it would
+     * miss every promotion.
      *
      * @param timeline the newest that a leader had; 0 if unknown
      */
@@ -128,7 +128,9 @@ public record Timelines(int newest, boolean ownBelonged, long term, boolean told
                 target, there ? OptionalInt.of(timeline) : OptionalInt.empty());
     }
 
-    /** As {@link #start} where nobody leads; every other try looks for the newest timeline. */
+    /**
+     * As {@link #start} where there is no leader; every other try looks for the newest timeline.
+     */
     static Operation.StartStandby startAlone(Situation s) {
         boolean looks = s.memory().rejoin().failedStarts() % 2 == 1;
         return start(s, Following.nobody(s), looks ? 0 : s.memory().timelines().newest);
@@ -166,14 +168,16 @@ public record Timelines(int newest, boolean ownBelonged, long term, boolean told
     }
 
     /**
-     * Whether no leader of this cluster began a timeline, for sure: this agent has seen the local
-     * server on the cluster's timelines, and the last leader has told its own.
+     * Whether it is certain that no leader of this cluster began a timeline. This agent must have
+     * seen the server on the cluster's timelines, and the last leader must have published its own.
      */
     boolean begunByNoLeader(int timeline) {
         return ownBelonged && told && timeline > newest;
     }
 
-    /** The last leader was lost before it told its timeline, and hasn't come back without one. */
+    /**
+     * The last leader was lost before it published its timeline, and hasn't returned without one.
+     */
     private static boolean mayBeLastLeaders(Situation s) {
         Optional<PeerAnswer> answer =
                 s.memory()

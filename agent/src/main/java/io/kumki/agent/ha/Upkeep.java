@@ -9,8 +9,8 @@ import java.util.List;
 import java.util.Optional;
 
 /**
- * What every turn does besides its decision: keep the lease, tell the others, keep slots. Pure,
- * like the rules.
+ * What every turn does besides its decision: renew the lease, publish the state, maintain slots. It
+ * is pure, like the rules.
  */
 public final class Upkeep {
 
@@ -19,8 +19,8 @@ public final class Upkeep {
     private Upkeep() {}
 
     /**
-     * @param actions to be tried each, whatever becomes of the others
-     * @param again when to look again if more is to come
+     * @param actions each is tried, even if others fail
+     * @param again when to check again if more steps follow
      */
     public record Plan(Memory memory, List<Action> actions, Optional<Duration> again) {}
 
@@ -40,7 +40,7 @@ public final class Upkeep {
         if (leaseIsDue(s)) {
             actions.add(new Action.RefreshLease());
         }
-        SetBackMark.due(s).ifPresent(actions::add);
+        RollbackMark.due(s).ifPresent(actions::add);
         boolean bootstrapping = !(memory.bootstrap() instanceof Memory.BootstrapStage.None);
         boolean leads = s.server().primary() || s.server().standby() && s.followsRemote();
         if (s.iHoldKey() && !bootstrapping && leads) {
@@ -76,9 +76,9 @@ public final class Upkeep {
     }
 
     /**
-     * From PostgreSQL 14 on replay pauses when the primary was started with more connections,
-     * workers, senders, locks or prepared transactions than this standby has. Resumed, the standby
-     * ends, and is started with what its control file then shows. Before, it ended by itself.
+     * Since PostgreSQL 14, replay pauses if the primary has higher limits (connections, workers and
+     * the like) than this standby. After resuming, the standby exits and is restarted with the
+     * limits in its control file.
      */
     private static boolean replayStands(Situation s) {
         return !s.paused()
@@ -99,8 +99,8 @@ public final class Upkeep {
     }
 
     /**
-     * The others must know of this member when the key goes with its lease. The key of a node with
-     * other addresses is left alone: they would stream from here.
+     * Publishes this member for the election after the foreign lease ends. A key with other
+     * addresses is left alone, because standbys would then stream from here.
      */
     private static Plan besideNamesake(Situation s, Optional<ScheduledRestart> scheduledRestart) {
         List<Action> actions = new ArrayList<>();
@@ -117,7 +117,7 @@ public final class Upkeep {
         return new Plan(s.memory(), actions, Optional.empty());
     }
 
-    /** A leader that goes on in failsafe mode writes on: idle slots move along, or WAL piles up. */
+    /** A leader in failsafe mode continues to write. Idle slots must advance, or WAL piles up. */
     private static Plan inSilence(Situation s) {
         boolean slots =
                 s.settings().failsafeMode()
@@ -173,7 +173,7 @@ public final class Upkeep {
 
     private static void primary(
             Situation s, LocalServer.Answer.Primary primary, List<Action> actions) {
-        // also on timeline 1: a member that finds no history can't tell a foreign timeline
+        // also on timeline 1: without a history, a member can't detect a foreign timeline
         if (s.cluster().history().clusterTimeline() != primary.timeline()) {
             actions.add(new Action.PublishHistory(primary.timeline()));
         }

@@ -1,6 +1,6 @@
 package io.kumki.agent.node;
 
-import io.kumki.agent.ha.Aftermath;
+import io.kumki.agent.ha.AfterOperation;
 import io.kumki.agent.ha.Crashes;
 import io.kumki.agent.ha.Following;
 import io.kumki.agent.ha.LocalServer;
@@ -206,7 +206,7 @@ final class Knowledge {
 
     /** Only between turns: a decision in progress would overwrite the memory. */
     void operationEnded(Situation.Ongoing ended, OperationOutcome outcome) {
-        memory = Aftermath.of(memory, ended, outcome, settings.timing().ttl(), clock.nanos());
+        memory = AfterOperation.of(memory, ended, outcome, settings.timing().ttl(), clock.nanos());
         server = server.unseenSince(ended.operation());
         serverIsStale = true;
     }

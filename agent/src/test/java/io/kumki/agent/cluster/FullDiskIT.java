@@ -97,7 +97,7 @@ class FullDiskIT {
         assertThat(staysDown(leader)).as(cluster.describe()).isTrue();
         assertThat(leader.json("/decisions").get(0).path("reason").asText())
                 .contains("its server crashed 3 times within 600 s")
-                .contains("no other member is better off: " + other.name);
+                .contains("no other member is healthier: " + other.name);
         long begun = System.nanoTime();
         Await.until(
                 "four turns in which nobody tries anything",

@@ -93,7 +93,7 @@ class KeptDirectoryIT {
     /** It says that only an operator can go on, or follows in vain. */
     private static boolean givenUp(TestNode node) {
         return node.json("/decisions").toString().contains("rejoin.needs-hand")
-                || node.json("/decisions").toString().contains("nothing else is allowed");
+                || node.json("/decisions").toString().contains("no repair is allowed");
     }
 
     /** The crashed server runs once more without an agent, and writes what nobody else has. */

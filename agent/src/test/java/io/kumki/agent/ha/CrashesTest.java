@@ -37,7 +37,7 @@ class CrashesTest {
     }
 
     private static List<Long> counted(Situations s) {
-        return Recollection.refresh(s.get()).crashes().atNanos();
+        return MemoryUpdate.refresh(s.get()).crashes().atNanos();
     }
 
     private static Situations died() {
@@ -46,7 +46,7 @@ class CrashesTest {
 
     @Test
     void theEndOfARunningPrimaryIsOneCrash() {
-        Memory after = Recollection.refresh(died().get());
+        Memory after = MemoryUpdate.refresh(died().get());
         assertThat(after.crashes().atNanos()).containsExactly(NOW);
         assertThat(after.crashes().handOverTried()).isFalse();
         assertThat(counted(died().memory(m -> after))).as("seen again").containsExactly(NOW);
@@ -65,8 +65,8 @@ class CrashesTest {
      */
     @Test
     void aBackendsCrashThatEndsTheServerIsOneCrashAndItsNextLifeNoSecond() {
-        Memory down = Recollection.refresh(died().get());
-        Memory up = Recollection.refresh(runs("two").memory(_ -> down).get());
+        Memory down = MemoryUpdate.refresh(died().get());
+        Memory up = MemoryUpdate.refresh(runs("two").memory(_ -> down).get());
         assertThat(up.crashes().atNanos()).containsExactly(NOW);
         assertThat(counted(runs("two").memory(_ -> up))).containsExactly(NOW);
         Situations again = leader().stopped(ClusterState.IN_PRODUCTION, false).memory(_ -> up);
@@ -81,7 +81,7 @@ class CrashesTest {
                 leader().stopped(ClusterState.IN_PRODUCTION, false)
                         .memory(_ -> Memory.FRESH.withCrashes(known));
         assertThat(counted(fresh)).hasSize(3);
-        assertThat(Crashes.loop(fresh.memory(_ -> Recollection.refresh(fresh.get())).get()))
+        assertThat(Crashes.loop(fresh.memory(_ -> MemoryUpdate.refresh(fresh.get())).get()))
                 .isPresent();
         assertThat(
                         counted(
@@ -114,7 +114,7 @@ class CrashesTest {
     void noMoreAreRememberedThanCanBeAskedFor() {
         Situations s = died();
         for (int i = 0; i < 50; i++) {
-            Crashes crashes = Recollection.refresh(s.get()).crashes();
+            Crashes crashes = MemoryUpdate.refresh(s.get()).crashes();
             s =
                     died().memory(m ->
                             m.withCrashes(

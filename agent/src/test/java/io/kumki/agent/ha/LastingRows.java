@@ -28,7 +28,7 @@ final class LastingRows {
     private LastingRows() {}
 
     static Stream<Arguments> all() {
-        return Stream.of(promotions(), waitsForUnable(), needsPerson()).flatMap(rows -> rows);
+        return Stream.of(promotions(), waitsForUnable(), needsOperator()).flatMap(rows -> rows);
     }
 
     private static Situations claimed() {
@@ -126,7 +126,7 @@ final class LastingRows {
         return race().leaderlessFor(ofSeconds(61));
     }
 
-    private static Stream<Arguments> needsPerson() {
+    private static Stream<Arguments> needsOperator() {
         return Stream.of(
                 row(
                         "nobody leads for a minute, and this member may",

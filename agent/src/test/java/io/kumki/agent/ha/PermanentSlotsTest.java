@@ -137,7 +137,7 @@ class PermanentSlotsTest {
         for (OperationOutcome outcome :
                 List.of(new OperationOutcome.Done(""), new OperationOutcome.Failed("refused"))) {
             Memory after =
-                    Aftermath.of(
+                    AfterOperation.of(
                             Memory.FRESH,
                             new Situation.Ongoing(copy, Situations.NOW, Optional.<Lsn>empty()),
                             outcome,

@@ -50,7 +50,7 @@ class PrimaryCensusTest {
         Situations forgotten = standby().silent().without("n1").without("n3");
         assertThat(asked(forgotten)).isEmpty();
         assertThat(asked(forgotten.failsafe("n1", "n2"))).containsExactly("n1");
-        Memory memory = Recollection.refresh(standby().get());
+        Memory memory = MemoryUpdate.refresh(standby().get());
         assertThat(asked(forgotten.memory(_ -> memory))).contains("n1", "n3");
     }
 

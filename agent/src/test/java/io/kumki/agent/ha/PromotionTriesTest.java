@@ -73,7 +73,7 @@ class PromotionTriesTest {
     @Test
     void whatWasReplacedIsForgottenOnceTheServerMayHaveTakenWrites() {
         Situation promoted = failed().stopped(ClusterState.IN_PRODUCTION, false).get();
-        Memory after = Recollection.refresh(promoted);
+        Memory after = MemoryUpdate.refresh(promoted);
         assertThat(after.promotions().replaced()).isEmpty();
         assertThat(after.promotions().failed()).isOne();
         Situation standbyAgain = failed().memory(_ -> after).get();
@@ -101,9 +101,9 @@ class PromotionTriesTest {
         assertThat(PromotionTries.unable(standby().promotionsFailed(1).get())).isEmpty();
         Situations twice = standby().promotionsFailed(2);
         assertThat(PromotionTries.unable(twice.get()))
-                .contains("2 promotions of it failed, the last: pre_promote failed");
+                .contains("2 of its promotions failed, the last with: pre_promote failed");
         Memory later =
-                Recollection.refresh(
+                MemoryUpdate.refresh(
                         twice.at(Situations.NOW + Duration.ofMinutes(10).toNanos()).get());
         assertThat(later.promotions().failed()).isZero();
     }

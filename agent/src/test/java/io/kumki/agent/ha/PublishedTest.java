@@ -106,6 +106,6 @@ class PublishedTest {
 
     private static Memory ended(Memory memory, Operation operation, OperationOutcome outcome) {
         Situation.Ongoing ongoing = standby().doing(operation).get().ongoing().orElseThrow();
-        return Aftermath.of(memory, ongoing, outcome, Duration.ofSeconds(30), 0);
+        return AfterOperation.of(memory, ongoing, outcome, Duration.ofSeconds(30), 0);
     }
 }

@@ -112,7 +112,7 @@ class RulesTest {
                         ElectionRows.all(),
                         VoteRows.all(),
                         PauseRows.all(),
-                        SetBackRows.all(),
+                        RollbackRows.all(),
                         TimelineRows.all(),
                         StandbyClusterRows.all())
                 .flatMap(rows -> rows);
@@ -306,10 +306,10 @@ class RulesTest {
     }
 
     @Test
-    void aRungSaysHowLongItMayTakeAndWhyItIsTaken() {
+    void aRejoinStepSaysHowLongItMayTakeAndWhyItIsTaken() {
         assertThat(Rules.decide(formerPrimary().verdict(DIVERGED).get()).reason())
                 .isEqualTo(
-                        "rung 3 of 4: pg_rewind, at most 30 min to look and 4 h to copy, because it has"
+                        "step 3 of 4: pg_rewind, at most 30 min for the dry run and 4 h to copy, because it has"
                                 + " more");
         assertThat(
                         Rules.decide(
@@ -319,10 +319,10 @@ class RulesTest {
                                                 .get())
                                 .reason())
                 .startsWith(
-                        "rung 4 of 4: fresh copy, at most 7 days for each replica method, because")
+                        "step 4 of 4: new base backup, at most 7 days for each replica method, because")
                 .endsWith("its log is gone");
         assertThat(Rules.decide(stoppedStandby().get()).reason())
-                .startsWith("rung 1 of 4: follow as it is, ")
+                .startsWith("step 1 of 4: follow unchanged, ")
                 .endsWith("because it was a standby");
     }
 

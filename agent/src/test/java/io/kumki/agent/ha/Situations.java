@@ -477,7 +477,7 @@ final class Situations {
         for (String name : names) {
             all.add(new MemberName(name));
         }
-        SyncState mark = SetBackMark.of(all);
+        SyncState mark = RollbackMark.of(all);
         sync = new SyncState(mark.leader(), 0, List.of(), revision);
         return this;
     }

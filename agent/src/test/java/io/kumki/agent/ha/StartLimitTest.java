@@ -17,7 +17,8 @@ class StartLimitTest {
     private static Memory after(OperationOutcome outcome) {
         Situation.Ongoing restart =
                 new Situation.Ongoing(new Operation.Restart(LIMIT), 0, Optional.empty());
-        return Aftermath.of(Memory.FRESH, restart, outcome, Duration.ofSeconds(30), Situations.NOW);
+        return AfterOperation.of(
+                Memory.FRESH, restart, outcome, Duration.ofSeconds(30), Situations.NOW);
     }
 
     @Test

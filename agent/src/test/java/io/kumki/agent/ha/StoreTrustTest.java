@@ -111,12 +111,12 @@ class StoreTrustTest {
     @Test
     void aVoteOnTheOldKeyIsForgotten() {
         Situation s = sync(50).setBack().memory(m -> m.withElectedOn(OptionalLong.of(50))).get();
-        assertThat(Recollection.refresh(s).electedOn()).isEmpty();
+        assertThat(MemoryUpdate.refresh(s).electedOn()).isEmpty();
     }
 
     @Test
     void whoDoubtsTellsTheOthersByAKeyThatNamesNobody() {
-        Action mark = new Action.WriteSync(SetBackMark.of(names("n1", "n2", "n3")), 50);
+        Action mark = new Action.WriteSync(RollbackMark.of(names("n1", "n2", "n3")), 50);
         assertThat(upkeep(sync(50).setBack())).contains(mark);
         assertThat(upkeep(sync(50))).doesNotContain(mark);
         assertThat(upkeep(marked().setBack())).noneMatch(Action.WriteSync.class::isInstance);
@@ -126,7 +126,7 @@ class StoreTrustTest {
     void whoKnowsOfMoreMembersAddsThem() {
         Situations less = standby().set("synchronous_mode", true).marked(96, "n3", "n9").setBack();
         assertThat(upkeep(less))
-                .contains(new Action.WriteSync(SetBackMark.of(names("n1", "n2", "n3", "n9")), 96));
+                .contains(new Action.WriteSync(RollbackMark.of(names("n1", "n2", "n3", "n9")), 96));
     }
 
     @Test
@@ -148,8 +148,8 @@ class StoreTrustTest {
     void anyMarkCanBeRead(String rest) {
         MemberName leader = new MemberName("(etcd was set back; members before: " + rest);
         SyncState state = new SyncState(Optional.of(leader), 0, List.of(), 9);
-        assertThat(SetBackMark.is(state)).isTrue();
-        assertThat(names("n1", "n2")).containsAll(SetBackMark.voters(state));
+        assertThat(RollbackMark.is(state)).isTrue();
+        assertThat(names("n1", "n2")).containsAll(RollbackMark.voters(state));
     }
 
     private static NavigableSet<MemberName> names(String... names) {
@@ -160,6 +160,6 @@ class StoreTrustTest {
 
     private static List<Action> upkeep(Situations given) {
         Situation s = given.get();
-        return Upkeep.plan(s.withMemory(Recollection.refresh(s)), Optional.empty()).actions();
+        return Upkeep.plan(s.withMemory(MemoryUpdate.refresh(s)), Optional.empty()).actions();
     }
 }

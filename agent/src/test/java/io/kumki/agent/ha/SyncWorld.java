@@ -64,7 +64,7 @@ final class SyncWorld {
     private Memory memory = Memory.FRESH;
 
     /** A write of the key without an answer, which comes later. */
-    private Optional<Action.WriteSync> onItsWay = Optional.empty();
+    private Optional<Action.WriteSync> inFlight = Optional.empty();
 
     private String mode = "off";
     private boolean strict;
@@ -214,7 +214,7 @@ final class SyncWorld {
         SyncDemand demand = SyncDemand.parse(sender.known);
         waiting.removeIf(lsn -> {
             boolean confirmed =
-                    demand.anybody()
+                    demand.wildcard()
                             ? sender.flushed >= lsn
                             : demand.count() > 0
                                     && standbys.entrySet().stream()
@@ -299,11 +299,11 @@ final class SyncWorld {
     }
 
     private void lands() {
-        onItsWay.ifPresent(late -> {
+        inFlight.ifPresent(late -> {
             trace.add("comes late");
             write(late.state(), late.revision());
         });
-        onItsWay = Optional.empty();
+        inFlight = Optional.empty();
     }
 
     private boolean someSilent(Situation s) {
@@ -321,7 +321,7 @@ final class SyncWorld {
             case Action.WriteSync unanswered when quiet.nextInt(3) == 0 -> {
                 lands();
                 trace.add("no answer to " + unanswered);
-                onItsWay = Optional.of(unanswered);
+                inFlight = Optional.of(unanswered);
                 memory = memory.withSyncUnanswered(unanswered.revision());
             }
             case Action.WriteSync(var state, long expected) -> write(state, expected);
@@ -361,7 +361,7 @@ final class SyncWorld {
                                             java.util.Map.of("sync_priority", one.priority))));
             if (one.connected) {
                 SyncDemand known = SyncDemand.parse(one.known);
-                int priority = known.anybody() || known.names().contains(name) ? 1 : 0;
+                int priority = known.wildcard() || known.names().contains(name) ? 1 : 0;
                 Lsn at = new Lsn(one.flushed);
                 senders.add(
                         new LocalServer.Sender(

@@ -18,7 +18,7 @@ class TimelinesTest {
 
     private static Situation after(Situations situation) {
         Situation s = situation.get();
-        return s.withMemory(Recollection.refresh(s));
+        return s.withMemory(MemoryUpdate.refresh(s));
     }
 
     /** The leader n1 is on timeline 3 by its member key, while the key history says 2. */

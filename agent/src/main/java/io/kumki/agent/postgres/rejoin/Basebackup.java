@@ -1,7 +1,7 @@
 package io.kumki.agent.postgres.rejoin;
 
 import io.kumki.agent.config.PostgresConfig;
-import io.kumki.agent.ha.Rung;
+import io.kumki.agent.ha.RejoinStep;
 import io.kumki.agent.ha.Upstream;
 import io.kumki.agent.postgres.Cancellation;
 import io.kumki.agent.postgres.Deadline;
@@ -113,7 +113,7 @@ final class Basebackup {
                                         "--dbname=" + source.replicationConnInfo(major))
                                 .plus(arguments))
                 .with(StrayCopies.VARIABLE, config.files().dataDir().toAbsolutePath().toString())
-                .within(Rung.Limits.COPY)
+                .within(RejoinStep.Limits.COPY)
                 .cancelledBy(cancellation);
     }
 

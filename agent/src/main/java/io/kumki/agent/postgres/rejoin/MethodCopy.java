@@ -1,7 +1,7 @@
 package io.kumki.agent.postgres.rejoin;
 
 import io.kumki.agent.config.PostgresConfig;
-import io.kumki.agent.ha.Rung;
+import io.kumki.agent.ha.RejoinStep;
 import io.kumki.agent.ha.Upstream;
 import io.kumki.agent.postgres.AtomicFiles;
 import io.kumki.agent.postgres.Cancellation;
@@ -72,7 +72,7 @@ final class MethodCopy {
                                 method.commandLine(
                                         config.clusterName(), dataDir.toString(), connInfo))
                         .with(StrayCopies.VARIABLE, dataDir.toAbsolutePath().toString())
-                        .within(Rung.Limits.COPY)
+                        .within(RejoinStep.Limits.COPY)
                         .cancelledBy(cancellation);
         ProgramRun run;
         if (source.isPresent()) {

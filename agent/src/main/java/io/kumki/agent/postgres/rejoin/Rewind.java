@@ -1,7 +1,7 @@
 package io.kumki.agent.postgres.rejoin;
 
 import io.kumki.agent.config.PostgresConfig;
-import io.kumki.agent.ha.Rung;
+import io.kumki.agent.ha.RejoinStep;
 import io.kumki.agent.ha.Upstream;
 import io.kumki.agent.postgres.Cancellation;
 import io.kumki.agent.postgres.ControlFile;
@@ -190,7 +190,7 @@ public final class Rewind {
                         cancellation);
         ProgramRun dry =
                 missing.runWithFetching(
-                        call.plus(List.of("--dry-run")).within(Rung.Limits.REWIND_LOOK));
+                        call.plus(List.of("--dry-run")).within(RejoinStep.Limits.REWIND_DRY_RUN));
         if (!dry.succeeded()) {
             Optional<String> away = source.notPrimary();
             if (away.isPresent() && dry.ending() == ProgramRun.Ending.EXITED) {
@@ -206,7 +206,7 @@ public final class Rewind {
                             + " nothing was changed");
         }
         UnfinishedMarker.beginRewind(dataDir);
-        ProgramRun run = Programs.run(call.within(Rung.Limits.REWIND_COPY));
+        ProgramRun run = Programs.run(call.within(RejoinStep.Limits.REWIND_COPY));
         if (!run.succeeded()) {
             return failed(run, leader, "; the data directory is unusable now");
         }

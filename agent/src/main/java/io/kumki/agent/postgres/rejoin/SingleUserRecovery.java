@@ -2,7 +2,7 @@ package io.kumki.agent.postgres.rejoin;
 
 import io.kumki.agent.config.PostgresConfig;
 import io.kumki.agent.ha.LocalServer.ClusterState;
-import io.kumki.agent.ha.Rung;
+import io.kumki.agent.ha.RejoinStep;
 import io.kumki.agent.postgres.AtomicFiles;
 import io.kumki.agent.postgres.Cancellation;
 import io.kumki.agent.postgres.ControlFile;
@@ -91,7 +91,7 @@ public final class SingleUserRecovery {
         ProgramRun run =
                 Programs.run(
                         command(current, dataDir)
-                                .within(Rung.Limits.CRASH_RECOVERY)
+                                .within(RejoinStep.Limits.CRASH_RECOVERY)
                                 .cancelledBy(cancellation));
         ClusterState state = ControlFile.read(programs, dataDir).state();
         if (run.ending() == ProgramRun.Ending.CANCELLED) {

@@ -16,9 +16,9 @@ import java.util.stream.Stream;
 import org.junit.jupiter.params.provider.Arguments;
 
 /** The rows of {@link RulesTest} on an etcd that was restored from a backup. */
-final class SetBackRows {
+final class RollbackRows {
 
-    private SetBackRows() {}
+    private RollbackRows() {}
 
     static Stream<Arguments> all() {
         return Stream.of(leading(), electing(), recovering()).flatMap(rows -> rows);

@@ -23,12 +23,12 @@ import org.junit.jupiter.api.Timeout;
 
 /** What is remembered, and what must be forgotten. */
 @Timeout(10)
-class RecollectionTest {
+class MemoryUpdateTest {
 
     @Test
     void slotStampsOfAnEarlierLeadershipAreForgotten() {
         Situations given = standby().memory(m -> m.withSlotsSeen(stamps("n3", 0)));
-        assertThat(Recollection.refresh(given.get()).slotsSeenNanos()).isEmpty();
+        assertThat(MemoryUpdate.refresh(given.get()).slotsSeenNanos()).isEmpty();
     }
 
     @Test
@@ -61,7 +61,7 @@ class RecollectionTest {
                 standby()
                         .rejoining(r -> r.withStart(3, OptionalLong.of(NOW + 5)))
                         .verdict(new Divergence.None(""));
-        Rejoin rejoin = Recollection.refresh(given.get()).rejoin();
+        Rejoin rejoin = MemoryUpdate.refresh(given.get()).rejoin();
         assertThat(rejoin).isEqualTo(Rejoin.FRESH.withRetryAt(OptionalLong.of(NOW + 5)));
     }
 
@@ -110,7 +110,7 @@ class RecollectionTest {
     }
 
     private static Optional<Lineage> lineage(Situations given) {
-        return Recollection.refresh(given.get()).lineage();
+        return MemoryUpdate.refresh(given.get()).lineage();
     }
 
     @Test
@@ -120,11 +120,11 @@ class RecollectionTest {
                         .answers(Situations.standbyAnswer(900, false))
                         .stalledFor(ofSeconds(200))
                         .rejoining(r -> r.withReplayed(new Lsn(800)));
-        Memory moved = Recollection.refresh(given.get());
+        Memory moved = MemoryUpdate.refresh(given.get());
         assertThat(moved.rejoin().stalledSinceNanos()).hasValue(NOW);
 
         Memory stands =
-                Recollection.refresh(given.memory(_ -> moved).stalledFor(ofSeconds(9)).get());
+                MemoryUpdate.refresh(given.memory(_ -> moved).stalledFor(ofSeconds(9)).get());
         assertThat(stands.rejoin().stalledSinceNanos()).hasValue(NOW - ofSeconds(9).toNanos());
     }
 
@@ -136,7 +136,7 @@ class RecollectionTest {
                         .answers(answer)
                         .memory(_ -> before)
                         .get();
-        return Recollection.refresh(s);
+        return MemoryUpdate.refresh(s);
     }
 
     @Test
@@ -177,7 +177,7 @@ class RecollectionTest {
         assertThat(turn(Memory.FRESH, held(behind, true, false), 0).standstill()).isEmpty();
         assertThat(turn(Memory.FRESH, held(behind, false, true), 0).standstill()).isEmpty();
         Situation vacant = standby().answers(behind).vacant().get();
-        assertThat(Recollection.refresh(vacant).standstill()).isEmpty();
+        assertThat(MemoryUpdate.refresh(vacant).standstill()).isEmpty();
     }
 
     private static Answer.Standby held(Answer.Standby answer, boolean paused, boolean delayed) {
@@ -196,7 +196,7 @@ class RecollectionTest {
 
     @Test
     void aStandbyInStartIsTimed() {
-        Memory memory = Recollection.refresh(standby().mute(Postmaster.STARTING).get());
+        Memory memory = MemoryUpdate.refresh(standby().mute(Postmaster.STARTING).get());
         assertThat(memory.rejoin().stalledSinceNanos()).hasValue(NOW);
     }
 
@@ -204,10 +204,10 @@ class RecollectionTest {
     void aHandOverEndsWithTheKey() {
         Situations given =
                 leader().steppingDown(Optional.of(ofSeconds(1)), Optional.empty()).held("n2");
-        assertThat(Recollection.refresh(given.get()).stepDown()).isEmpty();
+        assertThat(MemoryUpdate.refresh(given.get()).stepDown()).isEmpty();
         Situations silent =
                 leader().steppingDown(Optional.of(ofSeconds(1)), Optional.empty()).silent();
-        assertThat(Recollection.refresh(silent.get()).stepDown()).isPresent();
+        assertThat(MemoryUpdate.refresh(silent.get()).stepDown()).isPresent();
     }
 
     @Test
@@ -216,7 +216,7 @@ class RecollectionTest {
                 new Situation.Ongoing(
                         new Operation.Follow(StandbyTarget.NOBODY), NOW, Optional.<Lsn>empty());
         Memory memory =
-                Aftermath.of(
+                AfterOperation.of(
                         Memory.FRESH,
                         follow,
                         new OperationOutcome.Failed("disk full"),
@@ -237,7 +237,7 @@ class RecollectionTest {
                                 Optional.of(leader), Optional.empty(), false, ClonePurpose.FILL),
                         new Operation.Rewind(leader))) {
             Memory after =
-                    Aftermath.of(
+                    AfterOperation.of(
                             known,
                             new Situation.Ongoing(operation, NOW, Optional.<Lsn>empty()),
                             new OperationOutcome.Failed("disk full"),
@@ -258,7 +258,7 @@ class RecollectionTest {
                         .rejoin(true, true, false);
         assertThat(Rules.decide(given.get()).rule()).isEqualTo("rejoin.rewinds");
         Memory after =
-                Aftermath.of(
+                AfterOperation.of(
                         given.get().memory(),
                         new Situation.Ongoing(
                                 new Operation.Rewind(leader), NOW, Optional.<Lsn>empty()),
@@ -283,7 +283,7 @@ class RecollectionTest {
         Memory memory = Memory.FRESH;
         for (int pause : List.of(1, 2, 4, 8, 16, 30, 30)) {
             memory =
-                    Aftermath.of(
+                    AfterOperation.of(
                             memory,
                             assess,
                             new OperationOutcome.Failed("refused"),

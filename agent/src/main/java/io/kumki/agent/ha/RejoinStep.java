@@ -2,25 +2,25 @@ package io.kumki.agent.ha;
 
 import java.time.Duration;
 
-/** The rungs by which a member comes back, from the cheapest on, each with its limit. */
-public enum Rung {
-    FOLLOW(1, "follow as it is", "starting counts as under way after 60 s"),
+/** The steps by which a member rejoins, cheapest first, each with its time limit. */
+public enum RejoinStep {
+    FOLLOW(1, "follow unchanged", "a start longer than 60 s continues in the background"),
     RESTART(2, "restart once", "at most primary_start_timeout"),
     REWIND(
             3,
             "pg_rewind",
             "at most "
-                    + text(Limits.REWIND_LOOK)
-                    + " to look and "
+                    + text(Limits.REWIND_DRY_RUN)
+                    + " for the dry run and "
                     + text(Limits.REWIND_COPY)
                     + " to copy"),
-    CLONE(4, "fresh copy", "at most " + text(Limits.COPY) + " for each replica method");
+    CLONE(4, "new base backup", "at most " + text(Limits.COPY) + " for each replica method");
 
-    /** Limits that the work on the data directory itself keeps. */
+    /** Time limits of work on the data directory. */
     public static final class Limits {
 
-        /** Reads the local log since the fork and lists the source's files. */
-        public static final Duration REWIND_LOOK = Duration.ofMinutes(30);
+        /** Reads the local WAL since the fork and lists the source's files. */
+        public static final Duration REWIND_DRY_RUN = Duration.ofMinutes(30);
 
         /** Copies what changed since; a copy that takes longer is better made by a clone. */
         public static final Duration REWIND_COPY = Duration.ofHours(4);
@@ -41,15 +41,15 @@ public enum Rung {
     private final String title;
     private final String limit;
 
-    Rung(int number, String title, String limit) {
+    RejoinStep(int number, String title, String limit) {
         this.number = number;
         this.title = title;
         this.limit = limit;
     }
 
-    /** What a decision says: which rung, how long, and why this one. */
+    /** The reason of a decision: the step, its time limit, and why it was chosen. */
     String because(String why) {
-        return "rung "
+        return "step "
                 + number
                 + " of "
                 + values().length

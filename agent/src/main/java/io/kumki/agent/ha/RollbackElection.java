@@ -9,30 +9,29 @@ import java.util.SortedMap;
 import java.util.TreeMap;
 
 /**
- * An election after the store was set back ({@link StoreTrust}). Where commits waited for standbys
- * the sync key doesn't tell any more who has every acknowledged one. Somebody has: so all that were
- * ever known must answer, and none may have more. A later timeline counts for more than a longer
- * log, which may have gone on beside the cluster. And whoever led by the lost store may go on until
- * its lease ends, which this store doesn't know.
+ * An election after etcd was rolled back ({@link StoreTrust}). The sync key no longer shows which
+ * member has every acknowledged commit. So all members that were ever known must answer, and none
+ * may have more. A later timeline outranks longer WAL, which may have diverged. The former leader
+ * may also continue until its lease ends, although etcd has lost that lease.
  */
-final class SetBackElection {
+final class RollbackElection {
 
     private static final Duration SOON = Duration.ofMillis(250);
 
-    private SetBackElection() {}
+    private RollbackElection() {}
 
     /** Why this member may not run for leader; empty if nothing of this keeps it from that. */
-    static Optional<Decision> keepsFromLead(Situation s, LocalServer.Answer own) {
+    static Optional<Decision> barsLeadership(Situation s, LocalServer.Answer own) {
         boolean commits = StoreTrust.commitsInDoubt(s) && !SyncTakeover.askedForByHand(s);
         Duration lease = StoreTrust.lostLeaseLeft(s);
         if (!commits && lease.isZero()) {
             return Optional.empty();
         }
-        if (commits && !SetBackMark.is(s.cluster().sync())) {
+        if (commits && !RollbackMark.is(s.cluster().sync())) {
             return waits(
                     s,
                     "election.set-back-marks",
-                    "etcd was rolled back: first the key \"sync\" must record that, and the members");
+                    "etcd was rolled back: first the key \"sync\" must record the rollback and the members");
         }
         SortedMap<MemberName, Member> others = others(s);
         List<Member> asked =
@@ -64,8 +63,8 @@ final class SetBackElection {
                                 + " a member that lacks acknowledged commits, and others may have more"
                                 + " than this member: "
                                 + Candidates.describe(reasons)
-                                + ". If one is lost for good: kumkictl failover --candidate with the"
-                                + " member that has most")
+                                + ". If one is lost permanently: kumkictl failover --candidate with the"
+                                + " member that has the most WAL")
                 : waits(
                         s,
                         "election.set-back-lease",
@@ -79,10 +78,10 @@ final class SetBackElection {
         return Optional.of(Decision.of(rule, reason, s.memory()).after(SOON));
     }
 
-    /** Everybody of whom anybody knew before the loss or knows now. */
+    /** All other members that are known now, or were known before the rollback. */
     private static SortedMap<MemberName, Member> others(Situation s) {
         SortedMap<MemberName, Member> others = new TreeMap<>();
-        SetBackMark.voters(s.cluster().sync())
+        RollbackMark.voters(s.cluster().sync())
                 .forEach(name -> others.put(name, Member.nameOnly(name)));
         s.memory().storeTrust().doubt().ifPresent(doubt -> others.putAll(doubt.known()));
         others.putAll(Candidates.everKnown(s, true));

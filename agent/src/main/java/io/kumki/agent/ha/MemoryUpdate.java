@@ -12,10 +12,10 @@ import java.util.OptionalLong;
 import java.util.SortedMap;
 import java.util.TreeMap;
 
-/** Takes into the memory what this turn shows, before any rule is asked. */
-final class Recollection {
+/** Updates the memory with this turn's observations, before any rule runs. */
+final class MemoryUpdate {
 
-    private Recollection() {}
+    private MemoryUpdate() {}
 
     static Memory refresh(Situation s) {
         StoreTrust trust = StoreTrust.refresh(s);
@@ -50,8 +50,7 @@ final class Recollection {
         if (s.server().answer().isPresent()) {
             memory = memory.withWasPrimary(s.server().primary());
         }
-        // in pause a server that was stopped for a hand-over must be told from one an operator
-        // stopped
+        // in maintenance mode, this distinguishes a stop for a hand-over from an operator's stop
         boolean staysStopped =
                 s.paused() && s.server().postmaster() == LocalServer.Postmaster.STOPPED;
         if (s.yieldIsOver() && !staysStopped) {
@@ -87,7 +86,7 @@ final class Recollection {
         if (stepDown.shutdown().isPresent()) {
             return stepDown;
         }
-        return Aftermath.withShutdown(
+        return AfterOperation.withShutdown(
                 stepDown, s.ongoing().flatMap(Situation.Ongoing::shutdownLsn), s.nowNanos());
     }
 
@@ -121,11 +120,11 @@ final class Recollection {
             return rejoin;
         }
         boolean streams = standby.receiver().filter(LocalServer.Receiver::streaming).isPresent();
-        // a WAL receiver says so for an instant each time before it is told that the log is gone
+        // a WAL receiver briefly reports "streaming" before each error about missing WAL
         boolean stands =
                 Standstill.look(s).filter(still -> still.sinceNanos() < s.nowNanos()).isPresent();
         if (streams && !stands) {
-            // it streams from another than it should follow: what a comparison found stands
+            // while it streams from the wrong upstream, the last comparison remains valid
             return s.followsTarget()
                     ? Rejoin.FRESH.withRetryAt(rejoin.retryAtNanos())
                     : rejoin.withStalledSince(OptionalLong.empty());
@@ -139,13 +138,13 @@ final class Recollection {
     }
 
     /**
-     * Since when nothing moves. A standby without a stream that still replays, its own segments or
-     * an archive's, isn't stalled: that may take hours.
+     * Records when progress stopped. A standby that still replays local or archived segments isn't
+     * stalled, even after hours.
      */
     private static Rejoin waitsForStream(Situation s, Rejoin rejoin) {
         boolean remote = s.iHoldKey() && s.followsRemote() && Following.reference(s).isPresent();
-        boolean somebodyToFollow = (s.otherLeads() || remote) && !s.self().tags().nostream();
-        if (!somebodyToFollow) {
+        boolean hasUpstream = (s.otherLeads() || remote) && !s.self().tags().nostream();
+        if (!hasUpstream) {
             return rejoin.withStalledSince(OptionalLong.empty());
         }
         return rejoin.stalledSinceNanos().isPresent()

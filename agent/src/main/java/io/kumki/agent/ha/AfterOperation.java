@@ -9,31 +9,31 @@ import java.util.Optional;
 import java.util.OptionalLong;
 
 /** What a member remembers of an operation that ended. */
-public final class Aftermath {
+public final class AfterOperation {
 
     /** First pause before a failed step is tried again; it doubles up to {@link #LONGEST_PAUSE}. */
     private static final Duration FIRST_PAUSE = Duration.ofSeconds(1);
 
-    /** Failed crash recoveries in single-user mode before the next rung of the ladder. */
+    /** Failed crash recoveries in single-user mode before the next rejoin step. */
     private static final int RECOVERY_TRIES = 3;
 
     static final Duration LONGEST_PAUSE = Duration.ofSeconds(30);
 
-    /** A standby isn't restarted for one slot after the other. */
+    /** The pause after copying slots, so that a standby isn't restarted for each slot. */
     private static final Duration NEXT_SLOTS = Duration.ofSeconds(30);
 
-    /** What couldn't be copied isn't tried at the price of a restart each turn. */
+    /** The pause after a failed copy of slots, because each try costs a restart. */
     private static final Duration SLOTS_AGAIN = Duration.ofMinutes(1);
 
-    /** Nothing was stopped for them: it was only too early. */
+    /** The pause after a postponed copy of slots, which stopped nothing. */
     private static final Duration SLOTS_SOON = Duration.ofSeconds(5);
 
     private static final Duration RELOAD_AGAIN = Duration.ofSeconds(5);
 
-    private Aftermath() {}
+    private AfterOperation() {}
 
     /**
-     * @param ttl how long a member leaves the lead to others after a promotion that failed
+     * @param ttl how long a member leaves leadership to others after a promotion that failed
      */
     public static Memory of(
             Memory memory,
@@ -84,7 +84,7 @@ public final class Aftermath {
                                     ? new BootstrapStage.Ready()
                                     : new BootstrapStage.Failed(outcome.text()));
             case Operation.DiscardBootstrap() ->
-                    // one that an earlier agent left is nothing to give up for
+                    // the remains of an earlier agent's bootstrap are no reason to exit
                     memory.bootstrap() instanceof BootstrapStage.Failed(var reason)
                             ? memory.withBootstrap(
                                     new BootstrapStage.Discarded(
@@ -160,7 +160,7 @@ public final class Aftermath {
         return done ? NEXT_SLOTS : SLOTS_AGAIN;
     }
 
-    /** The end of the log as soon as it is known. */
+    /** The end of the WAL as soon as it is known. */
     static StepDown withShutdown(StepDown stepDown, Optional<Lsn> lastLsn, long nowNanos) {
         return new StepDown(
                 stepDown.requestRevision(),
@@ -196,8 +196,8 @@ public final class Aftermath {
     }
 
     /**
-     * Only a real failure counts, since it may be answered by a clone, which removes the directory:
-     * a source that is away or a cancelled rewind isn't one.
+     * Only a real failure counts, because it may lead to a clone that replaces the data. An
+     * unreachable source or a cancellation doesn't count.
      */
     private static Rejoin rewound(Rejoin rejoin, OperationOutcome outcome, long nowNanos) {
         boolean done = outcome instanceof OperationOutcome.Done;
@@ -238,7 +238,7 @@ public final class Aftermath {
         boolean remote = assess.leader().member().isEmpty();
         boolean fits = counted instanceof Divergence.None || counted instanceof Divergence.Stranded;
         if (fits || remote && !(counted instanceof Divergence.Diverged)) {
-            // log is removed and archived, a remote fails over, all unseen: it is asked again
+            // compare again later: WAL may be removed or archived, and a remote may fail over
             return known.withCompareAt(OptionalLong.of(nowNanos + LONGEST_PAUSE.toNanos()));
         }
         return counted instanceof Divergence.Unknown(String _, int times, _)

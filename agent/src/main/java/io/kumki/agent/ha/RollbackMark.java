@@ -11,22 +11,22 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /**
- * The sync key of a store that was set back ({@link StoreTrust}), for those who can't know: agents
- * that are started later, and members that slept. Nobody may take over by it, other managers'
- * members neither, for its leader is no member's name; that tells who was a member before the loss.
+ * Marks a rollback of etcd ({@link StoreTrust}) in the sync key, for agents that started later or
+ * were suspended. The key's leader isn't a member's name, so no member takes over by it, even with
+ * Patroni. That text lists the members from before the rollback.
  */
-final class SetBackMark {
+final class RollbackMark {
 
     private static final String BEGIN = "(etcd was set back; members before: ";
     private static final String END = ")";
 
-    private SetBackMark() {}
+    private RollbackMark() {}
 
     static boolean is(SyncState sync) {
         return sync.leader().filter(name -> name.value().startsWith(BEGIN)).isPresent();
     }
 
-    /** Whom a sync key names: as leader, as standby, or as a member before the loss. */
+    /** The names in a sync key: its leader, its standbys, or the members from before a rollback. */
     static SortedSet<MemberName> voters(SyncState sync) {
         SortedSet<MemberName> names = new TreeSet<>(sync.standbys());
         sync.leader()
@@ -54,8 +54,8 @@ final class SetBackMark {
     }
 
     /**
-     * Writes it, or adds who is missing in it. Empty if all is written, or somebody leads who will
-     * write the key anew or delete it.
+     * Writes the mark, or adds missing members. Empty if it is complete, or if a leader will
+     * replace or delete the key.
      */
     static Optional<Action> due(Situation s) {
         boolean led =
