@@ -24,12 +24,15 @@ final class CitusDatabase {
     private static final String DUPLICATE_DATABASE = "42P04";
     private static final String LOGIN_REFUSED_CLASS = "28";
 
+    /**
+     * Without LIMIT the planner expects thousands of rows, and compiling the query takes seconds.
+     */
     private static final String DATA =
             """
             SELECT l.groupid, (SELECT count(*) FROM pg_dist_placement p
                 JOIN pg_dist_shard USING (shardid) JOIN pg_dist_partition t USING (logicalrelid)
                 WHERE l.groupid = 0 OR p.groupid = l.groupid AND t.repmodel <> 't')
-            FROM pg_dist_local_group l
+            FROM pg_dist_local_group l LIMIT 1
             """;
 
     private final String name;

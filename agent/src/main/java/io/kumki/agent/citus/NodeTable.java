@@ -1,5 +1,6 @@
 package io.kumki.agent.citus;
 
+import io.kumki.agent.postgres.Deadline;
 import io.kumki.agent.postgres.PgConnections;
 import io.kumki.agent.postgres.RoleSql;
 import java.sql.Connection;
@@ -10,9 +11,11 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
+import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
+import org.slf4j.event.Level;
 
 /**
  * {@code pg_dist_node} on the local coordinator, over one connection. Calls block; one thread only.
@@ -35,6 +38,23 @@ final class NodeTable implements AutoCloseable {
                 isactive AND hasmetadata AND noderole = 'primary', metadatasynced
             FROM pg_dist_node WHERE nodecluster = 'default' AND noderole <> 'unavailable'
             ORDER BY nodeid
+            """;
+
+    /**
+     * Two such waits end before the default deadlock_timeout, so no client becomes a deadlock's
+     * victim.
+     */
+    private static final Duration BRIEF_WAIT = Duration.ofMillis(400);
+
+    private static final int BRIEF_TRIES = 3;
+
+    /** Without reference tables, which Citus can read from any other node. */
+    private static final String TABLES_OF_GROUP =
+            """
+            SELECT string_agg('ONLY ' || logicalrelid, ', ' ORDER BY logicalrelid)
+            FROM pg_dist_partition WHERE repmodel <> 't' AND logicalrelid IN (
+                SELECT logicalrelid FROM pg_dist_shard JOIN pg_dist_placement USING (shardid)
+                WHERE groupid = ?)
             """;
 
     private final CitusDatabase database;
@@ -69,23 +89,85 @@ final class NodeTable implements AutoCloseable {
     }
 
     /**
-     * Changes a group's primary in a transaction that stays open. Queries to the group wait until
+     * Changes a group's primary in a transaction that stays open. Writes to the group wait until
      * {@link #commit} or {@link #close}.
      *
      * @param cooldown after this time, Citus terminates the sessions that are in the way
      * @param idleLimit after this time the server ends the transaction, even if this agent hangs
      */
     void hold(List<NodeChange> moves, Duration cooldown, Duration idleLimit) throws SQLException {
-        connection().setAutoCommit(false);
-        try (Statement statement = connection().createStatement()) {
-            statement.execute(
-                    "SET LOCAL idle_in_transaction_session_timeout = "
-                            + idleLimit.toMillis()
-                            + "; SET LOCAL lock_timeout = "
-                            + cooldown.plus(MOVE_LOCK_MARGIN).toMillis());
-            for (NodeChange move : moves) {
-                statement.execute(sql(move, cooldown));
+        move(moves, cooldown, idleLimit, cooldown.plus(MOVE_LOCK_MARGIN));
+    }
+
+    /**
+     * Like {@link #hold}, but reads wait too. Citus's own locks stop only writes, so this also
+     * locks the coordinator's tables that have shards in the group. No transaction may be open.
+     *
+     * <p>Brief tries come first, because a client may need the same locks in another order. The
+     * last try waits for slow queries. If they outlast the cooldown, only writes are held back.
+     */
+    void holdWithReads(int group, List<NodeChange> moves, Duration cooldown, Duration idleLimit)
+            throws SQLException {
+        Deadline deadline = Deadline.in(cooldown);
+        for (int attempt = 0; attempt <= BRIEF_TRIES; attempt++) {
+            boolean last = attempt == BRIEF_TRIES;
+            try {
+                lockTables(group, last ? deadline.left().plus(BRIEF_WAIT) : BRIEF_WAIT, idleLimit);
+                move(moves, cooldown, idleLimit, BRIEF_WAIT);
+                return;
+            } catch (SQLException e) {
+                connection().rollback();
+                LOG.atLevel(last ? Level.WARN : Level.DEBUG)
+                        .addKeyValue("group", group)
+                        .addKeyValue("error", CitusDatabase.oneLine(e))
+                        .log(
+                                "can't lock the worker group's tables, so reads may fail while its primary changes");
             }
+        }
+        hold(moves, cooldown, idleLimit);
+    }
+
+    private void lockTables(int group, Duration limit, Duration idleLimit) throws SQLException {
+        begin(idleLimit, limit);
+        Optional<String> tables =
+                PgConnections.rows(
+                                connection(), TABLES_OF_GROUP.replace("?", Integer.toString(group)))
+                        .getFirst()
+                        .getFirst();
+        if (tables.isPresent()) {
+            // a lock that Citus also took on the workers would fail the commit once one of them
+            // stops
+            execute(
+                    "SET LOCAL citus.enable_ddl_propagation = off; SET LOCAL statement_timeout = "
+                            + limit.toMillis());
+            execute("LOCK " + tables.get() + " IN ACCESS EXCLUSIVE MODE");
+            execute(
+                    "SET LOCAL statement_timeout = 0; SET LOCAL citus.enable_ddl_propagation = DEFAULT");
+        }
+    }
+
+    private void move(
+            List<NodeChange> moves, Duration cooldown, Duration idleLimit, Duration lockLimit)
+            throws SQLException {
+        begin(idleLimit, lockLimit);
+        for (NodeChange move : moves) {
+            execute(sql(move, cooldown));
+        }
+    }
+
+    /** Continues the open transaction, if there is one. */
+    private void begin(Duration idleLimit, Duration lockLimit) throws SQLException {
+        connection().setAutoCommit(false);
+        execute(
+                "SET LOCAL idle_in_transaction_session_timeout = "
+                        + idleLimit.toMillis()
+                        + "; SET LOCAL lock_timeout = "
+                        + lockLimit.toMillis());
+    }
+
+    private void execute(String sql) throws SQLException {
+        try (Statement statement = connection().createStatement()) {
+            statement.execute(sql);
         }
     }
 

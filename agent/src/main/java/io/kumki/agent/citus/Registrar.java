@@ -127,23 +127,35 @@ final class Registrar implements AutoCloseable {
             rollBack(); // the next pass reports the reason
             return;
         }
-        table.hold(
+        List<NodeChange> moves =
                 demotes
                         ? Transition.demote(primary.get())
-                        : Transition.movePrimary(rows, primary.get(), layout),
-                event.cooldown(),
-                event.timeout().plus(IDLE_MARGIN));
-        if (ends) {
-            table.commit();
-            LOG.atInfo()
-                    .addKeyValue("group", event.group())
-                    .addKeyValue("leader", event.leader())
-                    .addKeyValue("tookMs", hold.orElseThrow().latest().elapsed().toMillis())
-                    .log("queries to the worker group continue on its primary");
-            hold = Optional.empty();
-            auditSoon();
-            return;
+                        : Transition.movePrimary(rows, primary.get(), layout);
+        Duration idleLimit = event.timeout().plus(IDLE_MARGIN);
+        if (demotes && hold.isEmpty()) {
+            table.holdWithReads(event.group(), moves, event.cooldown(), idleLimit);
+        } else {
+            table.hold(moves, event.cooldown(), idleLimit);
         }
+        if (ends) {
+            release(event);
+        } else {
+            keepHolding(event);
+        }
+    }
+
+    private void release(CitusEvent event) throws SQLException {
+        table.commit();
+        LOG.atInfo()
+                .addKeyValue("group", event.group())
+                .addKeyValue("leader", event.leader())
+                .addKeyValue("tookMs", hold.orElseThrow().latest().elapsed().toMillis())
+                .log("queries to the worker group continue on its primary");
+        hold = Optional.empty();
+        auditSoon();
+    }
+
+    private void keepHolding(CitusEvent event) {
         if (hold.isEmpty()) {
             LOG.atInfo()
                     .addKeyValue("group", event.group())

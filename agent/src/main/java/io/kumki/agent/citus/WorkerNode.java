@@ -12,6 +12,7 @@ import io.vertx.core.Future;
 import java.sql.SQLException;
 import java.time.Duration;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.SortedMap;
 import java.util.TreeMap;
@@ -40,6 +41,7 @@ final class WorkerNode implements CitusNode {
     private final LoopClock clock;
 
     private volatile Optional<Situation> last = Optional.empty();
+    private volatile CitusStatus status;
 
     /**
      * The last event since this member began to lead. On the loop's context, like {@link #sent}.
@@ -60,6 +62,7 @@ final class WorkerNode implements CitusNode {
         this.store = store;
         this.messenger = messenger;
         this.clock = clock;
+        this.status = statusWith(Map.of());
     }
 
     @Override
@@ -70,6 +73,7 @@ final class WorkerNode implements CitusNode {
     @Override
     public void afterTurn(Situation s) {
         last = Optional.of(s);
+        status = statusWith(s.etcdSilent() ? Map.of() : Map.of(group, s.cluster()));
         if (!s.iHoldKey()) {
             reported = Optional.empty();
         } else if (s.ongoing()
@@ -138,9 +142,12 @@ final class WorkerNode implements CitusNode {
 
     @Override
     public CitusStatus status() {
-        SortedMap<Integer, ClusterView> groups = new TreeMap<>();
-        last.filter(s -> !s.etcdSilent()).ifPresent(s -> groups.put(group, s.cluster()));
-        return new CitusStatus(group, database.name(), groups, Optional.empty(), List.of());
+        return status;
+    }
+
+    private CitusStatus statusWith(Map<Integer, ClusterView> groups) {
+        return new CitusStatus(
+                group, database.name(), new TreeMap<>(groups), Optional.empty(), List.of());
     }
 
     /** Only the coordinator acts on events. */

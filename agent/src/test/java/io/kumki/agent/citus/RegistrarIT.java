@@ -5,6 +5,7 @@ import static io.kumki.restapi.CitusEvent.Type.BEFORE_DEMOTE;
 import static io.kumki.restapi.CitusEvent.Type.BEFORE_PROMOTE;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.kumki.agent.postgres.PgConnections;
 import io.kumki.agent.postgres.ServerFixture;
 import io.kumki.dcs.cluster.ClusterView;
 import io.kumki.dcs.cluster.Leadership;
@@ -16,6 +17,8 @@ import java.io.IOException;
 import java.io.InputStream;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
+import java.sql.Connection;
+import java.sql.SQLException;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
@@ -49,6 +52,7 @@ class RegistrarIT {
         c = server(directory, "c");
         a = server(directory, "a");
         b = server(directory, "b");
+        c.sql("INSERT INTO pg_dist_placement VALUES (1, 1)");
         database = new CitusDatabase("postgres", () -> c.config);
         registrar = new Registrar(database, () -> false);
     }
@@ -109,6 +113,29 @@ class RegistrarIT {
 
         assertThat(calls()).isEqualTo("move 2 to a-demoted, move 3 to a, move 2 to b");
         assertThat(queriesWait()).isFalse();
+    }
+
+    @Test
+    void readsWaitTooAlthoughCitusOnlyStopsWrites() {
+        givenRegistered();
+
+        registrar.take(event(BEFORE_DEMOTE, a, LONG), cluster("primary", a, b));
+
+        assertThat(c.query("SELECT mode FROM pg_locks WHERE relation = 'public.orders'::regclass"))
+                .isEqualTo("AccessExclusiveLock");
+    }
+
+    @Test
+    void anEndlessReadDoesNotKeepWritesFromBeingHeldBack() throws SQLException {
+        givenRegistered();
+        try (Connection reader = database.connect(Duration.ZERO)) {
+            reader.setAutoCommit(false);
+            PgConnections.rows(reader, "SELECT 1 FROM public.orders");
+
+            registrar.take(event(BEFORE_DEMOTE, a, LONG), cluster("primary", a, b));
+
+            assertThat(queriesWait()).isTrue();
+        }
     }
 
     @Test

@@ -1,13 +1,14 @@
 -- A stand-in for Citus: the tables and functions that the agent uses, with their documented rules.
--- public.calls records the committed calls in order. A lock on public.shards stands for held-back queries.
+-- public.calls records the committed calls in order. A lock on public.shards stands for held-back writes.
 SET allow_system_table_mods = on;
 UPDATE pg_extension SET extname = 'citus', extversion = '12.1-1' WHERE extname = 'plpgsql';
 CREATE TABLE public.calls (position serial, text text);
 CREATE TABLE public.shards ();
+CREATE TABLE public.orders ();
 CREATE TABLE pg_catalog.pg_dist_local_group AS SELECT 0 AS groupid;
 CREATE TABLE pg_catalog.pg_dist_placement (shardid int, groupid int);
-CREATE TABLE pg_catalog.pg_dist_shard AS SELECT 1 AS shardid, 1 AS logicalrelid;
-CREATE TABLE pg_catalog.pg_dist_partition AS SELECT 1 AS logicalrelid, 's'::text AS repmodel;
+CREATE TABLE pg_catalog.pg_dist_shard AS SELECT 1 AS shardid, 'public.orders'::regclass AS logicalrelid;
+CREATE TABLE pg_catalog.pg_dist_partition AS SELECT 'public.orders'::regclass AS logicalrelid, 's'::text AS repmodel;
 CREATE TABLE pg_catalog.pg_dist_node (
     nodeid serial, groupid int, nodename text, nodeport int, noderole text, nodecluster text,
     isactive bool DEFAULT true, hasmetadata bool DEFAULT true, metadatasynced bool DEFAULT true,
