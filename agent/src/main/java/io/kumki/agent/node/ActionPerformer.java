@@ -237,9 +237,9 @@ final class ActionPerformer {
     }
 
     /**
-     * Who becomes a primary proves its lease first. Not at a restart in maintenance mode: there an
-     * operator restarts a primary whether etcd answers or not, and a rule ends the restart if
-     * another member takes the leader key.
+     * A server becomes a primary only under a valid lease. The exception is a restart in
+     * maintenance mode, which must work without etcd. A rule ends that restart if another member
+     * takes the leader key.
      */
     private Supplier<Optional<String>> barred(Operation operation, Situation s) {
         if (!s.makesPrimary(operation)) {
@@ -310,17 +310,20 @@ final class ActionPerformer {
             }
         }
         if (!lease.keep(sent, promised, clock.nanos())) {
-            return new Outcome.Refused("they agreed after the lease had ended");
+            return new Outcome.Refused("the members confirmed only after the lease had ended");
         }
         knowledge.positionsReported(positions);
         return DONE;
     }
 
-    /** The final position first, then the key: who takes over must see how far the log goes. */
+    /**
+     * Writes the final position before releasing the key, so that the successor sees where the WAL
+     * ends.
+     */
     private Future<Outcome> release(Situation s, @Nullable Lsn lsn) {
         if (!(s.cluster().leadership() instanceof Leadership.Held held)) {
             return Future.succeededFuture(
-                    new Outcome.Refused("whether this member holds the key isn't known"));
+                    new Outcome.Refused("it isn't known whether this member holds the leader key"));
         }
         Future<WriteOutcome> position =
                 lsn == null

@@ -76,7 +76,7 @@ public final class Agent {
     private final ServiceManager manager = ServiceManager.of(System.getenv());
 
     /**
-     * @param exit told the exit code when the agent has ended; called once
+     * @param exit called once with the exit code when the agent has ended
      * @throws RefusedConfigException if {@code bootstrap.dcs} can't be used
      */
     public Agent(Vertx vertx, LocalConfigLoader loader, NodeConfig node, IntConsumer exit)
@@ -333,7 +333,7 @@ public final class Agent {
                                 () -> nobodyAnswers(url.get())));
     }
 
-    /** At our own address nobody but us could answer: then silence says nothing about others. */
+    /** Only this agent could answer at a local address, so no answer there proves nothing. */
     private void nobodyAnswers(String url) {
         vertx.executeBlocking(() -> NameCheck.own(url))
                 .onSuccess(own -> {
@@ -433,7 +433,9 @@ public final class Agent {
                 NodeConfigReader.Reading reading = NodeConfigReader.read(loader.load());
                 reading.warnings()
                         .forEach(warning ->
-                                LOG.atWarn().addKeyValue("reason", warning).log("configuration"));
+                                LOG.atWarn()
+                                        .addKeyValue("reason", warning)
+                                        .log("the configuration needs attention"));
                 fresh = reading.config();
                 if (fresh.standalone() != node.standalone()) {
                     throw new IllegalArgumentException("adding or removing etcd needs a restart");
@@ -485,8 +487,8 @@ public final class Agent {
     }
 
     /**
-     * Ends cleanly: REST closes, the server is stopped and the lead given away; may be called from
-     * any thread.
+     * Ends cleanly: closes the REST API, stops the server and releases the leader key. On any
+     * thread.
      */
     public void shutdown() {
         clock.execute(() -> {

@@ -63,7 +63,7 @@ final class AgentConfiguration implements ConfigurationSource {
         self = null;
     }
 
-    /** Tells of each new effective {@code postgresql} section. */
+    /** Reports each new effective {@code postgresql} section. */
     void onPostgresChange(Consumer<PostgresConfig> listener) {
         this.onPostgres = listener;
     }
@@ -240,8 +240,8 @@ final class AgentConfiguration implements ConfigurationSource {
     }
 
     /**
-     * Times and server settings of a refused configuration stay as they were; what is asked of the
-     * cluster counts all the same: {@code pause} must pause, whatever stands beside it.
+     * A refused configuration keeps the previous times and server settings. Its other keys still
+     * apply, so {@code pause} always works.
      */
     private Map<String, @Nullable Object> mended(Map<String, ? extends @Nullable Object> refused) {
         Map<String, @Nullable Object> mended = new LinkedHashMap<>(refused);
@@ -270,7 +270,9 @@ final class AgentConfiguration implements ConfigurationSource {
         effective.warnings().stream()
                 .filter(warning -> !said.contains(warning))
                 .forEach(warning ->
-                        LOG.atWarn().addKeyValue("reason", warning).log("configuration"));
+                        LOG.atWarn()
+                                .addKeyValue("reason", warning)
+                                .log("the dynamic configuration needs attention"));
         warnOfRemote(effective);
     }
 

@@ -99,7 +99,7 @@ final class AgentControl implements NodeControl {
                                         view,
                                         answers.getOrDefault(
                                                 name,
-                                                new PeerAnswer.Unreachable("it is no member")))))
+                                                new PeerAnswer.Unreachable("it isn't a member")))))
                 .toList();
     }
 

@@ -9,10 +9,9 @@ import java.util.Optional;
 import java.util.OptionalInt;
 
 /**
- * Which callback follows an operation. A start that changes the role reports only the change;
- * nothing is reported while a cluster is being created, whose first callback is {@code on_start}. A
- * start that outlasts its operation is reported when the server is seen running. Stops and reloads
- * are told where they happen, by the server.
+ * Chooses the callback that follows an operation. A start that changes the role reports only the
+ * change. A new cluster's first callback is {@code on_start}. A start that outlasts its operation
+ * is reported once the server runs. The server adapter reports stops and reloads itself.
  */
 final class Callbacks {
 
@@ -102,8 +101,8 @@ final class Callbacks {
     }
 
     /**
-     * The server answers and no operation runs. One that nobody here started: the agent is new; one
-     * whose start took longer than its operation: it has come up now.
+     * The server answers and no operation runs. Either this agent is new and found it running, or a
+     * slow start has just finished.
      */
     void adopted(boolean primary) {
         Optional<Operation> started = starting;

@@ -70,7 +70,7 @@ final class CommandDesk {
         return restart != null ? Optional.of("restart") : Optional.empty();
     }
 
-    /** It has begun, so it can be cancelled; its caller is told then. */
+    /** The command has begun. If it is cancelled from now on, its caller is notified. */
     private boolean restartRuns() {
         return restart != null && waiting == null;
     }
@@ -86,7 +86,7 @@ final class CommandDesk {
         }
     }
 
-    /** The command that waits is refused; another one that runs goes on. */
+    /** Refuses the waiting command. A running one continues. */
     void refused(CommandRefusal refusal) {
         OperatorCommand refused = waiting;
         waiting = null;

@@ -41,6 +41,6 @@ public interface ConfigurationSource {
         return List.of();
     }
 
-    /** Own copy of the dynamic configuration, for a store that has none. */
+    /** The local copy of the dynamic configuration, for a store that has none. */
     Map<String, Object> ownDynamicConfig();
 }

@@ -14,11 +14,11 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The crashes of this member's primary, on tmpfs: what ends the server often ends the agent too,
- * and the next agent must go on counting. It ends with the machine, as the clock that its times are
- * of. A line {@code up SERVER|PROCESSES} says what ran at the last look, and so ends with a crash.
+ * Keeps the primary's crash count on tmpfs, because a fault that ends the server often ends the
+ * agent too. A reboot resets both the file and its clock. The line {@code up SERVER|PROCESSES}
+ * records what was running at the last look.
  *
- * <p>Used on the loop's thread: a file of a few lines on tmpfs doesn't block.
+ * <p>Used on the loop's thread: a small file on tmpfs doesn't block.
  */
 final class CrashFile {
 

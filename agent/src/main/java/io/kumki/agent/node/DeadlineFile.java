@@ -13,12 +13,11 @@ import java.util.HexFormat;
 import java.util.Locale;
 
 /**
- * What the lease guard is told, in a file of fixed size that is written in place: a file system
- * that has become full takes that, but no new file.
+ * The lease guard's orders. The file has a fixed size and is written in place, which works even on
+ * a full file system.
  *
- * <p>It has two slots with the same order, each with a number that grows and a checksum; the guard
- * takes the newest whole one, so a write that it sees half done, or that breaks off, leaves it one.
- * The second slot is written first.
+ * <p>It holds each order twice, with a sequence number and a checksum. The guard takes the newest
+ * complete copy, so an interrupted write always leaves one. The second copy is written first.
  */
 final class DeadlineFile {
 
@@ -52,17 +51,17 @@ final class DeadlineFile {
     }
 
     /**
-     * Makes the file if it isn't there whole.
+     * Creates the file if it is missing or incomplete.
      *
      * @param state {@code armed}, {@code idle} or {@code end}
      * @param nanos the deadline, on the loop's clock
-     * @throws IOException if the guard may not have been told
+     * @throws IOException if the order may not have reached the guard
      */
     void write(String state, long nanos) throws IOException {
-        // the clock's, so that the next agent goes on above it
+        // taken from the clock, so that the next agent's numbers are higher
         sequence = Math.max(sequence + 1, clock.nanos());
         byte[] slot = slot(state, nanos, agent, sequence);
-        // by its name each time: one that was removed under us is seen by nobody
+        // opened each time, because the guard can't see a file that was removed
         try (FileChannel channel = FileChannel.open(file, StandardOpenOption.WRITE)) {
             if (channel.size() == (long) SLOTS * SLOT) {
                 for (int place = SLOTS - 1; place >= 0; place--) {

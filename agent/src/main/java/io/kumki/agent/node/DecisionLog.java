@@ -39,7 +39,7 @@ final class DecisionLog {
         this.self = self;
     }
 
-    /** The step of the way back that the last decision is about, or that goes on since. */
+    /** The current step of rejoining the cluster, if there is one. */
     Optional<NodeSnapshot.Rejoin> rejoin() {
         return rejoin;
     }
@@ -84,12 +84,11 @@ final class DecisionLog {
             LOG.atLevel(level(decision))
                     .addKeyValue("member", self)
                     .addKeyValue("rule", decision.rule())
-                    .addKeyValue("reason", decision.reason())
                     .addKeyValue("action", String.join(", ", actions))
-                    .addKeyValue("outcome", outcome)
+                    .addKeyValue("outcome", actions.isEmpty() ? "" : outcome)
                     .addKeyValue("leader", leader)
-                    .addKeyValue("leaseLeftMs", leaseLeftMs)
-                    .log("decision taken");
+                    .addKeyValue("leaseLeftMs", leaseLeftMs > 0 ? leaseLeftMs : null)
+                    .log(decision.reason());
         }
         published = List.copyOf(newestFirst);
         return repeats ? Optional.empty() : Optional.of(newestFirst.getFirst());

@@ -13,7 +13,7 @@ import java.util.OptionalLong;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
-/** The wire form of {@code POST /failsafe}, as the one who asks sees it. */
+/** The wire format of {@code POST /failsafe}, on the caller's side. */
 final class FailsafeDocument {
 
     private FailsafeDocument() {}

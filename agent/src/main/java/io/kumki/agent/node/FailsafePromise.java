@@ -18,12 +18,11 @@ import java.util.SortedMap;
 import java.util.TreeMap;
 
 /**
- * What this member agreed to in failsafe mode: that another one goes on as leader without etcd, and
- * that it doesn't run for leader itself until the promise ends.
+ * This member's promise in failsafe mode: another member stays leader without etcd, and this one
+ * doesn't run for leader until the promise ends.
  *
- * <p>Promise and candidacy exclude each other at every moment: both happen on the loop's context,
- * and from the moment a request for the leader key is under way until the store shows who holds it
- * nothing is promised.
+ * <p>A promise and a candidacy exclude each other. Both happen on the loop's context. After a
+ * request for the leader key, nothing is promised until etcd shows the holder.
  */
 final class FailsafePromise {
 
@@ -47,7 +46,7 @@ final class FailsafePromise {
                 s.position().isZero() ? Optional.empty() : Optional.of(s.position()), ttl);
     }
 
-    /** Whom this member has promised to leave the lead to. */
+    /** The leader that this member has confirmed. */
     Optional<MemberName> leader(long nowNanos) {
         return leader.filter(_ -> untilNanos - nowNanos > 0).map(FailsafeCall::name);
     }

@@ -29,7 +29,7 @@ public interface Guard {
             };
 
     /**
-     * The lead is proven up to here, and the server may write that long.
+     * The lease is valid until this time, and the server may write that long.
      *
      * @param untilNanos on the loop's clock
      * @param timing the lease's length, and how often it is renewed
@@ -57,17 +57,20 @@ public interface Guard {
     /** Times may change while nothing is proven. */
     default void timing(Timing timing) {}
 
-    /** Why its server must not go on as a primary either. */
+    /** Why a running primary must stop too. */
     default Optional<String> unguarded() {
         return Optional.empty();
     }
 
-    /** When the machine is reset unless {@link #armed} is told of a later proof before. */
+    /** When the machine is reset, unless {@link #armed} gets a later deadline first. */
     default OptionalLong resetAtNanos() {
         return OptionalLong.empty();
     }
 
-    /** It can't be told of later proofs any more: better to begin anew as soon as nobody writes. */
+    /**
+     * Whether new deadlines no longer reach the guard. It should be reset once the server can't
+     * write.
+     */
     default boolean failing() {
         return false;
     }

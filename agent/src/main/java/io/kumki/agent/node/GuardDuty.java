@@ -3,14 +3,14 @@ package io.kumki.agent.node;
 import io.kumki.agent.ha.Situation;
 import java.util.OptionalLong;
 
-/** What the guard of this member's lease is told. */
+/** Gives the lease's guard its orders. */
 final class GuardDuty {
 
     private GuardDuty() {}
 
     /**
-     * The deadline is on file before anything that it covers. While the store is silent nobody is
-     * promoted, so a server that doesn't write needs no guard then.
+     * The deadline is written before anything that it covers. No server is promoted while etcd is
+     * silent, so one that can't write needs no guard then.
      */
     static void tell(Guard guard, Situation s) {
         OptionalLong until = s.lease().leaderUntilNanos();

@@ -6,7 +6,7 @@ import io.kumki.restapi.WatchdogMetrics;
 import java.util.Optional;
 import java.util.OptionalLong;
 
-/** The lease guard, which ends the server, and the machine's watchdog, told together. */
+/** Passes each order to both the lease guard and the machine's watchdog. */
 public final class Guards implements Guard {
 
     private final Guard leaseGuard;

@@ -30,31 +30,31 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The loop that keeps one member right: look, decide, act, tell.
+ * The loop of one member: look, decide, act, publish.
  *
  * <ol>
- *   <li>A lease that ran out is looked at first, before any queued event and without asking
- *       anybody.
- *   <li>Read the store and observe the server, at once.
- *   <li>Renew the lead, if the store says that it is ours.
- *   <li>Decide; if the rules want other members' answers, ask and decide again.
- *   <li>Perform the actions in order, up to the first that fails; only a complete decision is
- *       remembered.
- *   <li>Do the upkeep, publish, wait.
+ *   <li>Handle an expired lease first, before any queued event or remote call.
+ *   <li>Read etcd and observe the server, in parallel.
+ *   <li>Renew the lease if this member holds the leader key.
+ *   <li>Decide. If the rules need other members' answers, ask them and decide again.
+ *   <li>Perform the actions in order until one fails. Only a completed decision is remembered.
+ *   <li>Do the upkeep, publish, run the companions, wait.
  * </ol>
  *
- * One context owns everything here: all methods but those marked otherwise run on it. A turn is
- * single-flight; what arrives meanwhile is looked at next. Beside the turns a lease alarm fires
- * when the lease comes to its end, whatever a turn waits for.
+ * <p>All methods run on one context unless marked otherwise. Only one turn runs at a time, and
+ * events wait for the next. The lease alarm fires even while a turn is waiting.
  */
 public final class HaLoop {
 
     private static final Logger LOG = LoggerFactory.getLogger(HaLoop.class);
 
-    /** Peers that don't answer within this count as unreachable: nobody leads, so time counts. */
+    /**
+     * Members that don't answer within this count as unreachable. It is short because there is no
+     * leader.
+     */
     private static final Duration ELECTION_ASK_LIMIT = Duration.ofSeconds(1);
 
-    /** While somebody leads, a slow answer is better than none. */
+    /** While there is a leader, a slow answer is better than none. */
     private static final Duration ASK_LIMIT = Duration.ofSeconds(2);
 
     /**
@@ -149,7 +149,7 @@ public final class HaLoop {
 
     /** Before {@link #start}: continues with the leases of the previous agent. */
     public void keepLeases(LeaseNotes notes) {
-        own.lease().goOnFrom(notes);
+        own.lease().continueFrom(notes);
     }
 
     /** Begins to turn. */
@@ -169,8 +169,8 @@ public final class HaLoop {
     }
 
     /**
-     * Ends this member cleanly: the server is stopped and the lead given away first; {@code onExit}
-     * is told at the end.
+     * Ends this member cleanly: stops the server, releases the leader key, then calls {@code
+     * onExit}.
      */
     public void requestShutdown() {
         own.commands().shutdown();
@@ -250,8 +250,8 @@ public final class HaLoop {
     }
 
     /**
-     * A defect, not an event: the loop goes on, because a primary without a loop loses its lease
-     * and then its server.
+     * The loop continues after a defect, because a primary without a loop loses its lease and then
+     * its server.
      */
     private Decision.Next failed(Throwable cause) {
         LOG.atError()
@@ -436,7 +436,7 @@ public final class HaLoop {
         };
     }
 
-    /** Another member asks, etcd being silent, whether it may go on as leader. */
+    /** Another member can't reach etcd and asks whether it may stay leader. */
     public Future<FailsafeAnswer> failsafe(FailsafeCall call) {
         FailsafeAnswer answer = own.promise().answer(call, knowledge.now());
         publisher.publish();
@@ -495,7 +495,7 @@ public final class HaLoop {
             beginTurn();
             return;
         }
-        knowledge.leadInDoubt("a turn waits and the lease comes to its end");
+        knowledge.leadInDoubt("the lease is about to end while a loop iteration is waiting");
         Situation s = knowledge.now();
         Decision decision = parts.decide().apply(s);
         for (Action action : decision.actions()) {
@@ -545,7 +545,7 @@ public final class HaLoop {
                                         LOG.atInfo()
                                                 .addKeyValue("member", me)
                                                 .addKeyValue("outcome", result)
-                                                .log("scheduled restart")));
+                                                .log("the scheduled restart has ended")));
     }
 
     NodePublisher publisher() {

@@ -28,9 +28,8 @@ import java.util.TreeMap;
 import java.util.function.Supplier;
 
 /**
- * Asks the other members over HTTP. Their server certificates are verified only together with a
- * client certificate of our own (see {@link PeerTls}), as the wire contract has it: an answer only
- * ever makes this member hold back, never lead; who leads is settled in the store.
+ * Asks the other members over HTTP. Like Patroni, it verifies their certificates only if it has a
+ * client certificate (see {@link PeerTls}). Only etcd grants the leader key.
  */
 final class HttpPeers implements Peers {
 
@@ -102,7 +101,7 @@ final class HttpPeers implements Peers {
                             .setTimeout(limit.toMillis());
         } catch (VertxException | IllegalArgumentException nonsense) {
             return Future.failedFuture(
-                    new IllegalArgumentException("api_url \"" + url + "\" is no URL", nonsense));
+                    new IllegalArgumentException("api_url \"" + url + "\" isn't a URL", nonsense));
         }
         identify(request);
         Future<Buffer> body =

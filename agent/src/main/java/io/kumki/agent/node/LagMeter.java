@@ -18,7 +18,7 @@ final class LagMeter {
     }
 
     /**
-     * @param lag told nanoseconds, twice a second
+     * @param lag receives nanoseconds, twice a second
      */
     static LagMeter start(LoopClock clock, LongConsumer lag) {
         LagMeter meter = new LagMeter(clock, lag);

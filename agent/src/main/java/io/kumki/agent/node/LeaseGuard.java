@@ -14,10 +14,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Keeps the process {@code kumki-lease-guard} running and tells it the deadline of the lease; see
- * {@code guard/lease-guard.c} for its files and docs/architecture.md for why. The files are on
- * tmpfs: reading and writing them doesn't wait for a disk, so it is done on the loop's context, and
- * a deadline is on file before the loop goes on.
+ * Keeps {@code kumki-lease-guard} running and passes it the lease's deadline (ADR 5; {@code
+ * guard/lease-guard.c} describes the files). The files are on tmpfs and don't block, so each
+ * deadline is written before the loop continues.
  */
 final class LeaseGuard implements Guard {
 
@@ -43,7 +42,7 @@ final class LeaseGuard implements Guard {
     private boolean started;
     private boolean warned;
 
-    /** What the guard was told last. */
+    /** The guard's last order. */
     private record Order(String state, long nanos) {}
 
     private LeaseGuard(
@@ -124,7 +123,7 @@ final class LeaseGuard implements Guard {
             return Optional.empty();
         }
         if (unwritable) {
-            return Optional.of("lease_guard is required, and can't be told the deadline");
+            return Optional.of("lease_guard is required, but its deadline can't be written");
         }
         return lives()
                 ? Optional.empty()
@@ -139,7 +138,7 @@ final class LeaseGuard implements Guard {
         if (lives()) {
             warned = false;
         } else if (unwritable) {
-            // one that knows no deadline guards nothing
+            // a guard without a deadline protects nothing
             return;
         } else if (!started || clock.nanos() - lastStart > BETWEEN_STARTS.toNanos()) {
             start();

@@ -14,11 +14,11 @@ import java.util.Optional;
 import java.util.OptionalLong;
 
 /**
- * The member's lease and the deadline up to which it proves the lead.
+ * The member's lease, and the deadline until which it proves leadership.
  *
  * <p>The deadline counts from before the renewal was sent, less a margin for clocks that run at
- * different rates; only an applied renewal moves it. Once set it stays, even in the past, until the
- * server is known not to write: what led must be stopped before anything else may be believed.
+ * different rates. Only a confirmed renewal moves it. It stays, even in the past, until the server
+ * is known to be unable to write.
  */
 final class LeaseKeeper {
 
@@ -48,16 +48,16 @@ final class LeaseKeeper {
         this.self = self;
     }
 
-    /** Before anything else: goes on with the leases of the agent before this one. */
-    void goOnFrom(LeaseNotes kept) {
+    /** Continues with the leases of the previous agent. Call it before anything else. */
+    void continueFrom(LeaseNotes kept) {
         notes = kept;
         own.addAll(kept.read());
         leaseId = own.isEmpty() ? OptionalLong.empty() : OptionalLong.of(own.getFirst());
     }
 
     /**
-     * Whether an agent of this machine has had that lease. None at all, which is 0, is nobody's: a
-     * key without a lease was put by hand.
+     * Whether an agent of this machine has held that lease. Never true for 0: a key without a lease
+     * was written by hand.
      */
     boolean had(long lease) {
         return lease == 0 || own.contains(lease);
@@ -75,12 +75,12 @@ final class LeaseKeeper {
         notes.write(List.copyOf(own));
     }
 
-    /** How a renewal of the lead ended. */
+    /** How a renewal ended. */
     enum Renewal {
         RENEWED,
         /** The store said that the key isn't ours. */
         LOST,
-        /** No answer: the lead isn't proven beyond the old deadline. */
+        /** No answer, so the old deadline stays. */
         UNKNOWN
     }
 
@@ -88,7 +88,7 @@ final class LeaseKeeper {
         return new Situation.Lease(leaseId, sentNanos, leaderUntilNanos);
     }
 
-    /** Why the lead isn't proven at this instant; empty if it is. From any thread. */
+    /** Why leadership isn't proven at this instant; empty if it is. On any thread. */
     Optional<String> unproven(long nowNanos) {
         OptionalLong until = leaderUntilNanos;
         if (until.isEmpty()) {
@@ -121,8 +121,8 @@ final class LeaseKeeper {
     }
 
     /**
-     * Renews the lead: refreshes the lease, and moves the leader key to it if it hangs on another
-     * one, of an earlier life of this agent or of another {@code ttl}.
+     * Refreshes the lease. If the leader key is on another lease, from an earlier agent or another
+     * {@code ttl}, it is moved to this one.
      */
     Future<Renewal> renew(Leadership.Held held) {
         return refresh()

@@ -35,7 +35,7 @@ final class LogOutput {
     /** Their INFO is noise, and an outage of etcd is reported by our own adapter. */
     private static final String[] QUIET = {"io.grpc", "io.netty", "io.vertx", "io.etcd"};
 
-    // held, because java.util.logging forgets loggers that nobody references
+    // held, because java.util.logging drops unreferenced loggers
     private static final java.util.List<Logger> KEPT = new java.util.ArrayList<>();
 
     private LogOutput() {}
@@ -102,10 +102,7 @@ final class LogOutput {
         return text.toString();
     }
 
-    /**
-     * {@code 2026-11-21 05:00:00,123 INFO: decision taken (member=pg-1, rule=leader.holds-lock,
-     * …)}.
-     */
+    /** {@code 2026-11-21 05:00:00,123 INFO: no action (member=pg-1, rule=leader.holds-lock, …)}. */
     static final class Line extends Formatter {
         @Override
         public String format(LogRecord record) {
@@ -119,8 +116,8 @@ final class LogOutput {
         }
 
         /**
-         * Whatever a message quotes: no part of it looks like a record of its own, or reaches a
-         * terminal as a command. Further lines are indented.
+         * Keeps quoted text from looking like a log record or controlling a terminal. Further lines
+         * are indented.
          */
         private static String oneRecord(String text) {
             StringBuilder shown = new StringBuilder(text.length() + 16);

@@ -14,13 +14,12 @@ import java.util.SortedMap;
 import java.util.concurrent.atomic.AtomicLong;
 
 /**
- * Measures the loop: turns, the store, leases, changes of leader. Told on the loop's context, read
+ * Measures turns, etcd requests, leases and changes of leader. Written on the loop's context, read
  * on any thread.
  *
- * <p>A change of leader is measured by the member that wins it: {@code detected} from the last
- * sight of a leader to the first view without one; from there on {@code elected} until the leader
- * key is ours, {@code promoted} until the promotion is done, {@code writable} until the server was
- * seen to take writes under a proven lease.
+ * <p>The winner measures a change of leader. {@code detected} runs from the last view with a leader
+ * to the first without. From there, {@code elected} runs until it holds the key, {@code promoted}
+ * until the promotion ends, and {@code writable} until the server takes writes under a valid lease.
  */
 final class LoopMeter {
 
@@ -84,7 +83,7 @@ final class LoopMeter {
         record(timings.lag(), nanos);
     }
 
-    /** The store has told who leads. */
+    /** etcd has reported which member leads. */
     void saw(Leadership leadership) {
         switch (leadership) {
             case Leadership.Held held -> {
@@ -126,7 +125,7 @@ final class LoopMeter {
         }
     }
 
-    /** The server takes writes, and the lead is proven. */
+    /** The server takes writes under a valid lease. */
     void writable() {
         if (elected) {
             promoted();

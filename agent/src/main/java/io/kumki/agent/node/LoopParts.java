@@ -12,8 +12,8 @@ import java.util.function.Function;
  * What a loop is made of.
  *
  * @param scope the cluster's name
- * @param decide the rules; {@code Rules::decide} but in tests of the tests
- * @param onExit told once, on the loop's context, when this process should end
+ * @param decide the rules
+ * @param onExit called once, on the loop's context, when this process should end
  */
 public record LoopParts(
         String scope,

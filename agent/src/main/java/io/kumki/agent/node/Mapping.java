@@ -14,7 +14,7 @@ import java.util.List;
 import java.util.Locale;
 import java.util.Optional;
 
-/** From the configuration's records to those of the neighbours, which don't know it. */
+/** Converts the configuration's records to those of other modules. */
 final class Mapping {
 
     private Mapping() {}

@@ -23,8 +23,8 @@ import java.util.concurrent.atomic.AtomicBoolean;
 import javax.net.ssl.SSLException;
 
 /**
- * Whether somebody is at the address that the store has for our own name. Any HTTP answer tells so,
- * and so does anybody who talks TLS, though he may refuse our certificate: he is there.
+ * Checks whether another agent listens at the address that etcd has for this member's name. Any
+ * HTTP answer counts, and so does a TLS handshake that fails.
  */
 final class NameCheck {
 
@@ -38,7 +38,7 @@ final class NameCheck {
     private NameCheck() {}
 
     /**
-     * How somebody answers, such as {@code answers}; empty if nobody does. Never fails.
+     * Describes the answer, such as {@code answers}; empty if there is none. Never fails.
      *
      * @param apiUrl of the member key
      * @param limit {@link #LIMIT}
@@ -55,7 +55,8 @@ final class NameCheck {
                             .putHeader("User-Agent", Versions.USER_AGENT)
                             .setTimeout(limit.toMillis());
         } catch (VertxException | IllegalArgumentException nonsense) {
-            return Future.succeededFuture(Optional.empty()); // nobody can be at no address
+            return Future.succeededFuture(
+                    Optional.empty()); // no agent listens at an invalid address
         }
         // with TLS 1.3 a server that misses our certificate says so after the handshake, or closes
         AtomicBoolean spokeTls = new AtomicBoolean();
@@ -81,8 +82,8 @@ final class NameCheck {
     }
 
     /**
-     * Whether the address is one of this host, or container: a second one that was started with the
-     * first one's host name takes the name for its own. Blocks while the name is resolved.
+     * Whether the address belongs to this host or container. A copy with the same host name
+     * resolves it to itself. Blocks while the name is resolved.
      */
     static boolean own(String apiUrl) {
         try {
@@ -98,11 +99,11 @@ final class NameCheck {
             }
             return false;
         } catch (IllegalArgumentException | IOException e) {
-            return false; // an address that nobody can have isn't ours
+            return false; // an invalid address isn't local
         }
     }
 
-    /** A proxy that accepts and then finds nobody behind it says nothing in TLS. */
+    /** A proxy without a backend accepts the connection but never starts TLS. */
     private static boolean isTls(Throwable failure) {
         boolean tls = false;
         for (Throwable cause = failure; cause != null; cause = cause.getCause()) {

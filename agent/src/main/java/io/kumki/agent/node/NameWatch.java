@@ -11,24 +11,24 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Whether another agent goes by this member's name, as far as the keys show it. Who came later has
- * to go, so that a copy that is started doesn't end the original:
+ * Detects another agent with this member's name. The later one must stop, so that starting a copy
+ * doesn't end the original. The signs are:
  *
  * <ol>
- *   <li>The leader key is written under this name while this agent runs, and not by it.
- *   <li>The leader key names this member since before, on a foreign lease that doesn't end.
- *   <li>The member key that this agent found and replaced comes back again and again.
- *   <li>Another agent writes it, which is the later one and doesn't go.
+ *   <li>Another agent writes the leader key under this name.
+ *   <li>The leader key already named this member, and its unknown lease doesn't end.
+ *   <li>The member key that this agent replaced keeps coming back.
+ *   <li>A later agent keeps writing the member key.
  * </ol>
  *
  * <p>The member key never ends the agent that holds the leader key. A key that reappears once may
- * be the doing of an etcd that was restored from a backup.
+ * come from a restored etcd.
  */
 final class NameWatch {
 
     private static final Logger LOG = LoggerFactory.getLogger(NameWatch.class);
 
-    /** Each new leader of etcd begins all leases anew: one that ends may do so after two ttls. */
+    /** A new etcd leader restarts all leases, so an abandoned one may last for two ttls. */
     private static final int LEASE_LENGTHS = 2;
 
     private static final int RETURNS = 2;

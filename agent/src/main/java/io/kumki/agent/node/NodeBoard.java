@@ -93,9 +93,9 @@ final class NodeBoard {
     private static NodeSnapshot.Standstill standstill(Situation s, Duration time) {
         return new NodeSnapshot.Standstill(
                 time,
-                "nothing is received or replayed since "
+                "nothing has been received or replayed for "
                         + time.toSeconds()
-                        + " s: the own log ends at "
+                        + " s: the local WAL ends at "
                         + s.position()
                         + ", the leader's at "
                         + Standstill.leaderPosition(s));

@@ -14,6 +14,7 @@ import io.kumki.restapi.NodeEvent;
 import io.vertx.core.Future;
 import java.time.Duration;
 import java.time.Instant;
+import java.util.Locale;
 import java.util.Optional;
 import java.util.function.BiConsumer;
 import java.util.function.Function;
@@ -67,9 +68,8 @@ final class OperationRunner {
     }
 
     /**
-     * @param onProgress called on the loop's context when the running operation ended or got
-     *     further
-     * @param events told of each operation
+     * @param onProgress called on the loop's context when the operation has ended or advanced
+     * @param events receives each operation's start and end
      */
     OperationRunner(
             PostgresServer server,
@@ -161,7 +161,9 @@ final class OperationRunner {
             Function<Run, Future<OperationOutcome>> work) {
         Run run = new Run(operation, clock.nanos(), cancellation);
         current = run;
-        LOG.atInfo().addKeyValue("operation", operation.title()).log("operation begins");
+        LOG.atInfo()
+                .addKeyValue("operation", operation.title())
+                .log("{} started", operation.title());
         events.accept(clock.wall(), new NodeEvent.OperationBegan(operation.title()));
         run.work = work.apply(run);
         run.work
@@ -182,14 +184,30 @@ final class OperationRunner {
                                 ? org.slf4j.event.Level.WARN
                                 : org.slf4j.event.Level.INFO)
                 .addKeyValue("operation", run.operation.title())
-                .addKeyValue("outcome", outcome.text())
                 .addKeyValue("tookMs", took.toMillis())
-                .log("operation ended");
+                .log(sentence(run.operation, outcome, took));
         events.accept(
                 clock.wall(),
                 new NodeEvent.OperationEnded(run.operation.title(), outcome.text(), took));
         callbacks.after(run.operation, outcome);
         onProgress.run();
+    }
+
+    private static String sentence(Operation operation, OperationOutcome outcome, Duration took) {
+        String time = String.format(Locale.ROOT, "%.1f s", took.toMillis() / 1000.0);
+        return operation.title()
+                + switch (outcome) {
+                    case OperationOutcome.Done(String detail) ->
+                            " finished in " + time + (detail.isEmpty() ? "" : ": " + detail);
+                    case OperationOutcome.Assessed _ ->
+                            " finished in " + time + ": " + outcome.text();
+                    case OperationOutcome.Failed(String reason) ->
+                            " failed after " + time + ": " + reason;
+                    case OperationOutcome.Cancelled() -> " was cancelled after " + time;
+                    case OperationOutcome.Postponed(String reason) -> " was postponed: " + reason;
+                    case OperationOutcome.StillStarting() ->
+                            " is still waiting for the server after " + time;
+                };
     }
 
     private Future<OperationOutcome> execute(Run run) {
@@ -207,7 +225,7 @@ final class OperationRunner {
                                                     ? copy(clone, run.cancellation)
                                                     : Future.succeededFuture(ready)));
             case Operation.CloneRemote(var target) ->
-                    // its slot is the remote's own affair
+                    // the remote manages the slot itself
                     server.prepareClone(target.upstream(), Optional.empty(), ClonePurpose.CREATE)
                             .compose(ready ->
                                     ready.done()

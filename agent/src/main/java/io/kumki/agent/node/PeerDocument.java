@@ -23,13 +23,13 @@ final class PeerDocument {
         try {
             return read(new JsonObject(body));
         } catch (DecodeException noJson) {
-            return new PeerAnswer.Unreachable("its answer is no JSON object");
+            return new PeerAnswer.Unreachable("its answer isn't a JSON object");
         } catch (RuntimeException nonsense) {
-            return new PeerAnswer.Unreachable("a value in its answer makes no sense");
+            return new PeerAnswer.Unreachable("a value in its answer is invalid");
         }
     }
 
-    /** Of a leader that tells it; empty if it is nonsense. */
+    /** The lease that a leader reports; empty if it is missing or invalid. */
     static Optional<Lease> lease(String body) {
         try {
             JsonObject lease = new JsonObject(body).getJsonObject("lease");

@@ -15,11 +15,11 @@ import java.util.Base64;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The members' TLS towards each other, from the {@code ctl} section.
+ * TLS for calls between members, from the {@code ctl} section.
  *
- * <p>As the wire contract has it: without {@code ctl.certfile} no server is verified; with it the
- * certificate is shown and the server's chain verified, but not its host name, because members call
- * each other by whatever address stands in the store.
+ * <p>As in Patroni, no server is verified without {@code ctl.certfile}. With it, the certificate is
+ * presented and the server's chain is verified. The host name isn't, because members use whatever
+ * address is in etcd.
  */
 final class PeerTls {
 

@@ -30,8 +30,7 @@ public interface Peers {
     Future<Optional<Lease>> askLease(Member leader, Duration limit);
 
     /**
-     * Asks all at once whether they agree that {@code call}'s sender goes on as leader ({@code POST
-     * /failsafe}).
+     * Asks all members in parallel to confirm the sender as leader ({@code POST /failsafe}).
      *
      * @param members their REST addresses
      * @return never fails; has an entry for each member, after {@code limit} at the latest
@@ -42,8 +41,8 @@ public interface Peers {
     /** A member's reply. */
     sealed interface FailsafeReply {
         /**
-         * @param position of its log, if it told it
-         * @param promised for so long it won't run for leader; empty if it said nothing but yes
+         * @param position the end of its WAL, if reported
+         * @param promised how long it won't run for leader, if reported
          */
         record Agreed(Optional<Lsn> position, Optional<Duration> promised)
                 implements FailsafeReply {}

@@ -35,8 +35,8 @@ final class PrimaryWatch {
     private long nextNanos;
 
     /**
-     * @param ownLook observes the own server anew, so that {@code situation} tells of it as it is:
-     *     a turn may be long ago when this process was frozen, or an operation runs
+     * @param ownLook observes the local server again, because the last turn may be long ago after a
+     *     freeze or during an operation
      */
     PrimaryWatch(
             Peers peers,
@@ -54,7 +54,9 @@ final class PrimaryWatch {
         return census.names();
     }
 
-    /** After each turn: asks, if something speaks for a second primary and it is time. */
+    /**
+     * After each turn: asks the others if there are signs of a second primary and a check is due.
+     */
     void look() {
         Situation s = situation.get();
         List<Member> others = PrimaryCensus.toAsk(s);

@@ -9,18 +9,17 @@ import java.util.List;
 import java.util.OptionalLong;
 
 /**
- * Whether an idle follower's turn may look at the view of the turn before in place of reading etcd
- * again. Three members that do nothing would otherwise be most of etcd's load.
+ * Lets an idle follower reuse its last view instead of reading etcd. Idle members would otherwise
+ * cause most of etcd's load.
  *
  * <ol>
- *   <li>Only for one who follows another's lead: a leader, or who sees none, reads every turn.
- *   <li>Only until the watch tells of any key, anybody wakes the loop, or the turn does something.
- *   <li>Only for a third of the {@code ttl}, for a watch that is silently broken: as often as a
- *       follower refreshes its own lease.
+ *   <li>Only while another member leads.
+ *   <li>Only until a key changes, the loop is woken, or a turn acts.
+ *   <li>Only for a third of the {@code ttl}, in case the watch is silently broken.
  * </ol>
  *
- * Nothing is ever done on such a view: when the rules want more than to go on, the loop reads first
- * and lets them decide again. Loop's context only.
+ * <p>No action is based on a reused view: the loop reads first and decides again. Loop's context
+ * only.
  */
 final class QuietView {
 
@@ -51,7 +50,7 @@ final class QuietView {
         }
     }
 
-    /** Whether the turn that begins now may go on with the view it has. */
+    /** Whether this turn may reuse the last view. */
     boolean serves(Situation s) {
         Duration limit = s.settings().timing().ttl().dividedBy(3);
         return readNanos.isPresent()
@@ -62,7 +61,7 @@ final class QuietView {
                 && s.ongoing().isEmpty();
     }
 
-    /** Whether a decision only goes on as before. */
+    /** Whether a decision changes nothing. */
     static boolean isIdle(Decision decision) {
         return decision.actions().isEmpty()
                 && decision.questions().isEmpty()

@@ -52,8 +52,7 @@ final class RemoteCheckup {
                     primary ? new RemoteCheck.Impossible(why) : new RemoteCheck.Fine();
             case Prospect.Loses _ when primary && !canRewind ->
                     new RemoteCheck.Impossible(
-                            "the remote lacks the end of this cluster's log, and pg_rewind can't be used"
-                                    + " (postgresql.use_pg_rewind, and wal_log_hints or data checksums)");
+                            "the remote lacks the end of this cluster's WAL, and pg_rewind can't be used (postgresql.use_pg_rewind, and wal_log_hints or data checksums)");
             case Prospect.Loses loses when remote.overwriteFrom().equals(remote.address()) ->
                     new RemoteCheck.Fine();
             case Prospect.Loses(var from, long bytes) ->

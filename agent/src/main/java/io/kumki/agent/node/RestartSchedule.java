@@ -12,9 +12,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The restart that waits for its time, if one does: kept here and in the own member key, from which
- * a new agent takes it over. It is tried once; a server that was started anew since, and a time
- * that passed unnoticed, void it. Used on the loop's context.
+ * The scheduled restart, if there is one. A new agent takes it over from the member key. It is
+ * tried once, and dropped if the server was restarted meanwhile or its time was missed. Loop's
+ * context only.
  */
 final class RestartSchedule {
 
@@ -80,7 +80,7 @@ final class RestartSchedule {
             return drop("its time can't be read");
         }
         if (anotherServer(restart, postmasterStartTime)) {
-            return drop("the server was started anew since it was scheduled");
+            return drop("the server has been restarted since it was scheduled");
         }
         if (now.isBefore(at.get())) {
             return Optional.empty();

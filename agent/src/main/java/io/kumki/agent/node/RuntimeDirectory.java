@@ -15,10 +15,10 @@ final class RuntimeDirectory {
     private RuntimeDirectory() {}
 
     /**
-     * Ours alone: who could write there could hold off the guard and the lock.
+     * Private to this user, because write access could disable the guard and the lock.
      *
-     * @param base a directory on tmpfs that this user may write to, such as {@code /dev/shm}
-     * @throws IOException if it can't be made, or is somebody else's
+     * @param base a writable directory on tmpfs, such as {@code /dev/shm}
+     * @throws IOException if it can't be created, or belongs to another user
      */
     static Path of(Path base, Path dataDir) throws IOException {
         String user = System.getProperty("user.name");

@@ -32,9 +32,8 @@ import java.util.concurrent.TimeoutException;
 import java.util.stream.Stream;
 
 /**
- * Runs a node's parts for a moment against nothing: an etcd that isn't there, an empty data
- * directory, its own REST API. Whoever installs Kumki sees that the installation is whole; the run
- * also trains the class archive.
+ * Briefly runs a node's parts without etcd and with an empty data directory. That checks an
+ * installation and trains the class archive.
  */
 final class SelfTest {
 

@@ -11,8 +11,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * What systemd, or another service manager, is told about this agent, see sd_notify(3). Nothing if
- * it didn't ask. On the loop's context.
+ * Notifies systemd or another service manager, if one asked for it; see sd_notify(3). On the loop's
+ * context.
  */
 final class ServiceManager {
 
@@ -38,12 +38,14 @@ final class ServiceManager {
             Optional<NotifySocket> socket = NotifySocket.of(environment);
             return new ServiceManager(socket, watchdog(environment));
         } catch (IllegalArgumentException e) {
-            LOG.atWarn().addKeyValue("error", e.getMessage()).log("service manager");
+            LOG.atWarn()
+                    .addKeyValue("error", e.getMessage())
+                    .log("ignoring a setting of the service manager");
             return new ServiceManager(Optional.empty(), Optional.empty());
         }
     }
 
-    /** How often it wants a sign of life; empty if it doesn't, or not from this process. */
+    /** How often it expects a keep-alive from this process; empty if never. */
     private static Optional<Duration> watchdog(Map<String, String> environment) {
         String micros = environment.getOrDefault("WATCHDOG_USEC", "");
         String pid = environment.getOrDefault("WATCHDOG_PID", "");

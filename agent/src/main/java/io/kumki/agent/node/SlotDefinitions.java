@@ -14,9 +14,8 @@ import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Permanent and ignored slots of the dynamic configuration. A definition that can't be is skipped
- * and named; it never stands in the way of the others. Its slot isn't dropped either: whoever wrote
- * it meant to have one.
+ * Permanent and ignored slots of the dynamic configuration. An invalid definition is reported and
+ * skipped. Its slot is kept, because the operator meant to have one.
  */
 final class SlotDefinitions {
 
@@ -127,8 +126,8 @@ final class SlotDefinitions {
     }
 
     /**
-     * A condition that can't be is left out, so the element matches more: a slot too many is kept
-     * rather than one dropped that somebody meant to keep.
+     * An invalid condition is left out, so the element matches more slots. Keeping one too many is
+     * safer than dropping one.
      */
     private void ignored(String path, @Nullable Object element) {
         if (!(element instanceof Map<?, ?> fields)) {

@@ -198,7 +198,8 @@ final class StoreExchange {
                     switch (outcome) {
                         case WriteOutcome.Applied _ -> released();
                         case WriteOutcome.Rejected _, WriteOutcome.Unknown _ ->
-                                knowledge.leadInDoubt("the release of the lead isn't confirmed");
+                                knowledge.leadInDoubt(
+                                        "the release of the leader key isn't confirmed");
                     }
                     return null;
                 });

@@ -12,8 +12,8 @@ final class TurnPace {
     static final Duration BREATH = Duration.ofMillis(200);
 
     /**
-     * So many turns may follow each other at once; then one pause, so that a mistake can't burn the
-     * machine.
+     * After this many turns without a pause the loop slows down, so that a defect can't use up the
+     * CPU.
      */
     private static final int MAX_TURNS_AT_ONCE = 20;
 
@@ -81,8 +81,8 @@ final class TurnPace {
     }
 
     /**
-     * When the loop wants to turn, or did. Turns that follow each other sooner move no plan, and
-     * each of them shows that the loop lives.
+     * When the next turn is planned, or the last one began if that is later. Each early turn also
+     * shows that the loop is alive.
      */
     long planned() {
         return plannedNanos - begunNanos > 0 ? plannedNanos : begunNanos;

@@ -12,8 +12,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * A primary that was running before this agent, while the store can't be asked: nobody knows when
- * the lease of the agent before ends, so another member may lead already.
+ * Stops a primary that this agent finds running while etcd can't be reached. The previous agent's
+ * lease may have ended, so another member may already lead.
  */
 final class UnprovenPrimary {
 

@@ -54,7 +54,7 @@ final class VertxClock implements LoopClock {
 
         void next() {
             Duration left = Duration.ofNanos(until - nanos());
-            // Vert.x knows no timer below a millisecond, and rounding down would fire too early
+            // Vert.x has no timer below a millisecond, and rounding down would fire too early
             long millis = Math.max(1, left.plusNanos(999_999).toMillis());
             id =
                     vertx.setTimer(

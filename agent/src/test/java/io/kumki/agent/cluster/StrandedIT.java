@@ -78,7 +78,7 @@ class StrandedIT {
                         cluster::describe);
                 assertThat(blocked.status("/replica")).as("it stands still").isEqualTo(503);
                 assertThat(blocked.json("/patroni").path("standstill").path("reason").asText())
-                        .contains("nothing is received or replayed since");
+                        .contains("nothing has been received or replayed for");
                 assertThat(stalledSeconds(blocked)).isGreaterThan(30);
                 assertThat(stalledSeconds(gone)).isZero();
                 Await.until(

@@ -193,7 +193,7 @@ class LeaseGuardFilesIT {
         try {
             fill(ballast);
             told.armed(clock.nanos() + AWAY.toNanos(), Timing.DEFAULT);
-            assertThat(told.missing()).get().asString().contains("can't be told the deadline");
+            assertThat(told.missing()).get().asString().contains("its deadline can't be written");
         } finally {
             Files.deleteIfExists(ballast);
         }

@@ -34,7 +34,7 @@ class NameWatchTest {
                         ActionPerformerTest.answering(
                                 io.kumki.dcs.ClusterStore.class, new java.util.HashMap<>()),
                         ME);
-        lease.goOnFrom(
+        lease.continueFrom(
                 new LeaseNotes() {
                     @Override
                     public List<Long> read() {

@@ -30,7 +30,7 @@ final class DefectWatch implements AutoCloseable {
                     Watched watched = CURRENT.get();
                     if (watched != null
                             && entry.getLevel().equals(Level.SEVERE)
-                            && !asksForAPerson(Fields.text(entry), watched.mode)) {
+                            && !asksForAPerson(entry, watched.mode)) {
                         watched.world.violate(
                                 "a defect: "
                                         + Fields.text(entry)
@@ -48,8 +48,9 @@ final class DefectWatch implements AutoCloseable {
             };
 
     /** A full disk, a lost machine, or what an operator began, is no defect: loud all the same. */
-    private static boolean asksForAPerson(String message, Simulation.Mode mode) {
-        return message.contains("decision taken")
+    private static boolean asksForAPerson(LogRecord entry, Simulation.Mode mode) {
+        String message = Fields.text(entry);
+        return entry.getLoggerName().endsWith(".DecisionLog")
                 || mode == Simulation.Mode.NAMESAKE
                         && message.contains("two nodes have the same name")
                 || (mode == Simulation.Mode.PAUSED || mode == Simulation.Mode.UNFENCED)
