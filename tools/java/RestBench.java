@@ -10,7 +10,8 @@ import java.util.regex.Pattern;
 /** Measures idle memory and REST throughput of a distribution, and optionally of an earlier one before it. */
 public class RestBench {
 
-    private static final List<String> PATHS = List.of("/primary", "/replica", "/patroni", "/metrics");
+    /** A query string sends a request through the router. The others are answered below the HTTP layer. */
+    private static final List<String> PATHS = List.of("/primary", "/replica?lag=1GB", "/patroni", "/metrics");
 
     /** Longer than the interval at which the JVM returns freed memory. */
     private static final int IDLE_SECONDS = 15;
@@ -61,13 +62,13 @@ public class RestBench {
         LocalCluster.Node leader = cluster.leader().orElseThrow();
         LocalCluster.Node replica = cluster.nodes.stream().filter(node -> node != leader).findFirst().orElseThrow();
         for (String path : PATHS) {
-            LocalCluster.Node node = path.equals("/replica") ? replica : leader;
+            LocalCluster.Node node = path.startsWith("/replica") ? replica : leader;
             AgentUsage usage = new AgentUsage(node);
             wrk(node, path, 3);
             double cpu = usage.cpuSeconds();
             String output = wrk(node, path, 5);
             double microsEach = (usage.cpuSeconds() - cpu) * 1e6 / Long.parseLong(find("([0-9]+) requests in", output));
-            print("GET %-9s %6s requests/s, p99 %8s, %5.1f us CPU each, load %s%s",
+            print("GET %-16s %6s requests/s, p99 %8s, %5.1f us CPU each, load %s%s",
                     path, find("Requests/sec:\\s+([0-9]+)", output), find("99%\\s+([0-9]\\S+)", output), microsEach,
                     Files.readString(Path.of("/proc/loadavg")).split(" ")[0],
                     path.equals("/primary") ? "   goal >= 20000/s, p99 < 10 ms" : "");

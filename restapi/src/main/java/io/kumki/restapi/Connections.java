@@ -32,6 +32,9 @@ final class Connections {
      */
     static final int HANDSHAKES = 100;
 
+    /** A busy connection's idle time is reset only this often. */
+    private static final long NEGLIGIBLE_NANOS = 100_000_000;
+
     private enum Phase {
         SILENT,
         /** A handler is working for a client that may be anonymous. */
@@ -146,9 +149,19 @@ final class Connections {
         change(channel, Phase.WORKING, nowNanos);
     }
 
-    /** An answer was sent, so the connection counts as silent again. */
-    void answered(Channel channel, long nowNanos) {
-        change(channel, Phase.SILENT, nowNanos);
+    /**
+     * An answer was sent, so the connection counts as silent again.
+     *
+     * @return false if the connection is closed
+     */
+    boolean answered(Channel channel, long nowNanos) {
+        State before = open.get(channel);
+        if (before != null
+                && (before.phase() != Phase.SILENT
+                        || nowNanos - before.sinceNanos() >= NEGLIGIBLE_NANOS)) {
+            change(channel, Phase.SILENT, nowNanos);
+        }
+        return before != null;
     }
 
     private void change(Channel channel, Phase phase, long nowNanos) {

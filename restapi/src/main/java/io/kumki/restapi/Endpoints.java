@@ -10,6 +10,7 @@ import java.time.InstantSource;
 import java.util.Collections;
 import java.util.LinkedHashMap;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Set;
 import java.util.function.BiConsumer;
 
@@ -19,7 +20,7 @@ final class Endpoints {
     /** By method and first path segment, such as {@code GET config}. */
     private final Map<String, Endpoint> table = new LinkedHashMap<>();
 
-    private final StatusBody body;
+    private final StatusBody body = new StatusBody();
 
     Endpoints(
             Vertx vertx,
@@ -28,7 +29,7 @@ final class Endpoints {
             InstantSource clock,
             RestMeter meter,
             EventStreams streams) {
-        body = new StatusBody(meter);
+
         ReadHandler read = new ReadHandler(vertx, view, control, meter, body);
         table.put("GET liveness", Endpoint.open(read::liveness));
         table.put("GET readiness", Endpoint.open(read::readiness));
@@ -86,6 +87,10 @@ final class Endpoints {
     /** Methods and first path segments, such as {@code GET config}. */
     Set<String> routes() {
         return Collections.unmodifiableSet(table.keySet());
+    }
+
+    Endpoint get(String route) {
+        return Objects.requireNonNull(table.get(route), route);
     }
 
     void forEach(BiConsumer<String, Endpoint> action) {

@@ -35,6 +35,12 @@ final class HealthHandler {
                 .map(reached -> reached ? current(request) : answer(request, Probes.of(view), 503));
     }
 
+    /** Answers a {@code GET} of one of {@link Probes#CHECKS} without parameters. */
+    Answer get(String path, long nowNanos) {
+        Probes probes = new Probes(view.snapshot(), nowNanos, view.citus());
+        return Answer.json(probes.healthy(path, Query.NONE) ? 200 : 503, body.of(probes));
+    }
+
     private Answer current(HttpServerRequest request) {
         Probes probes = Probes.of(view);
         if (probes.citus().isPresent() && pathOf(request).equals("/citus")) {

@@ -128,7 +128,14 @@ final class Listener {
         Endpoints endpoints =
                 new Endpoints(vertx, view, ports.control(), ports.clock(), ports.meter(), streams);
         Routes routes = new Routes(vertx, ports, endpoints, connections, access(prepared));
-        server.connectionHandler(connection -> connections.opened(connection, view.nowNanos()));
+        server.connectionHandler(connection -> {
+            connections.opened(connection, view.nowNanos());
+            if (prepared.tls().isEmpty()) {
+                ListeningSocket.channel(connection)
+                        .pipeline()
+                        .addFirst(new FastProbes(routes, connections, view, ports.meter()));
+            }
+        });
         server.requestHandler(routes);
         server.invalidRequestHandler(routes::invalid);
         return server.listen()

@@ -1,5 +1,8 @@
 package io.kumki.restapi;
 
+import io.netty.buffer.ByteBuf;
+import io.netty.buffer.Unpooled;
+import io.netty.handler.codec.http.HttpResponseStatus;
 import io.vertx.core.Future;
 import io.vertx.core.MultiMap;
 import io.vertx.core.Vertx;
@@ -7,11 +10,13 @@ import io.vertx.core.buffer.Buffer;
 import io.vertx.core.http.HttpHeaders;
 import io.vertx.core.http.HttpServerRequest;
 import io.vertx.core.http.HttpServerResponse;
+import java.nio.charset.StandardCharsets;
 import java.time.InstantSource;
 import java.time.ZoneOffset;
 import java.time.format.DateTimeFormatter;
 import java.util.Locale;
 import java.util.Map;
+import org.jspecify.annotations.Nullable;
 
 /** Turns answers into bytes. Used on one event loop. */
 final class Responder {
@@ -38,6 +43,11 @@ final class Responder {
     private final InstantSource clock;
     private long dateSecond = -1;
     private CharSequence date = "";
+
+    /** The latest encoded answers. Clients poll only a few paths at a time. */
+    private final @Nullable Prepared[] prepared = new Prepared[4];
+
+    private int oldest;
 
     Responder(Vertx vertx, InstantSource clock) {
         this.vertx = vertx;
@@ -76,6 +86,58 @@ final class Responder {
                 yield endAndClose(request, html(page, response.getStatusMessage()));
             }
         };
+    }
+
+    /**
+     * Encodes an answer for {@link FastProbes}. The result is cached for up to a second, so the
+     * caller must duplicate it.
+     */
+    ByteBuf bytes(Answer.Document document, RestConfig config) {
+        CharSequence now = date();
+        for (Prepared one : prepared) {
+            if (one != null && one.is(document, config, now)) {
+                return one.bytes();
+            }
+        }
+        Prepared made = new Prepared(document, config, now, written(document, config));
+        Prepared before = prepared[oldest];
+        if (before != null) {
+            before.bytes().release();
+        }
+        prepared[oldest] = made;
+        oldest = (oldest + 1) % prepared.length;
+        return made.bytes();
+    }
+
+    private ByteBuf written(Answer.Document document, RestConfig config) {
+        MultiMap headers = HttpHeaders.headers();
+        headers(headers, document, config);
+        headers.set(HttpHeaders.CONTENT_LENGTH, Integer.toString(document.body().length()));
+        StringBuilder head = new StringBuilder(256);
+        head.append("HTTP/1.1 ").append(HttpResponseStatus.valueOf(document.status()));
+        headers.forEach(header ->
+                head.append("\r\n").append(header.getKey()).append(": ").append(header.getValue()));
+        head.append("\r\n\r\n");
+        byte[] first = head.toString().getBytes(StandardCharsets.ISO_8859_1);
+        // a direct buffer is written to the socket without a copy
+        return Unpooled.directBuffer(first.length + document.body().length())
+                .writeBytes(first)
+                .writeBytes(document.body().getBytes());
+    }
+
+    private record Prepared(
+            Answer.Document answer, RestConfig config, CharSequence date, ByteBuf bytes) {
+
+        /** Compares bodies by identity, because they are cached and {@code equals} is slow. */
+        @SuppressWarnings("ReferenceEquality")
+        boolean is(Answer.Document other, RestConfig otherConfig, CharSequence now) {
+            return answer.body() == other.body()
+                    && answer.status() == other.status()
+                    && answer.contentType().equals(other.contentType())
+                    && answer.headers().equals(other.headers())
+                    && config == otherConfig
+                    && date == now;
+        }
     }
 
     private Future<Void> endAndClose(HttpServerRequest request, Buffer body) {

@@ -55,7 +55,7 @@ final class RestMeter {
                         .register(meters);
         prepared =
                 Counter.builder("kumki.rest.prepared.answers")
-                        .description("Requests answered with a cached status document")
+                        .description("Probes answered below the HTTP layer")
                         .register(meters);
         lag = LoopTimings.eventLoopLag("rest", meters);
         Gauge.builder("kumki.rest.connections", () -> connections)
@@ -121,7 +121,7 @@ final class RestMeter {
         return (long) reopened.count();
     }
 
-    /** Counts an answer from the cached status document. */
+    /** Counts an answer of {@link FastProbes}. */
     void answeredFromCache() {
         prepared.increment();
     }

@@ -1,5 +1,6 @@
 package io.kumki.restapi;
 
+import io.netty.buffer.ByteBuf;
 import io.netty.channel.Channel;
 import io.vertx.core.Future;
 import io.vertx.core.Handler;
@@ -12,9 +13,11 @@ import io.vertx.ext.web.Route;
 import io.vertx.ext.web.Router;
 import io.vertx.ext.web.RoutingContext;
 import io.vertx.ext.web.handler.SimpleAuthenticationHandler;
+import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
+import java.util.function.LongFunction;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -32,6 +35,7 @@ final class Routes implements Handler<HttpServerRequest> {
 
     private final Router router;
     private final NodeView view;
+    private final Endpoints endpoints;
     private final Connections connections;
     private final HealthHandler health;
     private final RequestLimiter limiter;
@@ -46,6 +50,7 @@ final class Routes implements Handler<HttpServerRequest> {
             Access access) {
         this.router = Router.router(vertx);
         this.view = ports.view();
+        this.endpoints = endpoints;
         this.connections = connections;
         this.health =
                 new HealthHandler(
@@ -79,6 +84,26 @@ final class Routes implements Handler<HttpServerRequest> {
     /** Answers a request whose request line or headers can't be parsed. */
     void invalid(HttpServerRequest request) {
         send(request, Failures.ofHead(request));
+    }
+
+    /** The handler of a request that {@link FastProbes} recognized. It takes the monotonic time. */
+    LongFunction<Future<Answer>> answers(ProbeRequest request) {
+        if (KNOWN_CHECKS.contains(request.path())) {
+            return nowNanos -> Future.succeededFuture(health.get(request.path(), nowNanos));
+        }
+        Endpoint endpoint = endpoints.get("GET " + request.path().substring(1));
+        Endpoint.Call call = new Endpoint.Call(Query.NONE, Map.of(), request.accept(), "", "");
+        return _ -> endpoint.handler().apply(call);
+    }
+
+    /** See {@link Responder#bytes}. */
+    ByteBuf bytes(Answer.Document answer) {
+        return responder.bytes(answer, access.config());
+    }
+
+    /** Whether every request is logged, in which case none may bypass the router. */
+    boolean logsRequests() {
+        return LOG.isDebugEnabled();
     }
 
     private Route healthRoute() {

@@ -10,7 +10,6 @@ import org.jspecify.annotations.Nullable;
  */
 final class StatusBody {
 
-    private final RestMeter meter;
     private @Nullable Kept kept;
     private @Nullable WithLease withLease;
 
@@ -18,18 +17,12 @@ final class StatusBody {
 
     private record WithLease(Buffer document, long leftMillis, Buffer bytes) {}
 
-    StatusBody(RestMeter meter) {
-        this.meter = meter;
-    }
-
     /** The body of health checks. */
     Buffer of(Probes probes) {
         Kept now = kept;
         if (now == null || !now.moment().matches(probes)) {
             now = new Kept(probes.moment(), Json.write(StatusDocument.of(probes)));
             kept = now;
-        } else {
-            meter.answeredFromCache();
         }
         return now.bytes();
     }

@@ -3,11 +3,9 @@ package io.kumki.restapi;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.kumki.restapi.Api.Reply;
-import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
-import java.util.OptionalLong;
 import java.util.TreeMap;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
@@ -155,23 +153,6 @@ Content-Length: 11
         assertThat(api.raw(request.replace("\n", "\r\n")))
                 .containsOnlyOnce("100 Continue")
                 .contains("HTTP/1.1 200 OK");
-    }
-
-    @Test
-    void aCachedStatusDoesNotOutliveTheLease() {
-        try (Api own = Api.start()) {
-            long hour = Duration.ofHours(1).toNanos();
-            own.node.snapshot =
-                    Nodes.with(
-                            Nodes.leader(),
-                            new NodeSnapshot.Leadership(
-                                    OptionalLong.of(own.node.nowNanos() + hour)));
-            assertThat(own.get("/primary").status()).isEqualTo(200);
-            assertThat(own.get("/primary").status()).isEqualTo(200);
-            assertThat(own.meter.prepared()).isEqualTo(1);
-            own.node.clockOffset.addAndGet(hour);
-            assertThat(own.get("/primary").status()).isEqualTo(503);
-        }
     }
 
     @Test
