@@ -24,6 +24,9 @@ public final class Login {
 
     private static final String CONNECT_SECONDS = "5";
 
+    /** It includes TLS and SCRAM in a JVM that has just started, perhaps on a busy machine. */
+    private static final String LOGIN_SECONDS = "15";
+
     private final Properties properties = new Properties();
     private Optional<String> database;
 
@@ -39,7 +42,7 @@ public final class Login {
         properties.setProperty(
                 "ApplicationName", variable.apply("PGAPPNAME").orElse("Patroni ctl"));
         properties.setProperty("connectTimeout", CONNECT_SECONDS);
-        properties.setProperty("loginTimeout", CONNECT_SECONDS);
+        properties.setProperty("loginTimeout", LOGIN_SECONDS);
         properties.setProperty("tcpKeepAlive", "true");
         properties.setProperty("sslfactory", LibpqTls.class.getName());
         properties.setProperty(
