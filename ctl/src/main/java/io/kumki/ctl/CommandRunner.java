@@ -39,8 +39,8 @@ public final class CommandRunner {
     public int run(List<String> arguments) {
         CommandLine line = new CommandLine(new Kumkictl(surroundings));
         Map<String, Supplier<Object>> commands = Commands.all();
-        // reflection over all commands would be most of the start-up time: only the one that is
-        // named is looked at, unless the names are listed
+        // reflection over all commands would take most of the start-up time, so only
+        // the named one is loaded
         commands.entrySet().stream()
                 .filter(command -> arguments.contains(command.getKey()))
                 .forEach(command -> line.addSubcommand(command.getKey(), command.getValue().get()));

@@ -57,11 +57,11 @@ public final class Main {
         out.flush();
         err.flush();
         finished.set(true);
-        // not exit(): nothing of a client needs an orderly end, and it would wait for hooks
+        // exit() would wait for hooks, and a client has nothing to clean up
         Runtime.getRuntime().halt(exitCode);
     }
 
-    /** Ctrl-C is an answer too: {@code Aborted!}, exit code 1 instead of a signal's. */
+    /** Ctrl-C gives {@code Aborted!}, exit code 1 instead of a signal's. */
     private static AtomicBoolean abortOnSignal(PrintStream err) {
         AtomicBoolean finished = new AtomicBoolean();
         Runtime.getRuntime()
@@ -78,7 +78,7 @@ public final class Main {
         return finished;
     }
 
-    @SuppressWarnings("SystemConsoleNull") // the JDK's and NullAway's ideas of it differ
+    @SuppressWarnings("SystemConsoleNull") // it is null without a terminal
     private static boolean onTerminal() {
         java.io.Console terminal = System.console();
         return terminal != null && terminal.isTerminal();

@@ -157,7 +157,7 @@ final class CitusCommand extends CtlCommand {
         @Option(names = "--shard-transfer-mode", paramLabel = "MODE", description = TRANSFER_MODE)
         private ShardMoves.TransferMode mode = ShardMoves.TransferMode.auto;
 
-        @Option(names = "--force", description = "don't ask")
+        @Option(names = "--force", description = "don't ask for confirmation")
         private boolean force;
 
         @Override
@@ -171,7 +171,7 @@ final class CitusCommand extends CtlCommand {
             description = "Remove a drained and stopped group from pg_dist_node and etcd.")
     static final class Remove extends GroupCommand {
 
-        @Option(names = "--force", description = "don't ask")
+        @Option(names = "--force", description = "don't ask for confirmation")
         private boolean force;
 
         @Override

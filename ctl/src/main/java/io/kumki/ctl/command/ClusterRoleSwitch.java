@@ -30,10 +30,13 @@ abstract class ClusterRoleSwitch extends CtlCommand {
     private static final String RUNNING = "running";
     private static final String OVERWRITE = "overwrite_from";
 
-    @Parameters(arity = "0..1", paramLabel = "CLUSTER_NAME")
+    @Parameters(
+            arity = "0..1",
+            paramLabel = "CLUSTER_NAME",
+            description = "default: the configured cluster")
     private @Nullable String name;
 
-    @Option(names = "--force", description = "don't ask")
+    @Option(names = "--force", description = "don't ask for confirmation")
     private boolean force;
 
     /** {@code demote} or {@code promote}. */
@@ -88,7 +91,7 @@ abstract class ClusterRoleSwitch extends CtlCommand {
         }
     }
 
-    /** Who takes the change of the setting if nobody leads; empty if it needs a leader. */
+    /** The member that receives the change if there is no leader; empty if one is required. */
     Optional<Member> withoutLeader(ClusterView view) {
         return Optional.empty();
     }

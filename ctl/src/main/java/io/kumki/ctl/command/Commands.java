@@ -9,7 +9,7 @@ public final class Commands {
 
     private Commands() {}
 
-    /** In the order of the help text; each is made only if it is wanted. */
+    /** In the order of the help text; each is created on demand. */
     public static Map<String, Supplier<Object>> all() {
         Map<String, Supplier<Object>> commands = new LinkedHashMap<>();
         commands.put("list", ListCommand::new);

@@ -33,7 +33,7 @@ abstract class CtlCommand implements Callable<Integer> {
 
     @Spec private CommandSpec spec;
 
-    @Option(names = "--help", usageHelp = true, description = "show this text")
+    @Option(names = "--help", usageHelp = true, description = "show this help")
     @SuppressWarnings("UnusedVariable") // picocli acts on it
     private boolean help;
 

@@ -9,22 +9,25 @@ import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 
 /** Makes a cluster a standby cluster. */
-@Command(name = "demote-cluster", description = "Let the cluster follow another one.")
+@Command(name = "demote-cluster", description = "Turn the cluster into a standby cluster.")
 final class DemoteClusterCommand extends ClusterRoleSwitch {
 
-    @Option(names = "--host", paramLabel = "HOST", description = "address of the remote")
+    @Option(names = "--host", paramLabel = "HOST", description = "host of the remote primary")
     private @Nullable String host;
 
-    @Option(names = "--port", paramLabel = "PORT", description = "port of the remote")
+    @Option(names = "--port", paramLabel = "PORT", description = "port of the remote primary")
     private @Nullable Integer port;
 
     @Option(
             names = "--restore-command",
             paramLabel = "COMMAND",
-            description = "fetches log segments from the remote's archive")
+            description = "fetches WAL segments from the remote's archive")
     private @Nullable String restoreCommand;
 
-    @Option(names = "--primary-slot-name", paramLabel = "SLOT", description = "slot on the remote")
+    @Option(
+            names = "--primary-slot-name",
+            paramLabel = "SLOT",
+            description = "replication slot on the remote primary")
     private @Nullable String primarySlotName;
 
     @Override

@@ -8,11 +8,14 @@ import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Parameters;
 
-/** Prints where a member's server is reached. */
+/** Prints the address of a member's server. */
 @Command(name = "dsn", description = "Print a connection string for a member.")
 final class DsnCommand extends ClusterCommand {
 
-    @Parameters(arity = "0..1", paramLabel = "CLUSTER_NAME")
+    @Parameters(
+            arity = "0..1",
+            paramLabel = "CLUSTER_NAME",
+            description = "default: the configured cluster")
     private @Nullable String name;
 
     @Mixin private final MemberChoice choice = new MemberChoice();

@@ -34,7 +34,10 @@ import picocli.CommandLine.Parameters;
 @Command(name = "edit-config", description = "Change the dynamic configuration.")
 final class EditConfigCommand extends ClusterCommand {
 
-    @Parameters(arity = "0..1", paramLabel = "CLUSTER_NAME")
+    @Parameters(
+            arity = "0..1",
+            paramLabel = "CLUSTER_NAME",
+            description = "default: the configured cluster")
     private @Nullable String name;
 
     @Option(
@@ -46,13 +49,16 @@ final class EditConfigCommand extends ClusterCommand {
     @Option(
             names = {"-p", "--pg"},
             paramLabel = "PARAM=VALUE",
-            description = "set a parameter of PostgreSQL")
+            description = "set a PostgreSQL parameter")
     private List<String> parameters = List.of();
 
     @Option(names = "--apply", paramLabel = "FILE", description = "merge a YAML file (-: stdin)")
     private @Nullable String apply;
 
-    @Option(names = "--replace", paramLabel = "FILE", description = "replace all by a YAML file")
+    @Option(
+            names = "--replace",
+            paramLabel = "FILE",
+            description = "replace everything with a YAML file (-: stdin)")
     private @Nullable String replace;
 
     @Option(
@@ -60,7 +66,7 @@ final class EditConfigCommand extends ClusterCommand {
             description = "don't show what changes")
     private boolean quiet;
 
-    @Option(names = "--force", description = "don't ask")
+    @Option(names = "--force", description = "don't ask for confirmation")
     private boolean force;
 
     @Override
@@ -99,8 +105,7 @@ final class EditConfigCommand extends ClusterCommand {
                             UnifiedDiff.lines(
                                     YamlText.block(config.values()), YamlText.block(changed)));
         }
-        // Before the question, so that it can be answered no; written all the same where somebody
-        // insists, as upstream does.
+        // Warn before asking. Like patronictl, still write the values if the operator confirms.
         SettingsCheck.findings(changed)
                 .forEach(finding -> console().printError("Warning: " + finding));
         List<String> unknownBefore = DynamicKeys.unknown(config.values());
@@ -145,7 +150,9 @@ final class EditConfigCommand extends ClusterCommand {
                 .flatMap(ClusterSettings.StandbyCluster::address);
     }
 
-    /** It compares its data with the remote's first. Without a leader no primary would stop. */
+    /**
+     * The leader compares its data with the remote's first. Without a leader no primary would stop.
+     */
     private void writeThroughLeader(
             ClusterAccess cluster, Map<String, @Nullable Object> values, long revision) {
         ClusterView now = cluster.read();
@@ -181,7 +188,7 @@ final class EditConfigCommand extends ClusterCommand {
         print("Configuration changed");
     }
 
-    /** Members of other software would take such a section for none, and promote the site. */
+    /** Patroni would ignore such a section and promote the site. */
     private static void refuseMistakenRemote(
             Map<String, ? extends @Nullable Object> before,
             Map<String, ? extends @Nullable Object> after) {

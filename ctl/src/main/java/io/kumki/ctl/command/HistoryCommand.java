@@ -26,7 +26,10 @@ final class HistoryCommand extends ClusterCommand {
                     Column.left("Timestamp"),
                     Column.left("New Leader"));
 
-    @Parameters(arity = "0..1", paramLabel = "CLUSTER_NAME")
+    @Parameters(
+            arity = "0..1",
+            paramLabel = "CLUSTER_NAME",
+            description = "default: the configured cluster")
     private @Nullable String name;
 
     @Option(

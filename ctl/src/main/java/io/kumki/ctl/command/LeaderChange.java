@@ -29,7 +29,7 @@ import picocli.CommandLine.Parameters;
 
 /**
  * What {@code switchover} and {@code failover} share: ask for what is missing, confirm, send the
- * request to a member, and if it gives no answer write the request into the store.
+ * request to a member, and if it gives no answer write the request to etcd.
  */
 abstract class LeaderChange extends ClusterCommand {
 
@@ -40,13 +40,16 @@ abstract class LeaderChange extends ClusterCommand {
 
     private static final String UNSUPPORTED = "Server does not support this operation";
 
-    @Parameters(arity = "0..1", paramLabel = "CLUSTER_NAME")
+    @Parameters(
+            arity = "0..1",
+            paramLabel = "CLUSTER_NAME",
+            description = "default: the configured cluster")
     private @Nullable String name;
 
-    @Option(names = "--candidate", paramLabel = "NAME", description = "who takes over")
+    @Option(names = "--candidate", paramLabel = "NAME", description = "the member that takes over")
     private @Nullable String candidate;
 
-    @Option(names = "--force", description = "don't ask")
+    @Option(names = "--force", description = "don't ask for confirmation")
     boolean force;
 
     /** The request as far as it is known. */
@@ -71,7 +74,7 @@ abstract class LeaderChange extends ClusterCommand {
     /** {@code switchover} or {@code failover}. */
     abstract String action();
 
-    /** Who is to step down, as given or asked for; empty for a failover. */
+    /** The member that steps down, as given or asked for; empty for a failover. */
     abstract Optional<MemberName> leader(ClusterView view, String clusterName);
 
     /** When, as given or asked for; empty for now. */
@@ -80,7 +83,7 @@ abstract class LeaderChange extends ClusterCommand {
     /** The question before anything happens, and the error if the answer is no. */
     abstract void confirm(ClusterView view, String clusterName, Wish wish);
 
-    /** What a failover asks besides. */
+    /** Further checks and questions about the candidate. */
     abstract void checkCandidate(ClusterView view, Optional<MemberName> chosen);
 
     @Override

@@ -24,10 +24,13 @@ abstract class PauseSwitch extends ClusterCommand {
 
     private static final Logger LOG = LoggerFactory.getLogger(PauseSwitch.class);
 
-    @Parameters(arity = "0..1", paramLabel = "CLUSTER_NAME")
+    @Parameters(
+            arity = "0..1",
+            paramLabel = "CLUSTER_NAME",
+            description = "default: the configured cluster")
     private @Nullable String name;
 
-    @Option(names = "--wait", description = "wait until all members know")
+    @Option(names = "--wait", description = "wait until all members have applied it")
     private boolean wait;
 
     /** Whether the cluster is to be paused. */
@@ -48,7 +51,7 @@ abstract class PauseSwitch extends ClusterCommand {
                                 .formatted(verb(), answer.status(), answer.body()));
                 return DONE;
             }
-            if (wait && !allKnow(cluster, view)) {
+            if (wait && !allConfirm(cluster, view)) {
                 return FAILED;
             }
             print("Success: cluster management is " + (pausing() ? "paused" : "resumed"));
@@ -77,11 +80,11 @@ abstract class PauseSwitch extends ClusterCommand {
     }
 
     /**
-     * Waits for a turn of every member's loop. Upstream calls it a success when no member wrote its
-     * key meanwhile and ends with 0 in either case; who waits before touching a server needs to
-     * know for certain, so here only a key that says so counts, and the exit code tells.
+     * Waits for one loop iteration of every member. patronictl also reports success if no member
+     * wrote its key. An operator who is about to touch a server needs certainty, so here every key
+     * must confirm the change.
      */
-    private boolean allKnow(ClusterAccess cluster, ClusterView before) {
+    private boolean allConfirm(ClusterAccess cluster, ClusterView before) {
         print("'%s' request sent, waiting until it is recognized by all nodes".formatted(verb()));
         long loopWait = settings(before).timing().loopWait().toSeconds();
         List<String> unaware = List.of();
@@ -99,8 +102,8 @@ abstract class PauseSwitch extends ClusterCommand {
     }
 
     /**
-     * The members whose keys have the old state. One whose key has gone is none any more: it reads
-     * the configuration before it does anything, should it return.
+     * The members whose keys have the old state. A member whose key is gone doesn't count, because
+     * it reads the configuration first when it returns.
      */
     private List<String> unaware(ClusterView before, Map<MemberName, Member> now) {
         return before.members().keySet().stream()

@@ -8,7 +8,9 @@ import java.util.SortedMap;
 import picocli.CommandLine.Command;
 
 /** Makes a standby cluster a cluster that takes writes. */
-@Command(name = "promote-cluster", description = "Let a standby cluster take writes.")
+@Command(
+        name = "promote-cluster",
+        description = "Promote a standby cluster, so that it takes writes.")
 final class PromoteClusterCommand extends ClusterRoleSwitch {
 
     @Override

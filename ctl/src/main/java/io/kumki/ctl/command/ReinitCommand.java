@@ -21,13 +21,13 @@ import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
-/** Makes standbys throw their data away and copy it anew. */
-@Command(name = "reinit", description = "Make standbys copy their data anew.")
+/** Replaces the data of standbys with a new base backup. */
+@Command(name = "reinit", description = "Rebuild standbys from a new base backup.")
 final class ReinitCommand extends ClusterCommand {
 
     private static final Logger LOG = LoggerFactory.getLogger(ReinitCommand.class);
 
-    private static final Duration BETWEEN_LOOKS = Duration.ofSeconds(2);
+    private static final Duration POLL_INTERVAL = Duration.ofSeconds(2);
     private static final String AT_WORK = "creating replica";
     private static final String OTHER_OPERATION = " already in progress";
 
@@ -38,7 +38,7 @@ final class ReinitCommand extends ClusterCommand {
             description = "the cluster (default: the configured one) and its standbys to rebuild")
     private List<String> words = List.of();
 
-    @Option(names = "--force", description = "don't ask; end another operation that runs there")
+    @Option(names = "--force", description = "don't ask; cancel any running operation")
     private boolean force;
 
     @Option(names = "--from-leader", description = "copy from the leader only")
@@ -82,7 +82,8 @@ final class ReinitCommand extends ClusterCommand {
     }
 
     /**
-     * Never all of them by default: whoever names nobody is asked, and with force nothing is done.
+     * Without names it asks for one, and with {@code --force} it does nothing. It never chooses
+     * all.
      */
     private List<Member> choose(ClusterAccess cluster, Groups groups, List<String> members) {
         List<Member> standbys =
@@ -143,7 +144,7 @@ final class ReinitCommand extends ClusterCommand {
                 print("Waiting for reinitialize to complete on: " + Selection.list(waiting));
                 announced = waiting.size();
             }
-            session().sleep(BETWEEN_LOOKS);
+            session().sleep(POLL_INTERVAL);
             List<Report> reports = Report.of(session(), waiting);
             progress.update(
                     reports.stream()

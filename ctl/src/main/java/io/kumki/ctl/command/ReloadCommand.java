@@ -30,7 +30,7 @@ final class ReloadCommand extends ClusterCommand {
             description = "${COMPLETION-CANDIDATES}")
     private RoleFilter role = RoleFilter.any;
 
-    @Option(names = "--force", description = "don't ask")
+    @Option(names = "--force", description = "don't ask for confirmation")
     private boolean force;
 
     @Override

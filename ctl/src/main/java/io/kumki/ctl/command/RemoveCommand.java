@@ -16,10 +16,10 @@ import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
 /** Deletes all keys of a cluster; always asks. */
-@Command(name = "remove", description = "Remove a cluster from the store.")
+@Command(name = "remove", description = "Delete a cluster's keys from etcd.")
 final class RemoveCommand extends ClusterCommand {
 
-    @Parameters(paramLabel = "CLUSTER_NAME")
+    @Parameters(paramLabel = "CLUSTER_NAME", description = "always required")
     private String name = "";
 
     @Option(
@@ -44,7 +44,7 @@ final class RemoveCommand extends ClusterCommand {
             confirm(view);
             WriteOutcome outcome = cluster.write(cluster.store().deleteCluster());
             if (outcome instanceof WriteOutcome.Rejected(String reason)) {
-                throw new CtlException("the store refused to delete the cluster: " + reason);
+                throw new CtlException("etcd refused to delete the cluster: " + reason);
             }
             return DONE;
         }

@@ -38,7 +38,7 @@ final class RestartCommand extends ClusterCommand {
             description = "${COMPLETION-CANDIDATES}")
     private RoleFilter role = RoleFilter.any;
 
-    @Option(names = "--any", description = "only one of the members, by chance")
+    @Option(names = "--any", description = "only one member, chosen at random")
     private boolean any;
 
     @Option(names = "--scheduled", paramLabel = "TIME", description = "when, or \"now\"")
@@ -60,7 +60,7 @@ final class RestartCommand extends ClusterCommand {
                     "how long the start may take before a leader gives up, such as 60 or 5min")
     private @Nullable String timeout;
 
-    @Option(names = "--force", description = "don't ask")
+    @Option(names = "--force", description = "don't ask for confirmation")
     private boolean force;
 
     @Override
@@ -115,8 +115,7 @@ final class RestartCommand extends ClusterCommand {
         if (pending) {
             question =
                     question
-                            + " Which of them have a pending restart is looked at then;"
-                            + " is that fine?";
+                            + " Only those with a pending restart at that time are restarted. Is that OK?";
         }
         if (!console().confirm(question)) {
             throw new CtlException("Aborted scheduled restart");

@@ -2,8 +2,8 @@ package io.kumki.ctl.command;
 
 import picocli.CommandLine.Command;
 
-/** Ends a pause. */
-@Command(name = "resume", description = "End a pause: the agents take over again.")
+/** Ends maintenance mode. */
+@Command(name = "resume", description = "Leave maintenance mode.")
 final class ResumeCommand extends PauseSwitch {
 
     @Override

@@ -17,8 +17,8 @@ import picocli.CommandLine.Command;
 import picocli.CommandLine.Parameters;
 
 /**
- * Prints the dynamic configuration; and on standard error, so that the output stays YAML, what
- * members couldn't take of it as it is.
+ * Prints the dynamic configuration. Values that members rejected go to standard error, so that the
+ * output stays YAML.
  */
 @Command(name = "show-config", description = "Show the dynamic configuration.")
 final class ShowConfigCommand extends ClusterCommand {
@@ -26,7 +26,10 @@ final class ShowConfigCommand extends ClusterCommand {
     /** The configuration is what was asked for: a member that hangs must not hold it up. */
     private static final Duration PATIENCE = Duration.ofSeconds(3);
 
-    @Parameters(arity = "0..1", paramLabel = "CLUSTER_NAME")
+    @Parameters(
+            arity = "0..1",
+            paramLabel = "CLUSTER_NAME",
+            description = "default: the configured cluster")
     private @Nullable String name;
 
     @Override
@@ -57,7 +60,7 @@ final class ShowConfigCommand extends ClusterCommand {
                             .printError(
                                     "Note: "
                                             + member.name()
-                                            + " can't be asked whether it takes all of it: "
+                                            + " can't be asked whether it accepts all values: "
                                             + e.getMessage());
                 }
             }

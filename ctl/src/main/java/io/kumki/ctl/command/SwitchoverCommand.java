@@ -17,7 +17,7 @@ final class SwitchoverCommand extends LeaderChange {
     @Option(
             names = {"--leader", "--primary"},
             paramLabel = "NAME",
-            description = "the present leader")
+            description = "the current leader")
     private @Nullable String leader;
 
     @Option(names = "--scheduled", paramLabel = "TIME", description = "when, or \"now\"")

@@ -6,8 +6,8 @@ import io.kumki.ctl.session.ClusterAccess;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 
-/** Prints the members of clusters as a tree: who streams from whom. */
-@Command(name = "topology", description = "Print the members as a tree of who streams from whom.")
+/** Prints the members of clusters as a replication tree. */
+@Command(name = "topology", description = "Show the members as a replication tree.")
 final class TopologyCommand extends ClusterCommand {
 
     @Mixin private final WatchedClusters clusters = new WatchedClusters();

@@ -7,7 +7,7 @@ import org.slf4j.LoggerFactory;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Parameters;
 
-/** Names of clusters, shown once or again and again until Ctrl-C. */
+/** Names of clusters, shown once or repeatedly until Ctrl-C. */
 final class WatchedClusters {
 
     private static final Logger LOG = LoggerFactory.getLogger(WatchedClusters.class);
@@ -15,7 +15,7 @@ final class WatchedClusters {
     @Parameters(
             arity = "0..*",
             paramLabel = "CLUSTER_NAMES",
-            description = "default: the scope of the configuration")
+            description = "default: the configured cluster")
     private List<String> given = List.of();
 
     @Mixin private final Repeat repeat = new Repeat();

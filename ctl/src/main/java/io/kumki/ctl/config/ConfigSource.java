@@ -19,7 +19,7 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Reads the configuration: a YAML file, or all {@code *.yml} and {@code *.yaml} files of a
- * directory in the order of their names, with environment variables over it. Without a file {@code
+ * directory in the order of their names, overridden by environment variables. Without a file {@code
  * PATRONI_CONFIGURATION} is the whole configuration if it is set.
  */
 public final class ConfigSource {
@@ -29,7 +29,7 @@ public final class ConfigSource {
     private ConfigSource() {}
 
     /**
-     * @param variables the whole environment; of ours see {@link OwnVariables}
+     * @param variables the whole environment; see {@link OwnVariables}
      * @param named the path the operator named; it must exist. Null: the default path, which may be
      *     missing
      * @throws CtlException naming the file, if it can't be read

@@ -59,10 +59,10 @@ public record CtlConfig(
     }
 
     /**
-     * Reads the loaded configuration; only what the client needs is looked at.
+     * Reads the loaded configuration; only what the client needs is checked.
      *
      * @param insecure asked for on the command line
-     * @throws CtlException if a user name stands without its password, or the reverse
+     * @throws CtlException if a user name has no password, or the reverse
      */
     public static CtlConfig of(Map<String, @Nullable Object> root, boolean insecure) {
         Map<?, ?> ctl = section(root, "ctl");

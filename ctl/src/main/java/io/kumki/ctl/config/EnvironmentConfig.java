@@ -121,7 +121,7 @@ final class EnvironmentConfig {
             String name,
             Optional<?> value) {
         if (value.isEmpty()) {
-            LOG.warn("PATRONI_{} is ignored: its value does not have the form it needs", name);
+            LOG.warn("PATRONI_{} is ignored: its value has the wrong format", name);
             return config;
         }
         return ConfigTree.set(config, String.join(".", path), value.get());

@@ -11,7 +11,7 @@ import java.util.regex.Pattern;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
-/** Which store the configuration means: only etcd's v3 API is spoken. */
+/** Which store the configuration means: only etcd's v3 API is supported. */
 public final class StoreChoice {
 
     private static final List<String> STORES =

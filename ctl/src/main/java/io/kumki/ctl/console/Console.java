@@ -9,7 +9,7 @@ import java.nio.charset.StandardCharsets;
 import java.util.Locale;
 
 /**
- * Standard input, output and error of a command, with the prompts scripts know how to answer.
+ * Standard input, output and error of a command, with patronictl's prompts.
  *
  * <p>Prompts go to standard output without a line feed and work alike with a terminal and with
  * piped answers; the end of the input at a prompt is an {@link AbortedException}.
@@ -23,7 +23,7 @@ public final class Console {
     private boolean statusShown;
 
     /**
-     * @param terminal whether a person looks at the output and may be offered colours and a pager
+     * @param terminal whether the output goes to a terminal, which allows colours and a pager
      */
     public Console(BufferedReader in, PrintStream out, PrintStream err, boolean terminal) {
         this.in = in;

@@ -120,10 +120,7 @@ public record Decisions(Session session, OutputFormat format, int number, boolea
                 Math.max(0, oldestFirst.size() - Math.max(number, 0)), oldestFirst.size());
     }
 
-    /**
-     * For people: without the noise of waiting, except where a member waits now. Other formats hold
-     * everything.
-     */
+    /** Leaves out decisions that only wait, except the current one. */
     private static List<Entry> worthReading(List<Entry> oldestFirst) {
         List<Entry> kept = new ArrayList<>();
         int newest = oldestFirst.size() - 1;

@@ -16,7 +16,8 @@ record MemberLag(String receiveLsn, Object receiveLag, String replayLsn, Object 
     private static final double MIB = 1024 * 1024;
 
     /**
-     * @param state as shown; it tells which position an agent means that publishes only one
+     * @param state as shown; if an agent publishes only one position, the state decides which one
+     *     it is
      */
     static MemberLag of(Member member, String state, ClusterStatus status) {
         Optional<Lsn> received = member.wal().received();

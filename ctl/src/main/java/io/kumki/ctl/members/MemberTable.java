@@ -264,7 +264,7 @@ public final class MemberTable {
         return lines;
     }
 
-    /** The key holds the time as somebody entered it; unreadable ones are shown as they are. */
+    /** The key holds the time as it was entered; unreadable ones are shown as they are. */
     private static String uniform(String time) {
         return Timestamps.parse(time, Clock.system(ZoneId.systemDefault()))
                 .map(Timestamps::iso)

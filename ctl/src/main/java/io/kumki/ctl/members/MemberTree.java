@@ -10,10 +10,10 @@ import java.util.SortedMap;
 import java.util.TreeMap;
 
 /**
- * Who streams from whom: the leader, under it its standbys, and so on.
+ * The replication tree: the leader, under it its standbys, and so on.
  *
- * <p>A standby stands under the member that its tag {@code replicatefrom} names if that is another
- * standby, else under the leader. Members in a loop hang on nobody and are not shown.
+ * <p>A standby appears under the member that its tag {@code replicatefrom} names if that is another
+ * standby, else under the leader. Members in a loop have no root and are not shown.
  */
 final class MemberTree {
 

@@ -1,4 +1,4 @@
-/** What a cluster looks like to an operator: roles, lags, the member table, who is meant. */
+/** What a cluster looks like to an operator: roles, lags, the member table, and readiness. */
 @NullMarked
 package io.kumki.ctl.members;
 

@@ -8,7 +8,7 @@ package io.kumki.ctl.output;
  */
 public record Column(String key, String header, Alignment alignment) {
 
-    /** Which side of the column its cells stand on. */
+    /** How cells are aligned. */
     public enum Alignment {
         LEFT,
         RIGHT

@@ -26,7 +26,7 @@ public final class Timestamps {
     private static final DateTimeFormatter ISO_MICROS =
             formatter("yyyy-MM-dd'T'HH:mm:ss.SSSSSSxxx");
 
-    /** ISO 8601 in its usual forms; the date may be missing, the zone may stand after a blank. */
+    /** ISO 8601 in its usual forms; the date may be missing, the zone may follow a blank. */
     private static final Pattern TIME =
             Pattern.compile(
                     "(?:(?<date>\\d{4}-\\d{2}-\\d{2})(?:[T ]|$))?"
@@ -70,7 +70,7 @@ public final class Timestamps {
         return time.format(time.getNano() == 0 ? ISO : ISO_MICROS);
     }
 
-    /** Reads a time; without zone it is one of the clock's zone, without date one of today. */
+    /** Reads a time; the default zone is the clock's, and the default date is today. */
     public static Optional<OffsetDateTime> parse(String text, Clock clock) {
         Matcher matcher = TIME.matcher(text.strip());
         if (!matcher.matches()

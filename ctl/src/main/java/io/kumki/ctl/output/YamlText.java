@@ -40,7 +40,7 @@ public final class YamlText {
      * a date stays text as it was written.
      *
      * @param what names the document in an error
-     * @throws CtlException if it is no YAML
+     * @throws CtlException if it isn't YAML
      */
     public static @Nullable Object parse(String text, String what) {
         try {

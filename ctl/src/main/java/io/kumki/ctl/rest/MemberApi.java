@@ -32,13 +32,13 @@ import org.jspecify.annotations.Nullable;
 /** Requests to members' REST APIs; credentials are sent without being asked for. */
 public final class MemberApi {
 
-    /** For what a member answers from memory or with one look at the store. */
+    /** For what a member answers from memory or with one read of etcd. */
     public static final Duration QUICK = Duration.ofSeconds(30);
 
     /**
      * For what a member answers when the work is done: a restart waits for crash recovery, as long
      * as the operator allowed it to take. Longer than any sensible setting; it only keeps a script
-     * from hanging for ever on a member that vanished.
+     * from hanging indefinitely on a member that vanished.
      */
     public static final Duration WORK = Duration.ofHours(2);
 
@@ -182,11 +182,11 @@ public final class MemberApi {
                     e);
         } catch (URISyntaxException e) {
             throw new ApiUnreachableException(
-                    "%s publishes an api_url that is none: %s".formatted(member.name(), url), e);
+                    "%s publishes an invalid api_url: %s".formatted(member.name(), url), e);
         }
     }
 
-    /** Java's HTTP client takes no host name with an underscore, but the address behind it. */
+    /** Java's HTTP client rejects host names with an underscore, so it gets the address. */
     private static String byAddress(UrlPlace place) throws UnknownHostException {
         String address = InetAddress.getByName(place.host()).getHostAddress();
         String host = address.contains(":") ? "[" + address + "]" : address;

@@ -68,8 +68,7 @@ public record ClusterAccess(String name, boolean citus, OptionalInt group, Opera
         WriteOutcome outcome = await(write);
         if (outcome instanceof WriteOutcome.Unknown unknown) {
             throw new CtlException(
-                    "the store did not confirm the write, it may be done or not: look before"
-                            + " trying again ("
+                    "etcd did not confirm the write, so it may or may not have been applied. Check before trying again ("
                             + unknown.reason()
                             + ")");
         }
@@ -89,10 +88,7 @@ public record ClusterAccess(String name, boolean citus, OptionalInt group, Opera
             throw new IllegalStateException("the store failed", e.getCause());
         } catch (TimeoutException e) {
             throw new CtlException(
-                    "the store gave no answer in "
-                            + CALL_LIMIT.toSeconds()
-                            + " s: "
-                            + store.describe(),
+                    "etcd gave no answer in " + CALL_LIMIT.toSeconds() + " s: " + store.describe(),
                     e);
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
@@ -108,7 +104,7 @@ public record ClusterAccess(String name, boolean citus, OptionalInt group, Opera
                     .toCompletableFuture()
                     .get(CLOSE_LIMIT.toMillis(), TimeUnit.MILLISECONDS);
         } catch (ExecutionException | TimeoutException e) {
-            LOG.debug("the store's client did not close in order", e);
+            LOG.debug("the etcd client did not close cleanly", e);
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
         }

@@ -7,7 +7,7 @@ import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Spec;
 
-/** The options that stand before the command. */
+/** The options that come before the command. */
 @Command(
         name = "kumkictl",
         synopsisSubcommandLabel = "COMMAND [ARGS]...",
@@ -22,13 +22,14 @@ public final class Kumkictl implements Runnable {
     @Option(
             names = {"-c", "--config-file"},
             paramLabel = "PATH",
-            description = "file or directory; an agent's own will do (PATRONICTL_CONFIG_FILE)")
+            description =
+                    "file or directory (default: PATRONICTL_CONFIG_FILE, ~/.config/patroni/patronictl.yaml, /etc/kumki/kumki.yml)")
     private @Nullable String configFile;
 
     @Option(
             names = {"-d", "--dcs-url", "--dcs"},
             paramLabel = "URL",
-            description = "etcd3://HOST:PORT/NAMESPACE instead of the file's store (DCS_URL)")
+            description = "etcd3://HOST:PORT/NAMESPACE instead of the configured etcd (DCS_URL)")
     private @Nullable String storeUrl;
 
     @Option(
@@ -36,7 +37,7 @@ public final class Kumkictl implements Runnable {
             description = "do not verify the certificates of members' REST APIs")
     private boolean insecure;
 
-    @Option(names = "--help", usageHelp = true, description = "show this text")
+    @Option(names = "--help", usageHelp = true, description = "show this help")
     @SuppressWarnings("UnusedVariable") // picocli acts on it
     private boolean help;
 
@@ -68,7 +69,7 @@ public final class Kumkictl implements Runnable {
         return value.isEmpty() ? null : value;
     }
 
-    /** Without a command the usage is the answer. */
+    /** Without a command it prints the usage. */
     @Override
     public void run() {
         surroundings.console().print(spec.commandLine().getUsageMessage().stripTrailing());
