@@ -67,6 +67,12 @@ public final class FakeApi implements AutoCloseable {
                         exchange.getRequestHeaders().containsKey("Content-Type")));
         Answer answer = answers.getOrDefault(request, new Answer(501, "no answer prepared"));
         byte[] bytes = answer.body().getBytes(StandardCharsets.UTF_8);
+        if (request.equals("GET /events")) {
+            exchange.getResponseHeaders()
+                    .set(
+                            "Content-Type",
+                            answer.status() == 200 ? "text/event-stream" : "text/plain");
+        }
         exchange.sendResponseHeaders(answer.status(), bytes.length == 0 ? -1 : bytes.length);
         try (OutputStream out = exchange.getResponseBody()) {
             out.write(bytes);

@@ -11,6 +11,7 @@ import io.kumki.dcs.cluster.MemberName;
 import io.kumki.dcs.cluster.SyncState;
 import io.kumki.dcs.cluster.Tags;
 import io.kumki.dcs.cluster.TimelineHistory;
+import io.kumki.dcs.cluster.Volumes;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -104,6 +105,25 @@ public final class Views {
         return this;
     }
 
+    public Views api(String name, String url) {
+        Member old = present(name);
+        return member(
+                new Member(
+                        old.name(),
+                        new Member.Addresses(
+                                old.addresses().connUrl(), Optional.of(url), Optional.empty()),
+                        old.status(),
+                        old.wal(),
+                        old.tags(),
+                        1,
+                        old.volumes()));
+    }
+
+    public Views archiverStuck(String name, String segment) {
+        return member(
+                present(name).withVolumes(Volumes.UNKNOWN.withArchiverStuck(Optional.of(segment))));
+    }
+
     public Views leader(String name) {
         leadership = new Leadership.Held(new MemberName(name), 1, 1, 1);
         return this;
@@ -141,6 +161,11 @@ public final class Views {
                         0,
                         List.of(standbys).stream().map(MemberName::new).toList(),
                         1);
+        return this;
+    }
+
+    public Views syncQuorum(int votes) {
+        sync = new SyncState(sync.leader(), votes, sync.standbys(), 1);
         return this;
     }
 

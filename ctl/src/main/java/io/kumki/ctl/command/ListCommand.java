@@ -56,7 +56,9 @@ final class ListCommand extends ClusterCommand {
 
     private void listAll() {
         List<OperatorStore.Scope> scopes;
-        try (ClusterAccess any = open("*", OptionalInt.empty())) {
+        // the store of any cluster can list the namespace
+        try (ClusterAccess any =
+                open(session().config().scope().orElse("any"), OptionalInt.empty())) {
             scopes = any.await(any.store().readScopes());
         }
         if (scopes.isEmpty()) {

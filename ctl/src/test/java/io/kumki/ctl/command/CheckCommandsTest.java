@@ -1,0 +1,268 @@
+package io.kumki.ctl.command;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.kumki.ctl.CommandLineUnderTest;
+import io.kumki.ctl.CommandLineUnderTest.Result;
+import io.kumki.ctl.FakeApi;
+import io.kumki.ctl.FakeStore;
+import io.kumki.ctl.Views;
+import io.kumki.dcs.OperatorStore;
+import java.io.IOException;
+import java.time.Duration;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+
+/**
+ * The output of {@code rehearse}, {@code doctor}, {@code wait} and {@code events}, for a leader
+ * with two standbys.
+ */
+class CheckCommandsTest {
+
+    private static final long END = 0x40004E8L;
+
+    private final List<FakeApi> apis = List.of(new FakeApi(), new FakeApi(), new FakeApi());
+    private final FakeStore store = new FakeStore();
+    private final CommandLineUnderTest kumkictl = new CommandLineUnderTest(store.asBatman());
+    private final Views views = Views.batman().standby("postgresql2", 5434);
+
+    CheckCommandsTest() throws IOException {}
+
+    @BeforeEach
+    void aHealthyCluster() {
+        for (int i = 0; i < apis.size(); i++) {
+            views.api("postgresql" + i, apis.get(i).url());
+        }
+        reports(0, "'xlog': {'location': " + END + "}");
+        apis.getFirst().answers("GET /metrics", 200, "kumki_watchdog_armed{name=\"a\"} 1.0\n");
+        standby(1, 0, "");
+        standby(2, 0, "");
+    }
+
+    @AfterEach
+    void stop() {
+        apis.forEach(FakeApi::close);
+    }
+
+    private void reports(int member, String fields) {
+        apis.get(member)
+                .answers(
+                        "GET /patroni",
+                        200,
+                        ("{'kumki': {}, 'state': 'running', 'timeline': 5, " + fields + "}")
+                                .replace('\'', '"'));
+    }
+
+    private void standby(int member, long lagBytes, String more) {
+        reports(
+                member,
+                "'replication_state': 'streaming', 'xlog': {'replayed_location': "
+                        + (END - lagBytes)
+                        + "}"
+                        + more);
+    }
+
+    private Result run(String line) {
+        store.set(views.build());
+        return kumkictl.run(line.split(" ", -1));
+    }
+
+    @Test
+    void the_standby_with_most_wal_would_win() {
+        standby(1, 4096, "");
+        standby(2, 2048, ", 'logical_slots_ready': {'orders': false}");
+        assertThat(run("rehearse"))
+                .isEqualTo(
+                        new Result(
+                                0,
+                                """
+                                +-------------+---------+--------------+--------------------------------------+
+                                | Member      | Role    | Bytes behind | Result                               |
+                                +-------------+---------+--------------+--------------------------------------+
+                                | postgresql1 | Replica |         4096 | would lose: postgresql2 has more WAL |
+                                | postgresql2 | Replica |         2048 | would win                            |
+                                +-------------+---------+--------------+--------------------------------------+
+                                If postgresql0 failed now, postgresql2 would take over when its lease runs out (at most 30 s).
+                                About 2.0 kB of WAL would be lost, because replication is asynchronous.
+                                The consumer of logical slot orders could miss changes on postgresql2.
+                                """,
+                                ""));
+    }
+
+    @Test
+    void priority_breaks_a_tie() {
+        assertThat(run("rehearse").out()).contains("postgresql1 or postgresql2 would take over");
+        views.tags("postgresql2", Map.of("failover_priority", 2));
+        assertThat(run("rehearse").out())
+                .contains("would lose: postgresql2 has a higher failover_priority");
+    }
+
+    @Test
+    void a_synchronous_standby_would_win_whatever_its_lag() {
+        views.config(Map.of("synchronous_mode", true)).sync("postgresql0", "postgresql1");
+        standby(1, 5_000_000, "");
+        assertThat(run("rehearse").out())
+                .contains(
+                        "now, postgresql1 would take over",
+                        "it isn't a synchronous standby",
+                        "No synchronous commit would be lost.");
+    }
+
+    @Test
+    void a_quorum_standby_needs_the_other_voter() {
+        views.config(Map.of("synchronous_mode", "quorum"))
+                .sync("postgresql0", "postgresql1", "postgresql2")
+                .syncQuorum(1);
+        assertThat(run("rehearse").exitCode()).isZero();
+        apis.get(2).close();
+        assertThat(run("rehearse").out())
+                .contains("too few quorum standbys", "no member would take over");
+    }
+
+    @Test
+    void a_rehearsal_without_a_winner_fails() {
+        views.tags("postgresql1", Map.of("nofailover", true));
+        standby(2, 5_000_000, "");
+        Result result = run("rehearse");
+        assertThat(result.out())
+                .contains("it is tagged nofailover", "it lags more than maximum_lag_on_failover");
+        assertThat(result.exitCode()).isEqualTo(1);
+    }
+
+    @Test
+    void doctor_finds_nothing_in_a_healthy_cluster() {
+        views.config(Map.of("synchronous_mode", true)).sync("postgresql0", "postgresql1");
+        assertThat(run("doctor --skip sql,clocks"))
+                .isEqualTo(new Result(0, "No problems found.\n", ""));
+    }
+
+    @Test
+    void doctor_prints_the_worst_first() {
+        views.archiverStuck("postgresql0", "000000050000000000000003");
+        standby(
+                1,
+                0,
+                ", 'pending_restart': true, 'pending_restart_reason': {'shared_buffers': {}}, 'volumes': {'data': {'free_bytes': 5120, 'total_bytes': 102400}}");
+        standby(2, 5 << 20, ", 'timeline': 4");
+        apis.getFirst().answers("GET /metrics", 200, "kumki_lease_guard_running{name=\"a\"} 0.0\n");
+        store.health(
+                new OperatorStore.StoreHealth(
+                        3,
+                        List.of(
+                                new OperatorStore.ServerHealth(
+                                        "e1", Optional.of(Duration.ofMillis(900)), List.of()))));
+        assertThat(run("doctor --skip sql,clocks"))
+                .isEqualTo(
+                        new Result(
+                                2,
+                                """
+                                CRITICAL  archiver: the archiver of postgresql0 is stuck on 000000050000000000000003, so WAL piles up and backups are incomplete
+                                          Check archive_command and PostgreSQL's log.
+                                WARNING   fencing: postgresql0 has neither a watchdog nor a lease guard, so a hung agent can leave two primaries
+                                          Set lease_guard: required, or see docs/watchdog.md.
+                                WARNING   lag: postgresql2 lacks 5.0 MB of WAL, more than maximum_lag_on_failover
+                                          Check its network and disk.
+                                WARNING   timelines: postgresql2 is on timeline 4, the leader on 5
+                                          kumkictl why postgresql2 shows what it waits for.
+                                WARNING   restarts: postgresql1 needs a restart to apply shared_buffers
+                                          Run kumkictl restart --pending.
+                                WARNING   disk: the data volume of postgresql1 has 5.0 kB free
+                                          Free some space, or enlarge the volume.
+                                WARNING   etcd: etcd at e1 took 900 ms for one read, and retry_timeout is 10 s
+                                          Check its disk and network, or raise retry_timeout and ttl.
+                                NOTE      sync: replication is asynchronous, so a failover can lose the last commits
+                                          To prevent that: kumkictl edit-config -s synchronous_mode=true
+                                1 critical, 6 warnings, 1 note
+                                """,
+                                ""));
+    }
+
+    /** The members answer with the real time, and the command's clock is fixed. */
+    @Test
+    void a_wrong_clock_is_a_warning() {
+        Result result = run("doctor --skip sql -f json");
+        assertThat(result.out())
+                .startsWith(
+                        "[{\"Severity\": \"WARNING\", \"Check\": \"clocks\", \"Problem\": \"the clock of postgresql0 is ");
+        assertThat(result.exitCode()).isEqualTo(1);
+    }
+
+    @Test
+    void a_second_primary_and_a_silent_etcd_are_critical() {
+        reports(2, "'xlog': {'location': 1}");
+        assertThat(run("doctor --skip sql").out())
+                .startsWith(
+                        "CRITICAL  leader: postgresql2 takes writes without being the leader\n");
+        store.fallSilent();
+        assertThat(run("doctor").exitCode()).isEqualTo(2);
+    }
+
+    @Test
+    void wait_returns_once_the_condition_holds() {
+        store.beforeEachRead(_ ->
+                (kumkictl.pauses().size() < 3 ? views.noLeader() : views.leader("postgresql0"))
+                        .build());
+        assertThat(run("wait")).isEqualTo(new Result(0, "Cluster batman is healthy\n", ""));
+        assertThat(kumkictl.pauses()).hasSize(3);
+    }
+
+    @Test
+    void wait_says_what_is_missing() {
+        reports(2, "'state': 'creating replica', 'clone': {'bytes': 1024, 'total_bytes': 4096}");
+        assertThat(run("wait --timeout 1"))
+                .isEqualTo(
+                        new Result(
+                                1,
+                                "",
+                                "Error: timed out after 1 s: postgresql2 isn't streaming (creating replica, 1.0 kB of 4.0 kB)\n"));
+        assertThat(run("wait --for streaming -m postgresql1").out())
+                .isEqualTo("postgresql1 is streaming\n");
+        assertThat(run("wait --for leader").out()).isEqualTo("Cluster batman has a leader\n");
+        assertThat(run("wait --timeout 0 --members 4").err())
+                .endsWith("the cluster has 3 of 4 members\n");
+    }
+
+    @Test
+    void wait_does_not_trust_the_key_of_a_dead_leader() {
+        apis.getFirst().close();
+        assertThat(run("wait --for leader --timeout 0").err())
+                .contains("the leader postgresql0 isn't ready (unreachable");
+    }
+
+    @Test
+    void healthy_includes_the_synchronous_standby() {
+        views.config(Map.of("synchronous_mode", true));
+        assertThat(run("wait --timeout 0").err()).endsWith("there is no synchronous standby\n");
+    }
+
+    @Test
+    void recent_events_of_all_members_are_merged_by_time() {
+        event(0, "leader", "02", "'known': true, 'leader': 'postgresql1'");
+        event(1, "role", "01", "'before': 'replica', 'role': 'primary'");
+        assertThat(run("events --recent"))
+                .isEqualTo(
+                        new Result(
+                                0,
+                                """
+                                2026-11-21 05:00:01  postgresql1  role: replica -> primary
+                                2026-11-21 05:00:02  postgresql0  sees postgresql1 as the leader
+                                """,
+                                "postgresql2: GET /events gave no event stream (status 501). The member runs Patroni, or has too many subscribers\n"));
+        assertThat(run("events postgresql1 --recent -f json").out())
+                .endsWith("\"role\":\"primary\",\"type\":\"role\"}\n");
+    }
+
+    private void event(int member, String type, String second, String fields) {
+        apis.get(member)
+                .answers(
+                        "GET /events",
+                        200,
+                        "event: %s\ndata: {'id': '7-1', 'time': '2026-11-21T05:00:%sZ', 'node': 'postgresql%d', %s}\n\n"
+                                .formatted(type, second, member, fields)
+                                .replace('\'', '"'));
+    }
+}
