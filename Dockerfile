@@ -115,7 +115,7 @@ RUN set -eux; \
     for name in $LOCALES; do localedef -i "$name" -c -f UTF-8 "$name.UTF-8"; done; \
     apt-get clean; \
     rm -rf /var/lib/apt/lists/* /var/log/*.log /var/log/apt/* /var/cache/debconf/*-old; \
-    rm -rf /usr/share/postgresql/*/man /usr/share/man/*/* /usr/share/doc/*/changelog*; \
+    rm -rf /usr/share/i18n/locales /usr/share/postgresql/*/man /usr/share/man/*/* /usr/share/doc/*/changelog*; \
     rm -rf /var/lib/postgresql; \
     install -d -o postgres -g postgres -m 1777 /var/lib/postgresql /var/run/postgresql; \
     install -d -o postgres -g postgres -m 0700 /var/lib/postgresql/data; \

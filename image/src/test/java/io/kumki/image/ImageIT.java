@@ -3,6 +3,7 @@ package io.kumki.image;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.kumki.image.Programs.Result;
+import java.nio.file.Path;
 import java.time.Duration;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -15,10 +16,12 @@ import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestInstance;
 import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.Arguments;
 import org.junit.jupiter.params.provider.MethodSource;
 import org.testcontainers.DockerClientFactory;
+import org.testcontainers.containers.BindMode;
 import org.testcontainers.containers.GenericContainer;
 import org.testcontainers.containers.Network;
 import org.testcontainers.containers.startupcheck.StartupCheckStrategy;
@@ -32,6 +35,8 @@ class ImageIT {
 
     private static final String VOLUME = "/var/lib/postgresql";
     private static final String SECRET = "s3cret-%d";
+
+    @TempDir static Path foreign;
 
     private @Nullable Network network;
     private @Nullable GenericContainer<?> etcd;
@@ -69,8 +74,8 @@ class ImageIT {
         return Stream.of(
                 Arguments.argumentSet(
                         "the volume is another user's",
-                        given(node -> node.withTmpFs(Map.of(VOLUME, "uid=0,gid=0,mode=0755"))),
-                        "/var/lib/postgresql belongs to uid 0, and PostgreSQL runs as postgres (uid 999): run chown -R 999:999 on the volume"),
+                        given(ImageIT::onForeignVolume),
+                        "and PostgreSQL runs as postgres (uid 999): run chown -R 999:999 on the volume"),
                 Arguments.argumentSet(
                         "the data directory is another user's",
                         given(node ->
@@ -146,8 +151,7 @@ class ImageIT {
 
     @Test
     void volumeAndConfigurationAreCheckedAtOnce() {
-        try (GenericContainer<?> node =
-                node("").withTmpFs(Map.of(VOLUME, "uid=0,gid=0,mode=0755"))) {
+        try (GenericContainer<?> node = onForeignVolume(node(""))) {
             node.withStartupCheckStrategy(new Ended()).start();
             assertThat(node.getLogs()).contains("chown -R 999:999", "scope: is missing");
         }
@@ -288,6 +292,11 @@ class ImageIT {
         assertThat(build.output())
                 .contains(
                         "has no package postgresql-12. PG_MAJOR=12 needs another BASE: debian:trixie-slim has PostgreSQL 17");
+    }
+
+    /** Not a tmpfs: some engines give it the mode of the image's directory, where all may write. */
+    private static GenericContainer<?> onForeignVolume(GenericContainer<?> node) {
+        return node.withFileSystemBind(foreign.toString(), VOLUME, BindMode.READ_WRITE);
     }
 
     /** Gives a lambda its type. */

@@ -42,6 +42,15 @@ class SingleNodeIT {
             assertThat(start).as("start to healthy").isLessThan(LIMIT);
 
             takesWrites(single.port("node", 5432));
+            // the first request for the metrics loads their classes
+            Await.until(
+                    "a healthy disk",
+                    LIMIT,
+                    () ->
+                            Docker.tryDocker("exec", node, "kumki", "healthcheck", "disk")
+                                            .exitCode()
+                                    == 0,
+                    () -> single.lastLogs(30));
             for (String what : new String[] {"postgresql", "cluster", "disk", "all"}) {
                 isSoonToldHealthy(node, what);
             }
