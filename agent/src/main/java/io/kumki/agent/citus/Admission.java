@@ -32,7 +32,7 @@ record Admission(String database, String user, String version) {
     Optional<String> refusesSuccessor(NodeRow primary, NodeAddress address, ServerReport report) {
         return switch (report) {
             case ServerReport.Citus citus ->
-                    citus.group() == primary.group() || primary.metadata() == NodeRow.Metadata.NONE
+                    hasDataOf(primary, citus) || primary.metadata() == NodeRow.Metadata.NONE
                             ? Optional.empty()
                             : Optional.of(
                                     address
@@ -42,6 +42,13 @@ record Admission(String database, String user, String version) {
             case ServerReport.NoDatabase _, ServerReport.NoExtension _ -> unusable(address, report);
             case ServerReport.LoginRefused _, ServerReport.NoAnswer _ -> Optional.empty();
         };
+    }
+
+    /**
+     * The number alone is no proof: Citus writes it to any server that answers at a row's address.
+     */
+    static boolean hasDataOf(NodeRow primary, ServerReport.Citus server) {
+        return server.group() == primary.group() && (primary.shards() == 0 || server.shards() > 0);
     }
 
     /** Why Citus can't work with this server. */

@@ -31,7 +31,9 @@ final class CitusDatabase {
             """
             SELECT l.groupid, (SELECT count(*) FROM pg_dist_placement p
                 JOIN pg_dist_shard USING (shardid) JOIN pg_dist_partition t USING (logicalrelid)
-                WHERE l.groupid = 0 OR p.groupid = l.groupid AND t.repmodel <> 't')
+                WHERE l.groupid = 0 OR p.groupid = l.groupid AND t.repmodel <> 't'),
+                current_setting('synchronous_standby_names') <> '' AND NOT EXISTS (
+                    SELECT FROM pg_stat_replication WHERE sync_state IN ('sync', 'quorum'))
             FROM pg_dist_local_group l LIMIT 1
             """;
 
@@ -134,7 +136,8 @@ final class CitusDatabase {
                         ? new ServerReport.Citus(
                                 version.getFirst().getFirst().orElse(""),
                                 data.getInt(1),
-                                data.getLong(2))
+                                data.getLong(2),
+                                data.getBoolean(3))
                         : new ServerReport.NoAnswer("pg_dist_local_group is empty");
             }
         } catch (SQLException e) {

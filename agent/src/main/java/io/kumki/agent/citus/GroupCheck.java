@@ -18,7 +18,7 @@ public final class GroupCheck {
     private GroupCheck() {}
 
     /**
-     * Why the agent must not start. Ask only if etcd has no cluster at this node's own place.
+     * Why the agent must not start.
      *
      * @param identifier the system identifier of the local data
      */

@@ -3,8 +3,12 @@ package io.kumki.agent.citus;
 import java.util.List;
 import java.util.Optional;
 
-/** A row of {@code pg_dist_node}. */
-record NodeRow(int id, int group, NodeAddress address, Role role, Metadata metadata) {
+/**
+ * A row of {@code pg_dist_node}.
+ *
+ * @param shards of hash-distributed tables that the coordinator has placed in its group
+ */
+record NodeRow(int id, int group, NodeAddress address, Role role, Metadata metadata, long shards) {
 
     enum Role {
         PRIMARY,

@@ -11,11 +11,9 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
-import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
-import org.slf4j.event.Level;
 
 /**
  * {@code pg_dist_node} on the local coordinator, over one connection. Calls block; one thread only.
@@ -35,8 +33,12 @@ final class NodeTable implements AutoCloseable {
     private static final String ROWS =
             """
             SELECT nodeid, groupid, nodename, nodeport, noderole = 'primary',
-                isactive AND hasmetadata AND noderole = 'primary', metadatasynced
-            FROM pg_dist_node WHERE nodecluster = 'default' AND noderole <> 'unavailable'
+                isactive AND hasmetadata AND noderole = 'primary', metadatasynced, coalesce(shards, 0)
+            FROM pg_dist_node LEFT JOIN (
+                SELECT groupid, count(*) AS shards FROM pg_dist_placement
+                JOIN pg_dist_shard USING (shardid) JOIN pg_dist_partition USING (logicalrelid)
+                WHERE partmethod = 'h' GROUP BY groupid) placed USING (groupid)
+            WHERE nodecluster = 'default' AND noderole <> 'unavailable'
             ORDER BY nodeid
             """;
 
@@ -46,15 +48,52 @@ final class NodeTable implements AutoCloseable {
      */
     private static final Duration BRIEF_WAIT = Duration.ofMillis(400);
 
-    private static final int BRIEF_TRIES = 3;
+    private static final String LOCK_TIMEOUT = "55P03";
+    private static final String CANCELLED = "57014";
+    private static final String DEADLOCK = "40P01";
 
-    /** Without reference tables, which Citus can read from any other node. */
+    /**
+     * For work that can wait. Adding a worker takes longer, because it copies the metadata of all
+     * shards.
+     */
+    private static final Duration ROUTINE_LIMIT = Duration.ofSeconds(30);
+
+    private static final Duration NEW_WORKER_LIMIT = Duration.ofHours(1);
+
+    /**
+     * In its other sync mode, Citus refuses to move a secondary's row, which every failover does.
+     */
+    private static final String SESSION =
+            """
+            SET jit = off;
+            SET citus.node_connection_timeout = '5s';
+            SELECT set_config('citus.metadata_sync_mode', 'transactional', false)
+            WHERE current_setting('citus.metadata_sync_mode', true) IS NOT NULL;
+            """;
+
+    /** A null result means that the coordinator itself can't reach the first node. */
+    private static final String BROKEN_LINKS =
+            """
+            WITH links AS (SELECT * FROM citus_check_cluster_node_health())
+            SELECT from_nodename, from_nodeport, to_nodename, to_nodeport FROM links WHERE NOT result
+            UNION SELECT nodename, nodeport, from_nodename, from_nodeport FROM links, pg_dist_node
+            WHERE result IS NULL AND groupid = 0 AND noderole = 'primary'
+            ORDER BY 1, 2, 3, 4
+            """;
+
+    /**
+     * The table with the oldest open transaction first. Without reference tables, which Citus can
+     * read from any other node.
+     */
     private static final String TABLES_OF_GROUP =
             """
-            SELECT string_agg('ONLY ' || logicalrelid, ', ' ORDER BY logicalrelid)
-            FROM pg_dist_partition WHERE repmodel <> 't' AND logicalrelid IN (
+            SELECT 'ONLY ' || logicalrelid FROM pg_dist_partition LEFT JOIN (
+                SELECT relation, min(xact_start) AS since FROM pg_locks JOIN pg_stat_activity USING (pid)
+                WHERE datname = current_database() GROUP BY relation) used ON relation = logicalrelid
+            WHERE repmodel <> 't' AND logicalrelid IN (
                 SELECT logicalrelid FROM pg_dist_shard JOIN pg_dist_placement USING (shardid)
                 WHERE groupid = ?)
+            ORDER BY since, logicalrelid
             """;
 
     private final CitusDatabase database;
@@ -82,7 +121,8 @@ final class NodeTable implements AutoCloseable {
                                 row.getInt(2),
                                 new NodeAddress(row.getString(3), row.getInt(4)),
                                 row.getBoolean(5) ? NodeRow.Role.PRIMARY : NodeRow.Role.SECONDARY,
-                                row.getBoolean(6) ? copy : NodeRow.Metadata.NONE));
+                                row.getBoolean(6) ? copy : NodeRow.Metadata.NONE,
+                                row.getLong(8)));
             }
         }
         return rows;
@@ -103,47 +143,57 @@ final class NodeTable implements AutoCloseable {
      * Like {@link #hold}, but reads wait too. Citus's own locks stop only writes, so this also
      * locks the coordinator's tables that have shards in the group. No transaction may be open.
      *
-     * <p>Brief tries come first, because a client may need the same locks in another order. The
-     * last try waits for slow queries. If they outlast the cooldown, only writes are held back.
+     * <p>A client may need the same locks in another order. So each try waits long only for its
+     * first table, and starts over unless the other locks follow quickly. After the cooldown, only
+     * writes are held back.
      */
     void holdWithReads(int group, List<NodeChange> moves, Duration cooldown, Duration idleLimit)
             throws SQLException {
         Deadline deadline = Deadline.in(cooldown);
-        for (int attempt = 0; attempt <= BRIEF_TRIES; attempt++) {
-            boolean last = attempt == BRIEF_TRIES;
+        while (true) {
             try {
-                lockTables(group, last ? deadline.left().plus(BRIEF_WAIT) : BRIEF_WAIT, idleLimit);
+                lockTables(group, deadline.left().plus(BRIEF_WAIT), idleLimit);
                 move(moves, cooldown, idleLimit, BRIEF_WAIT);
                 return;
             } catch (SQLException e) {
                 connection().rollback();
-                LOG.atLevel(last ? Level.WARN : Level.DEBUG)
-                        .addKeyValue("group", group)
-                        .addKeyValue("error", CitusDatabase.oneLine(e))
-                        .log(
-                                "can't lock the worker group's tables, so reads may fail while its primary changes");
+                if (deadline.passed() || !isBusy(e)) {
+                    LOG.atWarn()
+                            .addKeyValue("group", group)
+                            .addKeyValue("error", CitusDatabase.oneLine(e))
+                            .log(
+                                    "can't lock the worker group's tables, so reads may fail while its primary changes");
+                    hold(moves, cooldown, idleLimit);
+                    return;
+                }
             }
         }
-        hold(moves, cooldown, idleLimit);
     }
 
-    private void lockTables(int group, Duration limit, Duration idleLimit) throws SQLException {
-        begin(idleLimit, limit);
-        Optional<String> tables =
+    /** Whether a call failed only because other work was in the way. */
+    static boolean isBusy(SQLException e) {
+        return List.of(LOCK_TIMEOUT, CANCELLED, DEADLOCK).contains(String.valueOf(e.getSQLState()));
+    }
+
+    private void lockTables(int group, Duration firstLimit, Duration idleLimit)
+            throws SQLException {
+        begin(idleLimit, firstLimit);
+        List<String> tables =
                 PgConnections.rows(
                                 connection(), TABLES_OF_GROUP.replace("?", Integer.toString(group)))
-                        .getFirst()
-                        .getFirst();
-        if (tables.isPresent()) {
-            // a lock that Citus also took on the workers would fail the commit once one of them
-            // stops
-            execute(
-                    "SET LOCAL citus.enable_ddl_propagation = off; SET LOCAL statement_timeout = "
-                            + limit.toMillis());
-            execute("LOCK " + tables.get() + " IN ACCESS EXCLUSIVE MODE");
-            execute(
-                    "SET LOCAL statement_timeout = 0; SET LOCAL citus.enable_ddl_propagation = DEFAULT");
+                        .stream()
+                        .flatMap(row -> row.getFirst().stream())
+                        .toList();
+        if (tables.isEmpty()) {
+            return;
         }
+        // a lock that Citus also took on the workers would fail the commit once one of them stops
+        execute("SET LOCAL citus.enable_ddl_propagation = off");
+        execute("LOCK " + tables.getFirst() + " IN ACCESS EXCLUSIVE MODE");
+        execute("SET LOCAL statement_timeout = " + BRIEF_WAIT.toMillis());
+        execute("LOCK " + String.join(", ", tables) + " IN ACCESS EXCLUSIVE MODE");
+        execute(
+                "SET LOCAL statement_timeout = 0; SET LOCAL citus.enable_ddl_propagation = DEFAULT");
     }
 
     private void move(
@@ -178,7 +228,9 @@ final class NodeTable implements AutoCloseable {
 
     /** Applies a change that can wait, in a transaction of its own. */
     void apply(NodeChange change) throws SQLException {
-        try (Statement statement = routine()) {
+        boolean newWorker =
+                change instanceof NodeChange.Add add && add.role() == NodeRow.Role.PRIMARY;
+        try (Statement statement = routine(newWorker ? NEW_WORKER_LIMIT : ROUTINE_LIMIT)) {
             // the cooldown outlasts the wait for locks, so no session is terminated
             statement.execute(sql(change, ROUTINE_LOCK_LIMIT.plus(MOVE_LOCK_MARGIN)));
         }
@@ -195,10 +247,8 @@ final class NodeTable implements AutoCloseable {
                 .isEmpty()) {
             return broken;
         }
-        try (Statement statement = routine();
-                ResultSet row =
-                        statement.executeQuery(
-                                "SELECT * FROM citus_check_cluster_node_health() WHERE NOT result")) {
+        try (Statement statement = routine(ROUTINE_LIMIT);
+                ResultSet row = statement.executeQuery(BROKEN_LINKS)) {
             while (row.next()) {
                 broken.add(
                         new Link(
@@ -209,8 +259,10 @@ final class NodeTable implements AutoCloseable {
         return broken;
     }
 
-    private Statement routine() throws SQLException {
+    private Statement routine(Duration limit) throws SQLException {
         Statement statement = connection().createStatement();
+        // unlike statement_timeout, this also covers the commit on the workers
+        statement.setQueryTimeout(Math.toIntExact(limit.toSeconds()));
         routine = statement;
         return statement;
     }
@@ -254,13 +306,11 @@ final class NodeTable implements AutoCloseable {
     private Connection connection() throws SQLException {
         Connection open = connection;
         if (open == null) {
-            // no statement limit: adding a worker copies the metadata of all shards
+
             open = database.connect(Duration.ZERO);
             connection = open;
             try (Statement statement = open.createStatement()) {
-                statement.execute(
-                        "SET citus.node_connection_timeout = '5s'; SET lock_timeout = "
-                                + ROUTINE_LOCK_LIMIT.toMillis());
+                statement.execute(SESSION + "SET lock_timeout = " + ROUTINE_LOCK_LIMIT.toMillis());
             }
         }
         return open;

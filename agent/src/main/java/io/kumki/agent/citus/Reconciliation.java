@@ -27,9 +27,6 @@ final class Reconciliation {
 
     private static final Duration COOLDOWN = Duration.ofSeconds(10);
 
-    /** A lock wasn't free, or an event cancelled the statement. The next pass tries again. */
-    private static final Set<String> TRY_AGAIN = Set.of("55P03", "57014", "40P01");
-
     private final NodeTable table;
     private final CitusDatabase database;
     private final Admission admission;
@@ -73,6 +70,7 @@ final class Reconciliation {
     }
 
     Result run() throws SQLException {
+        demoteMisdirected();
         forEachGroup(this::movePrimary);
         forEachGroup(this::addPrimary);
         forEachGroup(this::correctSecondaries);
@@ -81,6 +79,32 @@ final class Reconciliation {
                 List.copyOf(problems),
                 changed,
                 unsettledGroup().isEmpty());
+    }
+
+    /**
+     * Takes away each address at which another group's server now answers, in one transaction.
+     * After any move, Citus would write the row's group number into that server.
+     */
+    private void demoteMisdirected() throws SQLException {
+        List<NodeChange> moves =
+                rows.stream()
+                        .filter(row -> row.role() == NodeRow.Role.PRIMARY && misdirected(row))
+                        .flatMap(row -> Transition.demote(row).stream())
+                        .toList();
+        if (!moves.isEmpty()) {
+            table.hold(moves, COOLDOWN, COOLDOWN);
+            table.commit();
+            rows = table.rows();
+        }
+    }
+
+    private boolean misdirected(NodeRow row) {
+        return layouts.values().stream()
+                .filter(layout ->
+                        layout.group() != row.group() && layout.primary().equals(row.address()))
+                .anyMatch(layout ->
+                        database.ask(row.address()) instanceof ServerReport.Citus citus
+                                && citus.group() == layout.group());
     }
 
     /** A failure in one group doesn't hold up the others. */
@@ -92,7 +116,7 @@ final class Reconciliation {
                 table.close();
                 problem(
                         layout,
-                        TRY_AGAIN.contains(String.valueOf(e.getSQLState()))
+                        NodeTable.isBusy(e)
                                 ? "a change of pg_dist_node is waiting for other work, such as a long transaction or a shard move"
                                 : "pg_dist_node can't be changed: " + CitusDatabase.oneLine(e));
                 rows = table.rows();
@@ -120,7 +144,7 @@ final class Reconciliation {
     Optional<String> refusesSuccessor(NodeRow primary, NodeAddress address) {
         ServerReport report = database.ask(address);
         boolean proven =
-                report instanceof ServerReport.Citus citus && citus.group() == primary.group();
+                report instanceof ServerReport.Citus citus && Admission.hasDataOf(primary, citus);
         return proven
                 ? Optional.empty()
                 : taken(primary.group(), address)
@@ -146,10 +170,11 @@ final class Reconciliation {
                 taken(layout.group(), address)
                         .or(() ->
                                 unsettledGroup()
+                                        .or(this::groupThatCannotCommit)
                                         .map(other ->
                                                 "it can be registered once group "
                                                         + other
-                                                        + " has a running primary with the current metadata"))
+                                                        + " takes writes and has the current metadata"))
                         .or(() ->
                                 layout.group() == CitusNode.COORDINATOR
                                         ? Optional.empty()
@@ -172,11 +197,29 @@ final class Reconciliation {
                 || eventWaits.getAsBoolean()) {
             return;
         }
-        for (NodeChange change :
+        List<NodeChange> changes =
                 Transition.secondaries(
-                        rows, layout.withSecondaries(address -> admitted(layout, address)))) {
+                        rows, layout.withSecondaries(address -> admitted(layout, address)));
+        if (changes.isEmpty() || groupThatCannotCommit().isPresent()) {
+            return;
+        }
+        for (NodeChange change : changes) {
             apply(layout, change);
         }
+    }
+
+    /**
+     * Adding or removing a row writes to every worker, and would wait there with the table locked.
+     */
+    private Optional<Integer> groupThatCannotCommit() {
+        return layouts.values().stream()
+                .filter(layout ->
+                        layout.group() != CitusNode.COORDINATOR && registered(layout.group()))
+                .filter(layout ->
+                        database.ask(layout.primary()) instanceof ServerReport.Citus citus
+                                && citus.commitsWait())
+                .map(GroupLayout::group)
+                .findFirst();
     }
 
     private boolean admitted(GroupLayout layout, NodeAddress secondary) {

@@ -8,8 +8,10 @@ sealed interface ServerReport {
      * @param group the group that its data belongs to; 0 also for a server that was never
      *     registered
      * @param shards of its own, without the copies of reference tables that every worker has
+     * @param commitsWait whether it requires a synchronous standby and has none
      */
-    record Citus(String version, int group, long shards) implements ServerReport {}
+    record Citus(String version, int group, long shards, boolean commitsWait)
+            implements ServerReport {}
 
     record NoDatabase() implements ServerReport {}
 

@@ -31,29 +31,28 @@ final class Transition {
         List<NodeChange> changes = new ArrayList<>();
         Optional<NodeRow> inTheWay = rowAt(wanted.primary(), rows);
         if (inTheWay.isPresent()) {
-            changes.addAll(vacate(inTheWay.get(), rows, primary, wanted));
+            // always first: only for a primary row does Citus terminate the sessions that block it
+            changes.addAll(demote(primary));
+            changes.add(
+                    new NodeChange.Move(
+                            inTheWay.get(), nextAddress(inTheWay.get(), rows, primary, wanted)));
         }
         changes.add(new NodeChange.Move(primary, wanted.primary()));
         return changes;
     }
 
-    /** Gives another address to the row that has the new primary's address. */
-    private static List<NodeChange> vacate(
+    /** Another address for the row that has the new primary's address. */
+    private static NodeAddress nextAddress(
             NodeRow row, List<NodeRow> rows, NodeRow primary, GroupLayout wanted) {
         NodeAddress former = primary.address().real();
         boolean formerIsTaken =
                 rowAt(former, rows).filter(other -> other.id() != primary.id()).isPresent();
         if (row.group() != wanted.group() || formerIsTaken) {
             // machines have exchanged addresses; the row is corrected when its group is next
-            return List.of(new NodeChange.Move(row, row.address().demoted()));
+            return row.address().demoted();
         }
         List<NodeAddress> added = withoutRow(wanted, rows);
-        if (!wanted.secondaries().contains(former) && !added.isEmpty()) {
-            return List.of(new NodeChange.Move(row, added.getFirst()));
-        }
-        List<NodeChange> changes = new ArrayList<>(demote(primary));
-        changes.add(new NodeChange.Move(row, former));
-        return changes;
+        return wanted.secondaries().contains(former) || added.isEmpty() ? former : added.getFirst();
     }
 
     /**

@@ -287,7 +287,8 @@ public final class Agent {
     }
 
     private Future<Optional<String>> wrongGroup(ClusterView view) {
-        if (view.systemIdentifier().isPresent()) {
+        // a cluster that became a Citus group has left its old keys behind, so those prove nothing
+        if (node.citus().isPresent() && view.systemIdentifier().isPresent()) {
             return Future.succeededFuture(Optional.empty());
         }
         return vertx.executeBlocking(

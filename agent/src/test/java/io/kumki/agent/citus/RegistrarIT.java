@@ -34,6 +34,7 @@ import org.junit.jupiter.api.TestInstance;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** Real servers with a stand-in for the extension: coordinator c, and a and b of worker group 1. */
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
@@ -52,7 +53,7 @@ class RegistrarIT {
         c = server(directory, "c");
         a = server(directory, "a");
         b = server(directory, "b");
-        c.sql("INSERT INTO pg_dist_placement VALUES (1, 1)");
+
         database = new CitusDatabase("postgres", () -> c.config);
         registrar = new Registrar(database, () -> false);
     }
@@ -77,7 +78,7 @@ class RegistrarIT {
         registrar.close();
         c.sql(
                 "SET allow_system_table_mods = on",
-                "TRUNCATE pg_dist_node, public.calls RESTART IDENTITY");
+                "TRUNCATE pg_dist_node, pg_dist_placement, public.calls RESTART IDENTITY");
         for (ServerFixture worker : List.of(a, b)) {
             worker.sql(
                     "UPDATE pg_dist_local_group SET groupid = 1",
@@ -211,9 +212,51 @@ class RegistrarIT {
     }
 
     @Test
-    void otherDataCannotTakeOverAGroupNumber() {
+    void groupsThatExchangedAddressesLoseBothBeforeEitherMoves() {
+        b.sql("UPDATE pg_dist_local_group SET groupid = 2");
+        a.sql("INSERT INTO pg_dist_placement VALUES (1, 1)");
+        c.sql(
+                "SELECT citus_add_node('127.0.0.1', port, number, 'primary', 'default') FROM (VALUES (%s, 0), (%s, 1), (%s, 2)) old (port, number)"
+                        .formatted(c.port, b.port, a.port),
+                "DELETE FROM public.calls");
+        var groups = cluster("primary", a);
+        groups.put(2, group("primary", b));
+
+        registrar.reconcile(groups);
+
+        assertThat(calls())
+                .isEqualTo("move 2 to b-demoted, move 3 to a-demoted, move 2 to a, move 3 to b");
+    }
+
+    @Test
+    void noRowIsRemovedWhileAWorkerWaitsForASynchronousStandby() {
         givenRegistered();
-        b.sql("UPDATE pg_dist_local_group SET groupid = 0");
+        requireStandby("b");
+        try {
+            registrar.reconcile(cluster("primary", a));
+
+            assertThat(calls()).isEmpty();
+        } finally {
+            requireStandby("");
+        }
+    }
+
+    private void requireStandby(String name) {
+        a.sql(
+                "ALTER SYSTEM SET synchronous_standby_names = '" + name + "'",
+                "SELECT pg_reload_conf()");
+        a.observeUntil(_ -> a.query("SHOW synchronous_standby_names").equals(name));
+    }
+
+    @ParameterizedTest
+    @ValueSource(
+            strings = {
+                "UPDATE pg_dist_local_group SET groupid = 0",
+                "DELETE FROM pg_dist_placement"
+            })
+    void otherDataCannotTakeOverAGroupNumber(String difference) {
+        givenRegistered();
+        b.sql(difference);
 
         registrar.take(event(BEFORE_PROMOTE, b, LONG), cluster("replica", b));
         registrar.reconcile(cluster("primary", b));
@@ -263,6 +306,8 @@ class RegistrarIT {
     private void givenRegistered() {
         registrar.reconcile(cluster("primary", a, b));
         c.sql("DELETE FROM public.calls");
+        List.of(c, a, b)
+                .forEach(server -> server.sql("INSERT INTO pg_dist_placement VALUES (1, 1)"));
     }
 
     private boolean queriesWait() {

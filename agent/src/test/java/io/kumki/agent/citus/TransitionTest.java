@@ -27,7 +27,8 @@ class TransitionTest {
                             host.startsWith("*") ? 2 : 1,
                             at(host.replace("*", "")),
                             rows.isEmpty() ? NodeRow.Role.PRIMARY : NodeRow.Role.SECONDARY,
-                            NodeRow.Metadata.CURRENT));
+                            NodeRow.Metadata.CURRENT,
+                            0));
         }
         return rows;
     }
@@ -58,10 +59,10 @@ class TransitionTest {
                     a switchover                      | a-demoted b c  | b a c | 2=a 1=b
                     the old primary is still down     | a-demoted b    | b     | 2=a 1=b
                     a failover                        | a b c          | b c   | 1=a-demoted 2=a 1=b
-                    a new standby takes the free row  | a b            | b c   | 2=c 1=b
+                    a new standby takes the free row  | a b            | b c   | 1=a-demoted 2=c 1=b
                     the old primary goes before it    | a b            | b a c | 1=a-demoted 2=a 1=b
                     the successor had no row          | a b            | c b   | 1=c
-                    another group had its address     | a *b           | b     | 2=b-demoted 1=b
+                    another group had its address     | a *b           | b     | 1=a-demoted 2=b-demoted 1=b
                     another group has the old address | a-demoted b *a | b     | 2=b-demoted 1=b
                     """)
     void aChangeOfPrimaryOnlyMovesRows(String name, String before, String wanted, String expected) {

@@ -8,7 +8,7 @@ CREATE TABLE public.orders ();
 CREATE TABLE pg_catalog.pg_dist_local_group AS SELECT 0 AS groupid;
 CREATE TABLE pg_catalog.pg_dist_placement (shardid int, groupid int);
 CREATE TABLE pg_catalog.pg_dist_shard AS SELECT 1 AS shardid, 'public.orders'::regclass AS logicalrelid;
-CREATE TABLE pg_catalog.pg_dist_partition AS SELECT 'public.orders'::regclass AS logicalrelid, 's'::text AS repmodel;
+CREATE TABLE pg_catalog.pg_dist_partition AS SELECT 'public.orders'::regclass AS logicalrelid, 's'::text AS repmodel, 'h'::text AS partmethod;
 CREATE TABLE pg_catalog.pg_dist_node (
     nodeid serial, groupid int, nodename text, nodeport int, noderole text, nodecluster text,
     isactive bool DEFAULT true, hasmetadata bool DEFAULT true, metadatasynced bool DEFAULT true,
