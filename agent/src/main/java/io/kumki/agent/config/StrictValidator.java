@@ -2,6 +2,7 @@ package io.kumki.agent.config;
 
 import io.kumki.agent.config.ConfigKeys.Need;
 import io.kumki.dcs.cluster.LenientValues;
+import java.io.File;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
@@ -124,10 +125,24 @@ public final class StrictValidator {
                     addAll(path, value, directories.dataDirectory(text(value)));
             case "postgresql.bin_name" -> programNames(Section.of(value));
             case "postgresql.bin_dir" -> addAll(path, value, directories.programs());
+            case "restapi.certfile",
+                    "restapi.keyfile",
+                    "restapi.cafile",
+                    "etcd3.cacert",
+                    "etcd3.cert",
+                    "etcd3.key" ->
+                    readable(path, text(value));
             case "tags" -> tags(Section.of(value));
             default -> {
                 // no more to it than its form
             }
+        }
+    }
+
+    private void readable(String path, String name) {
+        File file = new File(name);
+        if (!name.isEmpty() && !(file.isFile() && file.canRead())) {
+            failed(path, name, "the file can't be read; correct its path or permissions");
         }
     }
 

@@ -71,6 +71,7 @@ class StrictValidatorTest {
                 "log: {format: []} | log.format [] didn't pass validation: should contain at least one item",
                 "log: {format: 5} | log.format 5 didn't pass validation: Should be a string or a list",
                 "ctl: {insecure: 'on'} | ctl.insecure on is not a boolean",
+                "restapi: {certfile: /none.pem} | restapi.certfile /none.pem didn't pass validation: the file can't be read; correct its path or permissions",
                 "ctl: [] | ctl [] is not a dictionary",
                 "restapi: {allowlist: []} | restapi.allowlist [] is an empty list",
                 "restapi: {allowlist: [1]} | restapi.allowlist.0 1 is not a string",

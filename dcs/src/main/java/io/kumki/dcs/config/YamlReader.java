@@ -97,7 +97,8 @@ public final class YamlReader {
                                     + (e.getProblemMark().getLine() + 1)
                                     + ", column "
                                     + (e.getProblemMark().getColumn() + 1);
-            throw new InvalidYamlException("is not valid YAML" + where + ": " + e.getProblem());
+            throw new InvalidYamlException(
+                    "is not valid YAML" + where + ": " + e.getProblem() + noBreakSpace(text));
         } catch (RuntimeException e) {
             // SnakeYAML lets the exceptions of its conversions through, such as for "!!int x"
             throw new InvalidYamlException(
@@ -208,5 +209,15 @@ public final class YamlReader {
             case Double number when !Double.isFinite(number) -> number.toString();
             case null, default -> node;
         };
+    }
+
+    /** Text from a web page or a word processor often has one, and YAML blames a later line. */
+    private static String noBreakSpace(String text) {
+        int at = text.indexOf('\u00a0');
+        if (at < 0) {
+            return "";
+        }
+        long line = text.substring(0, at + 1).lines().count();
+        return "; line " + line + " has a no-break space (U+00A0), replace it with a plain space";
     }
 }

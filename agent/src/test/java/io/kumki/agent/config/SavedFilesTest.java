@@ -1,0 +1,66 @@
+package io.kumki.agent.config;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.junit.jupiter.params.provider.Arguments.argumentSet;
+
+import java.nio.charset.Charset;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.Map;
+import java.util.Optional;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.Arguments;
+import org.junit.jupiter.params.provider.MethodSource;
+
+/** A configuration as editors save it is read alike, or refused with the cause. */
+class SavedFilesTest {
+
+    private static final String TEXT = "scope: shop\nname: zürich\ntags:\n  nosync: true\n";
+
+    @TempDir Path directory;
+
+    static Stream<String> harmless() {
+        return Stream.of(
+                "\ufeff" + TEXT,
+                TEXT.replace("\n", "\r\n"),
+                TEXT.replace("\n", "\r"),
+                TEXT.replace("\n", "  \n"),
+                TEXT.replace("true", "YES"),
+                TEXT.replace("shop", "'shop'"));
+    }
+
+    @ParameterizedTest
+    @MethodSource("harmless")
+    void isReadAlike(String text) throws Exception {
+        assertThat(load(text, "UTF-8")).isEqualTo(load(TEXT, "UTF-8"));
+    }
+
+    static Stream<Arguments> unreadable() {
+        return Stream.of(
+                argumentSet("UTF-16", TEXT, "UTF-16", "save it as UTF-8"),
+                argumentSet("code page", TEXT, "windows-1252", "save it as UTF-8"),
+                argumentSet("tab", TEXT.replace("  ", "\t"), "UTF-8", "TAB"),
+                argumentSet(
+                        "no-break space",
+                        TEXT.replace("name: ", "name:\u00a0"),
+                        "UTF-8",
+                        "line 2 has a no-break space"));
+    }
+
+    @ParameterizedTest
+    @MethodSource("unreadable")
+    void isRefusedWithTheCause(String text, String charset, String cause) {
+        assertThatThrownBy(() -> load(text, charset))
+                .isInstanceOf(InvalidConfigException.class)
+                .hasMessageContaining(cause);
+    }
+
+    private Object load(String text, String charset) throws Exception {
+        Path file =
+                Files.write(directory.resolve("node.yml"), text.getBytes(Charset.forName(charset)));
+        return new LocalConfigLoader(Optional.of(file), Map.of()).load().tree();
+    }
+}
