@@ -5,6 +5,7 @@ import java.io.IOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.net.Socket;
+import java.net.SocketException;
 import java.net.SocketTimeoutException;
 import java.nio.charset.StandardCharsets;
 import java.security.GeneralSecurityException;
@@ -117,12 +118,16 @@ final class SelfProbe implements AutoCloseable {
     private static Optional<String> secure(Socket socket, Target target)
             throws IOException, GeneralSecurityException {
         SSLContext context = SSLContext.getInstance("TLS");
-        context.init(null, new TrustManager[] {TRUST_ALL}, null);
+        TrustAll trust = new TrustAll();
+        context.init(null, new TrustManager[] {trust}, null);
         try (SSLSocket tls =
                 (SSLSocket)
                         context.getSocketFactory()
                                 .createSocket(socket, target.host(), target.port(), true)) {
             return answer(tls);
+        } catch (SocketException e) {
+            // a listener that requires a client certificate may close before the request is sent
+            return trust.sawCertificate ? Optional.empty() : Optional.of(e.toString());
         } catch (SSLException e) {
             // a TLS alert, such as for the missing client certificate, is an answer
             return silence(e) ? Optional.of(e.toString()) : Optional.empty();
@@ -153,17 +158,20 @@ final class SelfProbe implements AutoCloseable {
     }
 
     /** Trusts any certificate, because the check sends no secret and ignores the content. */
-    private static final X509TrustManager TRUST_ALL =
-            new X509TrustManager() {
-                @Override
-                public void checkClientTrusted(X509Certificate[] chain, String type) {}
+    private static final class TrustAll implements X509TrustManager {
+        private boolean sawCertificate;
 
-                @Override
-                public void checkServerTrusted(X509Certificate[] chain, String type) {}
+        @Override
+        public void checkClientTrusted(X509Certificate[] chain, String type) {}
 
-                @Override
-                public X509Certificate[] getAcceptedIssuers() {
-                    return new X509Certificate[0];
-                }
-            };
+        @Override
+        public void checkServerTrusted(X509Certificate[] chain, String type) {
+            sawCertificate = true;
+        }
+
+        @Override
+        public X509Certificate[] getAcceptedIssuers() {
+            return new X509Certificate[0];
+        }
+    }
 }
