@@ -23,16 +23,16 @@ import java.util.TreeMap;
  * @param scope cluster name
  * @param name member name
  * @param server the local server
- * @param leadership own right to lead
+ * @param leadership this member's right to lead
  * @param cluster the last view of the store, if one is cached
  * @param settings dynamic settings in force
- * @param tags as shown: those of a member that waits to leave the synchronous set differ
+ * @param tags the published tags, which differ while the member waits to leave the synchronous set
  * @param configuredTags after filtering; what {@code tag_KEY} compares with
  * @param loop the loop's own state
- * @param scheduledRestart a restart that waits for its time
+ * @param scheduledRestart the restart that is scheduled, if any
  * @param failsafeActiveUntilNanos monotonic end of failsafe mode's effect; empty if it isn't active
- * @param watchdogFailed a required watchdog that isn't there
- * @param condition what an operator should look after
+ * @param watchdogFailed whether a required watchdog is unavailable
+ * @param condition what needs an operator's attention
  */
 public record NodeSnapshot(
         String scope,
@@ -50,16 +50,17 @@ public record NodeSnapshot(
         Condition condition) {
 
     /**
-     * What an operator should look after.
+     * What needs an operator's attention.
      *
-     * @param volumes the room on the server's volumes
-     * @param crashes of the primary that are remembered and count
-     * @param impaired why another member should rather lead, all else being equal
-     * @param unable why nobody should wait for this member to lead, although it has more WAL
-     * @param trouble why the lead is given away or the server stays down
-     * @param primaries members that are seen to be primaries at the same time, two at least; empty
-     *     if there is no sign of more than one
-     * @param foreignTimeline why this standby's log isn't the cluster's; empty if it is
+     * @param volumes the free space on the server's volumes
+     * @param crashes the number of recent crashes of the primary
+     * @param impaired why an otherwise equal member should be preferred as leader
+     * @param unable why other members shouldn't wait for this one to lead, even if it has more WAL
+     * @param trouble why this member gives up leadership or keeps its server down
+     * @param primaries the members that are primaries at the same time; empty if there is at most
+     *     one
+     * @param foreignTimeline why this standby's timeline doesn't belong to the cluster; empty if it
+     *     does
      */
     public record Condition(
             Volumes volumes,
@@ -70,7 +71,7 @@ public record NodeSnapshot(
             List<String> primaries,
             Optional<String> foreignTimeline) {
 
-        /** Of a member that can lead, on a timeline of the cluster. */
+        /** For a member that can lead and is on a timeline of the cluster. */
         public Condition(
                 Volumes volumes,
                 int crashes,
@@ -95,14 +96,14 @@ public record NodeSnapshot(
         }
     }
 
-    /** The same in this condition. */
+    /** Returns a copy with this condition. */
     public NodeSnapshot withCondition(Condition other) {
         return with(server, cluster, scheduledRestart, other);
     }
 
     /**
-     * @param validUntilNanos monotonic instant up to which this node leads; empty if it doesn't.
-     *     Past it the node is no leader, whatever else this snapshot says
+     * @param validUntilNanos the monotonic instant at which this node's leadership ends, whatever
+     *     else the snapshot says; empty if it isn't the leader
      */
     public record Leadership(OptionalLong validUntilNanos) {
         public static final Leadership NONE = new Leadership(OptionalLong.empty());
@@ -116,7 +117,7 @@ public record NodeSnapshot(
     public record CachedCluster(ClusterView view, long validUntilNanos) {}
 
     /**
-     * @param nextRunNanos planned begin of the next turn (monotonic)
+     * @param nextRunNanos planned start of the next turn (monotonic)
      * @param livenessLimitNanos how late the next turn may be before {@code /liveness} says 503
      * @param dcsLastSeen wall-clock time of the last good read of the store, epoch if there was
      *     none
@@ -126,23 +127,22 @@ public record NodeSnapshot(
     /**
      * The local server.
      *
-     * @param state one of the contract's state texts, or {@code unknown}
+     * @param state one of Patroni's state texts, or {@code unknown}
      * @param role {@code primary}, {@code replica}, {@code standby_leader}, {@code promoted},
      *     {@code demoted}, {@code uninitialized}
      * @param rememberedRole the role the agent remembers, which the readiness and liveness rules
      *     use
-     * @param answer what the server answered; empty if it isn't running or doesn't answer: then the
-     *     short form of the status document is served, which makes this node ineligible in
-     *     elections
+     * @param answer empty if the server is down or doesn't answer. The status document then has its
+     *     short form, which keeps this node out of elections
      * @param systemIdentifier decimal digits
      * @param pendingRestart empty if no restart is needed
-     * @param copying a copy of another server's data that is being made here
+     * @param copying the base backup that is running here
      * @param parameterProblems server parameters that aren't in force as configured, one sentence
      *     each
-     * @param slotsReady logical slots of a standby, and whether a promotion now would lose nothing
-     *     of each
-     * @param standstill a standby that doesn't move although its leader is ahead
-     * @param rejoin the step of the way back that this member is at; empty if it isn't on it
+     * @param slotsReady for each logical slot of a standby, whether it would survive a promotion
+     *     now
+     * @param standstill present if this standby makes no progress although its leader is ahead
+     * @param rejoin the current step if this member is rejoining the cluster
      */
     public record ServerStatus(
             String state,
@@ -162,7 +162,7 @@ public record NodeSnapshot(
             slotsReady = Collections.unmodifiableSortedMap(new TreeMap<>(slotsReady));
         }
 
-        /** No copy is being made, no parameter is wrong. */
+        /** For a server without a running base backup or parameter problems. */
         public ServerStatus(
                 String state,
                 String role,
@@ -185,7 +185,7 @@ public record NodeSnapshot(
                     Optional.empty());
         }
 
-        /** And it doesn't stand still. */
+        /** For a server that also isn't stalled. */
         public ServerStatus(
                 String state,
                 String role,
@@ -207,36 +207,36 @@ public record NodeSnapshot(
     /**
      * A standby that neither receives nor replays anything although its leader is ahead.
      *
-     * @param time for how long, at the last look at the server
+     * @param time the duration at the last observation of the server
      * @param reason a sentence with the positions
      */
     public record Standstill(Duration time, String reason) {
 
-        /** Three of the usual rounds in which a leader publishes its position. */
+        /** Three times the default interval at which a leader publishes its position. */
         private static final Duration TOLERATED = Duration.ofSeconds(30);
 
-        /** Whether it lasts so long that the standby shouldn't be read from. */
+        /** Whether it has lasted so long that clients shouldn't read from the standby. */
         public boolean unhealthy() {
             return time.compareTo(TOLERATED) >= 0;
         }
     }
 
     /**
-     * A step by which a member comes back.
+     * A step in rejoining the cluster.
      *
      * @param rule name of the rule that decided on it
-     * @param reason with its number and its time limit
-     * @param since when it was decided first
+     * @param reason includes the step's number and time limit
+     * @param since when the step was first decided
      */
     public record Rejoin(String rule, String reason, Instant since) {}
 
     /**
-     * How far a copy has come.
+     * The progress of a base backup.
      *
      * @param method replica method, such as {@code basebackup}
      * @param source where it comes from; {@code none} for a method without a source
-     * @param bytes what lies in the data directory and its tablespaces now
-     * @param totalBytes what the source has; empty if it isn't known
+     * @param bytes the current size of the data directory and its tablespaces
+     * @param totalBytes the size of the source; empty if unknown
      * @param seconds since the method began
      */
     public record CloneProgress(
@@ -244,14 +244,14 @@ public record NodeSnapshot(
 
         private static final int TELL_SECONDS = 10;
 
-        /** Of the total, 100 at most; empty without a total. */
+        /** The percentage copied, at most 100; empty if the total is unknown. */
         public OptionalLong percent() {
             return totalBytes.isPresent() && totalBytes.getAsLong() > 0
                     ? OptionalLong.of((long) Math.min(100, bytes * 100.0 / totalBytes.getAsLong()))
                     : OptionalLong.empty();
         }
 
-        /** Whether it has got further by a percent or by ten seconds. */
+        /** Whether it has advanced by one percent or ten seconds. */
         public boolean worthTellingAfter(Optional<CloneProgress> before) {
             return before.isEmpty()
                     || !percent().equals(before.get().percent())
@@ -260,7 +260,7 @@ public record NodeSnapshot(
         }
     }
 
-    /** The same with this progress. */
+    /** Returns a copy with this progress. */
     public NodeSnapshot withClone(CloneProgress progress) {
         return with(
                 Optional.of(progress),
@@ -269,32 +269,32 @@ public record NodeSnapshot(
                 server.rejoin());
     }
 
-    /** The same with these parameters that are not in force as configured. */
+    /** Returns a copy with these parameter problems. */
     public NodeSnapshot withParameterProblems(List<String> problems) {
         return with(server.copying(), problems, server.slotsReady(), server.rejoin());
     }
 
-    /** The same with these logical slots. */
+    /** Returns a copy with these logical slots. */
     public NodeSnapshot withSlotsReady(SortedMap<String, Boolean> ready) {
         return with(server.copying(), server.parameterProblems(), ready, server.rejoin());
     }
 
-    /** The same at this step of the way back. */
+    /** Returns a copy with this rejoin step. */
     public NodeSnapshot withRejoin(Optional<Rejoin> rejoin) {
         return with(server.copying(), server.parameterProblems(), server.slotsReady(), rejoin);
     }
 
-    /** The same with this view of the store. */
+    /** Returns a copy with this view of the store. */
     public NodeSnapshot withCluster(Optional<CachedCluster> other) {
         return with(server, other, scheduledRestart, condition);
     }
 
-    /** The same with this restart that waits for its time. */
+    /** Returns a copy with this scheduled restart. */
     public NodeSnapshot withScheduledRestart(Optional<ScheduledRestart> other) {
         return with(server, cluster, other, condition);
     }
 
-    /** The same, as if its server had given no answer: what is remembered. */
+    /** Returns a copy without the server's answer. */
     public NodeSnapshot withoutAnswer() {
         return withServer(
                 new ServerStatus(
@@ -357,7 +357,7 @@ public record NodeSnapshot(
     }
 
     /**
-     * What the server itself said.
+     * What the server reported.
      *
      * @param serverVersion such as 150020
      * @param timeline 0 if unknown
@@ -374,7 +374,7 @@ public record NodeSnapshot(
             Optional<String> replicationState,
             List<Sender> senders) {}
 
-    /** The log: a primary's or a standby's. */
+    /** The WAL positions of a primary or a standby. */
     public sealed interface Wal {
         record Primary(Lsn location) implements Wal {}
 
@@ -382,8 +382,8 @@ public record NodeSnapshot(
          * @param received written position of the WAL receiver if known, else received, else
          *     replayed
          * @param paused whether replay is paused
-         * @param receivedSinceStart something was received since the start: until then a standby
-         *     that was started knows of its own log only what it has replayed
+         * @param receivedSinceStart whether any WAL has arrived since the start. Until then a
+         *     standby reports only the WAL that it has replayed
          * @param confirmsCommits in quorum mode, whether the last leader may still get
          *     confirmations from it
          */

@@ -18,9 +18,7 @@ final class StatusDocument {
 
     private StatusDocument() {}
 
-    /**
-     * With the time left of the lease: the bodies of health checks are kept, this goes on falling.
-     */
+    /** Includes the time left on the lease, which the cached bodies of health checks omit. */
     static Map<String, @Nullable Object> withLease(Probes probes) {
         Map<String, @Nullable Object> document = of(probes);
         probes.lease().ifPresent(lease -> document.put("lease", lease.fields()));
@@ -112,7 +110,7 @@ final class StatusDocument {
         return fields;
     }
 
-    /** The fields that need no answer of the server. */
+    /** The fields that don't need an answer from the server. */
     private static void putMemory(Map<String, @Nullable Object> document, NodeSnapshot node) {
         if (!node.tags().isEmpty()) {
             document.put("tags", node.tags().values());
@@ -154,7 +152,7 @@ final class StatusDocument {
         return fields;
     }
 
-    /** Ours, as {@link #copying}. */
+    /** An extension, like {@link #copying}. */
     private static void putCondition(
             Map<String, @Nullable Object> document, NodeSnapshot.Condition condition) {
         if (condition.volumes().known()) {
@@ -220,7 +218,7 @@ final class StatusDocument {
         return fields;
     }
 
-    /** Ours, as {@link #copying}. */
+    /** An extension, like {@link #copying}. */
     private static Map<String, Object> standstill(NodeSnapshot.Standstill still) {
         Map<String, Object> fields = new LinkedHashMap<>();
         fields.put("seconds", still.time().toSeconds());
@@ -228,7 +226,7 @@ final class StatusDocument {
         return fields;
     }
 
-    /** Ours; peers and tools overlook fields they don't know. */
+    /** An extension. Patroni and its tools ignore unknown fields. */
     private static Map<String, Object> copying(NodeSnapshot.CloneProgress clone) {
         Map<String, Object> fields = new LinkedHashMap<>();
         fields.put("method", clone.method());
