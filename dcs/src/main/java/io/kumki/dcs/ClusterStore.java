@@ -10,7 +10,6 @@ import io.kumki.dcs.cluster.SyncState;
 import io.kumki.dcs.cluster.TimelineHistory;
 import io.vertx.core.Future;
 import java.util.Map;
-import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.SortedMap;
 
@@ -138,12 +137,7 @@ public interface ClusterStore {
     /** Receives changes in order, on one context. */
     @FunctionalInterface
     interface ChangeListener {
-        /**
-         * @param change which key
-         * @param leaderGone for {@link Change#LEADER}: the holder whose key vanished, if that is
-         *     what happened
-         */
-        void changed(Change change, Optional<MemberName> leaderGone);
+        void changed(Change change);
     }
 
     /** Which key changed. */

@@ -431,14 +431,16 @@ public abstract class ClusterStoreContract {
     }
 
     @Test
-    void the_watch_tells_who_gave_up_the_leader_key() {
-        List<Optional<MemberName>> gone = new CopyOnWriteArrayList<>();
+    void the_watch_reports_the_release_of_the_leader_key() {
+        List<Change> changes = new CopyOnWriteArrayList<>();
         read();
-        store.watch((_, leaderGone) -> gone.add(leaderGone));
+        store.watch(changes::add);
         applied(other.acquireLeader(B, lease(other).leaseId(), ANY_REVISION));
         applied(release(other, B));
 
-        await(Duration.ofSeconds(10), () -> gone.contains(Optional.of(B)));
+        await(
+                Duration.ofSeconds(10),
+                () -> changes.stream().filter(Change.LEADER::equals).count() == 2);
     }
 
     @Test
@@ -446,7 +448,7 @@ public abstract class ClusterStoreContract {
         read();
         applied(other.putConfig(Map.of("ttl", 30), OptionalLong.empty()));
         List<Change> changes = new CopyOnWriteArrayList<>();
-        store.watch((change, _) -> changes.add(change));
+        store.watch(changes::add);
 
         await(
                 Duration.ofSeconds(10),
@@ -456,7 +458,7 @@ public abstract class ClusterStoreContract {
     private List<Change> watched() {
         read();
         List<Change> changes = new CopyOnWriteArrayList<>();
-        store.watch((change, _) -> changes.add(change));
+        store.watch(changes::add);
         return changes;
     }
 

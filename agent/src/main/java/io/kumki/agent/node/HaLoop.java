@@ -156,7 +156,7 @@ public final class HaLoop {
     public void start() {
         running = true;
         parts.store().configure(knowledge.settings().timing());
-        parts.store().watch((change, _) -> clock.execute(() -> changed(change)));
+        parts.store().watch(change -> clock.execute(() -> changed(change)));
         parts.server().onProcessChange(() -> clock.execute(this::wake));
         wake();
     }

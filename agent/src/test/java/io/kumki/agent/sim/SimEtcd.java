@@ -46,7 +46,7 @@ final class SimEtcd {
 
     /** Told of each change. */
     interface Watcher {
-        void changed(Change change, Optional<MemberName> leaderGone);
+        void changed(Change change);
     }
 
     private static final class Lease {
@@ -201,7 +201,7 @@ final class SimEtcd {
                 world.trace(() -> "etcd leader key: " + value);
             }
         }
-        tell(key, before == null, Optional.empty());
+        tell(key, before == null);
         return revision;
     }
 
@@ -214,12 +214,7 @@ final class SimEtcd {
             if (leader) {
                 world.trace(() -> "etcd leader key of " + before.value() + " is gone");
             }
-            tell(
-                    key,
-                    true,
-                    leader
-                            ? Optional.of(new MemberName(before.value().toString()))
-                            : Optional.empty());
+            tell(key, true);
         }
         return revision;
     }
@@ -356,7 +351,7 @@ final class SimEtcd {
     /**
      * @param cameOrWent the key wasn't there before, or isn't any more
      */
-    private void tell(String key, boolean cameOrWent, Optional<MemberName> leaderGone) {
+    private void tell(String key, boolean cameOrWent) {
         Change change =
                 switch (key) {
                     case LEADER -> Change.LEADER;
@@ -367,6 +362,6 @@ final class SimEtcd {
                     case "initialize" -> Change.INITIALIZE;
                     default -> key.startsWith(MEMBERS) && cameOrWent ? Change.MEMBER : Change.OTHER;
                 };
-        List.copyOf(watchers).forEach(watcher -> watcher.changed(change, leaderGone));
+        List.copyOf(watchers).forEach(watcher -> watcher.changed(change));
     }
 }

@@ -370,12 +370,12 @@ final class SimStore implements ClusterStore {
         void begin() {
             etcd.watch(this);
             if (readRevision >= 0 && readRevision < etcd.revision()) {
-                changed(Change.ANY, Optional.empty());
+                changed(Change.ANY);
             }
         }
 
         @Override
-        public void changed(Change change, Optional<MemberName> leaderGone) {
+        public void changed(Change change) {
             if (agent.gone()) {
                 etcd.unwatch(this);
                 return;
@@ -386,11 +386,7 @@ final class SimStore implements ClusterStore {
             if (network.openBothWays(node.name(), SimNetwork.STORE)) {
                 long now = node.world().now();
                 lastArrival = Math.max(lastArrival, now + chance.millis(1, 20));
-                node.world()
-                        .after(
-                                lastArrival - now,
-                                agent,
-                                () -> listener.changed(change, leaderGone));
+                node.world().after(lastArrival - now, agent, () -> listener.changed(change));
             } else {
                 missed = true;
                 resume();
@@ -403,7 +399,7 @@ final class SimStore implements ClusterStore {
                     () -> {
                         if (network.openBothWays(node.name(), SimNetwork.STORE) && !etcd.down()) {
                             missed = false;
-                            listener.changed(Change.ANY, Optional.empty());
+                            listener.changed(Change.ANY);
                         } else {
                             resume();
                         }

@@ -5,7 +5,6 @@ import io.etcd.jetcd.api.RangeRequest;
 import io.etcd.jetcd.api.WatchResponse;
 import io.kumki.dcs.ClusterStore.Change;
 import io.kumki.dcs.ClusterStore.ChangeListener;
-import io.kumki.dcs.cluster.MemberName;
 import io.kumki.dcs.etcd.EtcdCalls.Repeat;
 import io.vertx.core.Context;
 import io.vertx.core.Vertx;
@@ -188,7 +187,7 @@ final class ClusterWatch implements WatchStream.Receiver {
             if (lost) {
                 lost = false;
                 LOG.atInfo().addKeyValue("endpoint", endpoint).log("watch on etcd resumed");
-                report(Change.ANY, Optional.empty());
+                report(Change.ANY);
             }
         }
         response.getEventsList().stream()
@@ -206,20 +205,13 @@ final class ClusterWatch implements WatchStream.Receiver {
         if (knownMember) {
             change = Change.OTHER;
         }
-        boolean leaderGone = change == Change.LEADER && event.getType() == Event.EventType.DELETE;
-        report(
-                change,
-                leaderGone
-                        ? Optional.of(event.getPrevKv().getValue().toStringUtf8())
-                                .filter(holder -> !holder.isBlank() && holder.indexOf('/') < 0)
-                                .map(MemberName::new)
-                        : Optional.empty());
+        report(change);
     }
 
-    private void report(Change change, Optional<MemberName> leaderGone) {
+    private void report(Change change) {
         ChangeListener receiver = listener;
         if (receiver != null && listenerContext != null) {
-            listenerContext.runOnContext(_ -> receiver.changed(change, leaderGone));
+            listenerContext.runOnContext(_ -> receiver.changed(change));
         }
     }
 

@@ -34,9 +34,8 @@ import org.slf4j.LoggerFactory;
 /**
  * The {@link ClusterStore} in etcd.
  *
- * <p>Everything inside happens on one event-loop context of the given Vert.x; calls are handed to
- * it and their results back to the caller's context. The Vert.x stays the caller's: {@link #close}
- * doesn't end it.
+ * <p>All work runs on one event-loop context of the given Vert.x, and results return to the
+ * caller's context. {@link #close} doesn't close that Vert.x.
  */
 public final class EtcdClusterStore extends KeyValueStore {
 
@@ -119,7 +118,7 @@ public final class EtcdClusterStore extends KeyValueStore {
     }
 
     /**
-     * @param names given the store's context
+     * @param names creates the resolver for the store's context
      */
     static EtcdClusterStore open(
             Vertx vertx,
@@ -131,8 +130,8 @@ public final class EtcdClusterStore extends KeyValueStore {
     }
 
     /**
-     * For an agent, whose memory is small: a dynamic configuration beyond {@link
-     * io.kumki.dcs.json.ConfigSize} isn't taken over; the last one that fits stays in force.
+     * Protects an agent's small heap. A dynamic configuration beyond {@link
+     * io.kumki.dcs.json.ConfigSize} is ignored, and the last one that fits stays in force.
      *
      * @param before in force until the first one that fits is read
      */
@@ -141,7 +140,7 @@ public final class EtcdClusterStore extends KeyValueStore {
         context.runOnContext(_ -> reader.refuseTooLargeConfig(copy));
     }
 
-    /** With wrong files named at once, if they are needed. */
+    /** Reports unusable TLS files at once, if TLS is used. */
     private static TlsFiles usable(EtcdConfig config) {
         TlsFiles files = new TlsFiles(config.tls());
         if (config.endpoints().stream().anyMatch(uri -> "https".equals(uri.getScheme()))) {
@@ -151,9 +150,9 @@ public final class EtcdClusterStore extends KeyValueStore {
     }
 
     /**
-     * Takes over a changed configuration: user and password at once, TLS files with the next
-     * connection. Endpoints stay as they are until the store is opened again: members that moved to
-     * another etcd one by one could elect two leaders.
+     * Applies a changed configuration: user and password at once, TLS files with the next
+     * connection. Endpoints don't change until a restart, because members that moved to another
+     * etcd one by one could elect two leaders.
      *
      * @throws IllegalArgumentException if a TLS file can't be used; then nothing changes
      */
@@ -170,8 +169,8 @@ public final class EtcdClusterStore extends KeyValueStore {
                 LOG.atWarn()
                         .addKeyValue("endpoints", endpoints)
                         .log(
-                                "changed addresses of etcd are used after a restart of the agent;"
-                                        + " these are used until then");
+                                "etcd's new addresses take effect when the agent"
+                                        + " restarts; until then it uses the old ones");
             }
             config =
                     new EtcdConfig(
@@ -264,7 +263,7 @@ public final class EtcdClusterStore extends KeyValueStore {
     private <T> Future<T> onContext(Supplier<Future<T>> work) {
         Promise<T> promise = ((VertxInternal) vertx).getOrCreateContext().promise();
         context.runOnContext(_ ->
-                // what the work throws fails its future, as everything else does
+                // an exception fails the future
                 Future.<T>future(start -> work.get().onComplete(start))
                         .onComplete(result -> {
                             endpointInUse =

@@ -7,7 +7,6 @@ import io.kumki.dcs.StoreUnavailableException;
 import io.kumki.dcs.WriteOutcome;
 import io.kumki.dcs.cluster.ClusterSettings.Timing;
 import io.kumki.dcs.cluster.ClusterView;
-import io.kumki.dcs.cluster.MemberName;
 import io.kumki.dcs.etcd.KeyFile.Keys;
 import io.kumki.dcs.json.ConfigJson;
 import io.vertx.core.Context;
@@ -220,9 +219,8 @@ public final class FileClusterStore extends KeyValueStore {
     @Override
     public void watch(ChangeListener watcher) {
         Context caller = vertx.getOrCreateContext();
-        reader.execute(() ->
-                listener =
-                        (change, gone) -> caller.runOnContext(_ -> watcher.changed(change, gone)));
+        reader.execute(
+                () -> listener = change -> caller.runOnContext(_ -> watcher.changed(change)));
     }
 
     /** Tells the listener what differs from the last read. */
@@ -248,19 +246,15 @@ public final class FileClusterStore extends KeyValueStore {
     private void tell(ChangeListener told, String name, KeyValue old, KeyValue key) {
         if (name.startsWith(KeyFile.DELETED)) {
             Change change = change(name.substring(KeyFile.DELETED.length()));
-            told.changed(
-                    change,
-                    change == Change.LEADER
-                            ? Optional.of(new MemberName(key.getValue().toStringUtf8()))
-                            : Optional.empty());
+            told.changed(change);
             return;
         }
         Change change = change(name);
         if (key.getCreateRevision() != old.getCreateRevision()) {
-            told.changed(change, Optional.empty());
+            told.changed(change);
         }
         if (key.getModRevision() != key.getCreateRevision()) {
-            told.changed(change == Change.MEMBER ? Change.OTHER : change, Optional.empty());
+            told.changed(change == Change.MEMBER ? Change.OTHER : change);
         }
     }
 

@@ -61,7 +61,6 @@ final class WatchStream extends ClientCall.Listener<WatchResponse> {
                                         .setKey(EtcdApi.bytes(prefix))
                                         .setRangeEnd(EtcdApi.endOf(prefix))
                                         .setStartRevision(revision)
-                                        .setPrevKv(true)
                                         .setUnknownFields(FRAGMENT))
                         .build());
         return stream;

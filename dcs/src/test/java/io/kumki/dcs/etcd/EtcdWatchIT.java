@@ -131,8 +131,8 @@ class EtcdWatchIT {
         caller.runOnContext(_ ->
                 store.read()
                         .onSuccess(_ ->
-                                store.watch((_, _) ->
-                                        onCaller.set(caller.equals(Vertx.currentContext())))));
+                                store.watch(
+                                        _ -> onCaller.set(caller.equals(Vertx.currentContext())))));
         Awaitility.await()
                 .atMost(Duration.ofSeconds(10))
                 .until(() -> {

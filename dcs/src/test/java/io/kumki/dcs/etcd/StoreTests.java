@@ -62,7 +62,7 @@ final class StoreTests {
 
     static List<Change> watch(ClusterStore store) {
         List<Change> changes = new CopyOnWriteArrayList<>();
-        store.watch((change, _) -> changes.add(change));
+        store.watch(changes::add);
         return changes;
     }
 
