@@ -58,7 +58,7 @@ final class CitusDatabase {
 
     /** Connects to the local server; a zero limit means none. */
     Connection connect(Duration statementLimit) throws SQLException {
-        return PgConnections.open(local().to(name), statementLimit);
+        return PgConnections.openPatiently(local().to(name), statementLimit);
     }
 
     private PgConnections.Target local() {
@@ -67,7 +67,7 @@ final class CitusDatabase {
 
     /** Creates the database, the extension, and the superuser's credentials for other nodes. */
     void create(int group) throws SQLException {
-        try (Connection connection = PgConnections.open(local(), Duration.ZERO);
+        try (Connection connection = PgConnections.openPatiently(local(), Duration.ZERO);
                 Statement statement = connection.createStatement()) {
             statement.execute("CREATE DATABASE " + RoleSql.identifier(name));
         } catch (SQLException e) {

@@ -145,7 +145,7 @@ final class Bootstrapper {
             throws IOException, InterruptedException {
         PostgresConfig config = installation.config();
         try (Connection connection =
-                PgConnections.open(
+                PgConnections.openPatiently(
                         PgConnections.Target.local(config, "bootstrap"), Duration.ofSeconds(30))) {
             RoleSql.silence(connection);
             if (config.superuser().password().isPresent()) {

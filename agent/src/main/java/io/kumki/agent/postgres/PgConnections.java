@@ -33,6 +33,8 @@ public final class PgConnections {
     /** A server that doesn't let us in by then counts as not answering. */
     private static final Duration CONNECT = Duration.ofSeconds(3);
 
+    private static final Duration PATIENT_CONNECT = Duration.ofSeconds(30);
+
     private static final Duration LONGEST = Duration.ofDays(1);
 
     private static final Logger LOG = LoggerFactory.getLogger(PgConnections.class);
@@ -95,8 +97,22 @@ public final class PgConnections {
      * @param statementLimit zero: no limit (CHECKPOINT, advancing slots)
      */
     public static Connection open(Target target, Duration statementLimit) throws SQLException {
+        return open(target, statementLimit, CONNECT);
+    }
+
+    /**
+     * Like {@link #open}, but waits for a slow login. For steps whose failure discards long work,
+     * such as a bootstrap.
+     */
+    public static Connection openPatiently(Target target, Duration statementLimit)
+            throws SQLException {
+        return open(target, statementLimit, PATIENT_CONNECT);
+    }
+
+    private static Connection open(Target target, Duration statementLimit, Duration login)
+            throws SQLException {
         Duration limit = bounded(statementLimit);
-        Properties properties = properties(target, limit);
+        Properties properties = properties(target, limit, login);
         properties.setProperty("options", SessionSettings.atLogin(limit.toMillis()));
         Connection connection = connect(target, properties);
         try {
@@ -114,7 +130,7 @@ public final class PgConnections {
      * pg_hba.conf} lets it in by the word {@code replication}, as it does a standby.
      */
     public static Connection openReplication(Target target, Duration limit) throws SQLException {
-        Properties properties = properties(target, bounded(limit));
+        Properties properties = properties(target, bounded(limit), CONNECT);
         properties.setProperty("replication", "true");
         properties.setProperty("preferQueryMode", "simple");
         properties.setProperty("assumeMinServerVersion", "12");
@@ -126,7 +142,7 @@ public final class PgConnections {
         return limit.compareTo(LONGEST) > 0 ? LONGEST : limit;
     }
 
-    private static Properties properties(Target target, Duration limit) {
+    private static Properties properties(Target target, Duration limit, Duration login) {
         Properties properties = new Properties();
         target.credentials().username().ifPresent(user -> properties.setProperty("user", user));
         target.credentials().password().ifPresent(text -> properties.setProperty("password", text));
@@ -150,7 +166,7 @@ public final class PgConnections {
         }
         target.kerberosService()
                 .ifPresent(name -> properties.setProperty("kerberosServerName", name));
-        String seconds = Long.toString(CONNECT.toSeconds());
+        String seconds = Long.toString(login.toSeconds());
         properties.setProperty("connectTimeout", seconds);
         properties.setProperty("loginTimeout", seconds);
         // the server ends the statement itself; the socket's limit is for a server that is gone

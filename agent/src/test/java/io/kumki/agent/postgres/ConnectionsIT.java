@@ -35,6 +35,20 @@ class ConnectionsIT {
     @TempDir private Path directory;
 
     @Test
+    void aSlowLoginDoesNotFailTheBootstrap(@TempDir Path home) {
+        try (ServerFixture slow = new ServerFixture(home, "slow", Map.of("post_auth_delay", "4"))) {
+            ServerFixture.expectDone(
+                    slow.server.bootstrap(slow.bootstrapConfig(), new Cancellation()));
+
+            OperationResult result =
+                    ServerFixture.await(
+                            slow.server.afterBootstrap(slow.bootstrapConfig(), new Cancellation()));
+
+            assertThat(result).isInstanceOf(OperationResult.Done.class);
+        }
+    }
+
+    @Test
     void aServerThatLetsNobodyInOverTheNetworkIsRunThroughItsSocket() throws SQLException {
         try (ServerFixture pg = new ServerFixture(directory, "pg-1")) {
             PostgresConfig bySocket =
