@@ -170,6 +170,13 @@ groups:
         annotations:
           summary: "the REST API of {{ $labels.name }} didn't answer itself and was restarted"
           action: "Its log; please report it."
+      - alert: KumkiBackup
+        expr: kumki_backup_failing == 1 or time() - kumki_backup_last_success_timestamp_seconds > 2 * 86400
+        for: 1h
+        labels: {severity: warning}
+        annotations:
+          summary: "backups of {{ $labels.scope }} fail, or the newest is older than two days"
+          action: "The log of {{ $labels.name }} has the error of pgBackRest."
       - alert: KumkiRestCrowded
         expr: increase(kumki_rest_connections_cut_total{reason=~"crowded|refused|pipelined"}[10m]) > 100
         labels: {severity: warning}

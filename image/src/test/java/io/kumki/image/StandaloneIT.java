@@ -100,10 +100,20 @@ class StandaloneIT {
     }
 
     private void aNewContainerKeepsDataAndConfiguration() {
-        String node = healthy(run("second", withScripts(), ADMIN + "POSTGRES_PASSWORD=new", ""));
+        String node =
+                healthy(
+                        run(
+                                "second",
+                                withScripts() + " -v /var/lib/pgbackrest",
+                                ADMIN
+                                        + "POSTGRES_PASSWORD=new BACKUP_ENABLED=true PGBACKREST_REPO1_RETENTION_FULL=9 PGBACKREST_COMPRESS_TYPE=lz4",
+                                ""));
         assertThat(login(node, "host=second password=new").output()).isEqualTo("3");
         assertThat(sql(node, "app", "SELECT current_setting('jit'), pg_is_in_recovery()"))
                 .isEqualTo("off|f");
+        until(node, "a backup", () -> docker("logs", node).contains("the backup is complete"));
+        assertThat(docker("exec", node, "cat", "/var/log/pgbackrest/postgres-cluster-backup.log"))
+                .contains("--repo1-retention-full=9");
         docker("stop", "-t", "60", node);
     }
 

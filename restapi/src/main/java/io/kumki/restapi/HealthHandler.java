@@ -37,7 +37,7 @@ final class HealthHandler {
 
     /** Answers a {@code GET} of one of {@link Probes#CHECKS} without parameters. */
     Answer get(String path, long nowNanos) {
-        Probes probes = new Probes(view.snapshot(), nowNanos, view.citus());
+        Probes probes = new Probes(view.snapshot(), nowNanos, view.citus(), view.backup());
         return Answer.json(probes.healthy(path, Query.NONE) ? 200 : 503, body.of(probes));
     }
 

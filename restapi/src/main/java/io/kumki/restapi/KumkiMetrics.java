@@ -30,6 +30,7 @@ final class KumkiMetrics {
                     loop.leaseGuardRuns() ? 1 : 0);
             condition(probes.node().condition());
             probes.citus().ifPresent(this::citus);
+            probes.backup().ifPresent(this::backup);
             jvm();
         });
     }
@@ -139,6 +140,21 @@ final class KumkiMetrics {
                         .map(time -> (double) time.toSeconds())
                         .orElse(Double.POSITIVE_INFINITY),
                 tags);
+    }
+
+    private void backup(BackupStatus backup) {
+        meters.gauge(
+                "kumki_backup_last_success_timestamp_seconds",
+                "When the newest backup ended, 0 without one",
+                backup.lastSuccess().map(time -> (double) time.getEpochSecond()).orElse(0.0));
+        meters.gauge(
+                "kumki_backup_running",
+                "1 while a backup runs",
+                backup.runningSince().isPresent() ? 1 : 0);
+        meters.gauge(
+                "kumki_backup_failing",
+                "1 if the last attempt failed",
+                backup.error().isPresent() ? 1 : 0);
     }
 
     private void citus(CitusStatus citus) {

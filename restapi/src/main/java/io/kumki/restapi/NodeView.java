@@ -36,6 +36,11 @@ public interface NodeView {
         return Optional.empty();
     }
 
+    /** Empty unless this member takes the scheduled backups. */
+    default Optional<BackupStatus> backup() {
+        return Optional.empty();
+    }
+
     /** The newest decisions first, at most 100. */
     List<DecisionEntry> decisions();
 

@@ -26,15 +26,19 @@ import java.util.stream.Stream;
  *
  * @param nowNanos monotonic
  */
-record Probes(NodeSnapshot node, long nowNanos, Optional<CitusStatus> citus) {
+record Probes(
+        NodeSnapshot node,
+        long nowNanos,
+        Optional<CitusStatus> citus,
+        Optional<BackupStatus> backup) {
 
-    /** For a node without Citus. */
+    /** For a node without Citus and backups. */
     Probes(NodeSnapshot node, long nowNanos) {
-        this(node, nowNanos, Optional.empty());
+        this(node, nowNanos, Optional.empty(), Optional.empty());
     }
 
     static Probes of(NodeView view) {
-        return new Probes(view.snapshot(), view.nowNanos(), view.citus());
+        return new Probes(view.snapshot(), view.nowNanos(), view.citus(), view.backup());
     }
 
     /** The documented health checks. Other paths may be treated as one of them. */

@@ -46,7 +46,7 @@ final class ReadHandler {
         boolean led = probes().cluster().flatMap(ClusterView::leader).isPresent();
         boolean recentIsEnough = led && call.query().get("fresh").isEmpty();
         return observeServer(recentIsEnough ? RECENT : Duration.ZERO)
-                .map(node -> new Probes(node, view.nowNanos(), view.citus()))
+                .map(node -> new Probes(node, view.nowNanos(), view.citus(), view.backup()))
                 .map(probes -> Answer.json(200, body.withLease(probes)));
     }
 

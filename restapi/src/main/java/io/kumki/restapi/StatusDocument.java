@@ -54,6 +54,7 @@ final class StatusDocument {
             probes.lostSlots().forEach((slot, lsn) -> confirmed.put(slot, lsn.toString()));
             document.put("logical_slots_lost", confirmed);
         }
+        probes.backup().ifPresent(backup -> document.put("backup", backup.toDocument()));
         probes.citus().ifPresent(citus -> document.put("citus", CitusDocument.summary(citus)));
         putMemory(document, node);
         return document;

@@ -1325,6 +1325,14 @@ components:
         trouble: {type: string}
         foreign_timeline: {type: string}
         citus: {$ref: '#/components/schemas/Citus'}
+        backup:
+          type: object
+          description: only on the member that takes the scheduled backups
+          required: [failing]
+          properties:
+            last_success: {type: string}
+            running_since: {type: string}
+            failing: {type: boolean}
         archiver_stuck: {type: string, description: the WAL segment that the primary's archiver is stuck on}
         multiple_primaries: {type: array, items: {type: string}}
     Lease:

@@ -37,6 +37,7 @@ import java.util.function.UnaryOperator;
 final class FakeNode implements NodeView, NodeControl {
 
     volatile Optional<CitusStatus> citus = Optional.empty();
+    volatile Optional<BackupStatus> backup = Optional.empty();
     volatile Future<Void> citusDone = Future.succeededFuture();
     final LoopTimings timings = new LoopTimings();
 
@@ -128,6 +129,11 @@ final class FakeNode implements NodeView, NodeControl {
     @Override
     public Optional<CitusStatus> citus() {
         return citus;
+    }
+
+    @Override
+    public Optional<BackupStatus> backup() {
+        return backup;
     }
 
     @Override

@@ -143,6 +143,7 @@ class MonitoringDocumentsTest {
                                         List.of()));
         FakeNode node = new FakeNode();
         node.snapshot = full;
+        node.backup = Optional.of(BackupStatus.UNKNOWN);
         node.citus = CitusRoutesTest.coordinator(Set.of(0, 1));
         String text =
                 new RestMeter(node)

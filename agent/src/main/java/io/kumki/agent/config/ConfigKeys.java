@@ -123,6 +123,7 @@ final class ConfigKeys {
             bootstrap();
             stores();
             citus();
+            backup();
             postgresql();
             watchdogAndTags();
             return List.copyOf(keys);
@@ -236,6 +237,21 @@ final class ConfigKeys {
             maybe(Form.choice(false, "http", "https"), "etcd3.", "protocol");
             maybe(Form.TEXT, "etcd3.", "username", "password");
             maybe(Form.PATH, "etcd3.", "cacert", "cert", "key");
+        }
+
+        private void backup() {
+            maybe(Form.MAPPING, "", "backup");
+            needed("backup.enabled", Form.BOOLEAN, "enabled: true");
+            maybe(Form.NAME, "backup.", "stanza");
+            maybe(Form.PATH, "backup.", "config");
+            maybe(Form.yamlInteger(0, 23), "backup.", "hour");
+            maybe(
+                    Form.yamlInteger(1, 9999),
+                    "backup.",
+                    "full_days",
+                    "differential_days",
+                    "keep_full",
+                    "keep_differential");
         }
 
         private void citus() {

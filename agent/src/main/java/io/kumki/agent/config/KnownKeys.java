@@ -86,7 +86,7 @@ final class KnownKeys {
                 "",
                 "scope name namespace thread_pool_size thread_stack_size log restapi ctl etcd3 etcd"
                         + " consul zookeeper exhibitor kubernetes raft bootstrap citus postgresql"
-                        + " watchdog tags lease_guard");
+                        + " watchdog tags lease_guard backup");
         put(
                 map,
                 "log",
@@ -107,6 +107,10 @@ final class KnownKeys {
                         + " protocol username password cacert cert key";
         put(map, "etcd", etcd);
         put(map, "etcd3", etcd);
+        put(
+                map,
+                "backup",
+                "enabled stanza config hour full_days differential_days keep_full keep_differential");
         put(map, "citus", "group database");
         put(map, "watchdog", "mode device safety_margin driver");
         put(map, "bootstrap", "dcs method initdb post_bootstrap post_init pg_hba users");

@@ -32,7 +32,8 @@ public record NodeConfig(
         Optional<CitusSettings> citus,
         int threadPoolSize,
         Map<String, @Nullable Object> postgresql,
-        Optional<ImageSetup> image) {
+        Optional<ImageSetup> image,
+        Optional<BackupSettings> backup) {
 
     // not the compact form: it loses the annotation on the map's values for other modules
     public NodeConfig(
@@ -50,7 +51,9 @@ public record NodeConfig(
             Optional<CitusSettings> citus,
             int threadPoolSize,
             Map<String, @Nullable Object> postgresql,
-            Optional<ImageSetup> image) {
+            Optional<ImageSetup> image,
+            Optional<BackupSettings> backup) {
+        this.backup = backup;
         this.image = image;
         this.scope = scope;
         this.namespace = namespace;

@@ -86,7 +86,8 @@ public final class NodeConfigReader {
                 citus(root.section("citus")),
                 poolSize("", root),
                 postgresql.values(),
-                image);
+                image,
+                BackupSettings.of(root));
     }
 
     private static String withMeaning(String unknown) {

@@ -87,6 +87,7 @@ final class PostgresMerge {
         PostgresConfig.Files files = files();
         SortedMap<String, String> parameters = new TreeMap<>(serverParameters);
         leaveOutDefaultPlaces(parameters, files);
+        node.backup().ifPresent(backup -> archive(backup, parameters, files.dataDir()));
         if (node.citus().isPresent()) {
             CitusParameters.apply(
                     parameters,
@@ -121,6 +122,19 @@ final class PostgresMerge {
                         merged.flag("use_unix_socket", false),
                         merged.flag("use_unix_socket_repl", false),
                         merged.text("krbsrvname")));
+    }
+
+    private void archive(
+            BackupSettings backup, SortedMap<String, String> parameters, Path dataDir) {
+        parameters.putIfAbsent("archive_mode", "on");
+        String command =
+                parameters.computeIfAbsent(
+                        "archive_command", _ -> backup.walCommand(dataDir, "archive-push %p"));
+        if (!command.contains("pgbackrest")
+                || !LenientValues.bool(parameters.get("archive_mode")).orElse(true)) {
+            warnings.add(
+                    "backup.enabled is true, but archive_mode or archive_command keeps WAL from pgBackRest, so backups will fail; remove these parameters");
+        }
     }
 
     private Listen listen() {
@@ -248,6 +262,11 @@ final class PostgresMerge {
         SortedMap<String, String> wanted = recovery;
         remote.flatMap(StandbyCluster::restoreCommand)
                 .ifPresent(command -> wanted.put("restore_command", command));
+        node.backup()
+                .ifPresent(backup ->
+                        wanted.putIfAbsent(
+                                "restore_command",
+                                backup.walCommand(files().dataDir(), "archive-get %f \"%p\"")));
         return wanted;
     }
 

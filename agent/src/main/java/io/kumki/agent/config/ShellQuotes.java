@@ -5,6 +5,11 @@ public final class ShellQuotes {
 
     private ShellQuotes() {}
 
+    /** The text as one word of a shell command. */
+    public static String added(String word) {
+        return word.matches("[\\w/.=:-]+") ? word : "'" + word.replace("'", "'\\''") + "'";
+    }
+
     /** The value without one level of quotes around it. */
     public static String removed(String value) {
         int last = value.length() - 1;

@@ -1,5 +1,6 @@
 package io.kumki.agent.image;
 
+import io.kumki.agent.config.ShellQuotes;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -74,7 +75,7 @@ final class FirstStart {
                         .orElse("");
         draft.set(
                 "bootstrap.post_bootstrap",
-                command.stream().map(FirstStart::quoted).collect(Collectors.joining(" "))
+                command.stream().map(ShellQuotes::added).collect(Collectors.joining(" "))
                         + " --"
                         + next,
                 origin.isEmpty() ? Draft.IMAGE : origin);
@@ -96,9 +97,5 @@ final class FirstStart {
                         program.toString(),
                         "--scripts=" + scripts,
                         "--database=" + databases().getFirst()));
-    }
-
-    private static String quoted(String word) {
-        return word.matches("[\\w/.=:-]+") ? word : "'" + word.replace("'", "'\\''") + "'";
     }
 }

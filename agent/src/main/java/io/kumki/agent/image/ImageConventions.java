@@ -45,6 +45,7 @@ public final class ImageConventions implements LocalConfigLoader.Conventions {
         try {
             Identity.apply(draft, container);
             modes.apply();
+            modes.applyBackups(container);
             parameters.apply();
             List<String> extensions =
                     modes.applyCitus(parameters, firstStart.databases().getFirst());

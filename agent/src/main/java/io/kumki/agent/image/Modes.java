@@ -1,10 +1,13 @@
 package io.kumki.agent.image;
 
+import io.kumki.dcs.environment.ImageFiles;
 import io.kumki.dcs.environment.OwnVariables;
+import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Locale;
+import java.util.Map;
 import java.util.Optional;
 
 /** What the container is: one server or a cluster's member, with or without Citus. */
@@ -63,6 +66,36 @@ final class Modes {
                                 level.origin()));
         draft.number(Variable.TIMEOUT, 1)
                 .ifPresent(seconds -> draft.set("postgresql.pg_ctl_timeout", seconds, "TIMEOUT"));
+    }
+
+    void applyBackups(Container container) throws IOException {
+        draft.flag(Variable.BACKUP_ENABLED)
+                .ifPresent(enabled -> draft.set("backup.enabled", enabled, "BACKUP_ENABLED"));
+        if (!draft.isTrue(Variable.BACKUP_ENABLED)) {
+            return;
+        }
+        Map<String, String> variables = draft.environment();
+        String stanza = variables.getOrDefault("PGBACKREST_STANZA", "");
+        if (!stanza.isEmpty()) {
+            draft.set("backup.stanza", stanza, "PGBACKREST_STANZA");
+        }
+        boolean elsewhere =
+                variables.containsKey("PGBACKREST_REPO1_HOST")
+                        || variables.containsKey("PGBACKREST_CONFIG")
+                        || draft.at("backup.config") != null
+                        || !List.of("posix", "cifs")
+                                .contains(variables.getOrDefault("PGBACKREST_REPO1_TYPE", "posix"));
+        Path path =
+                Path.of(variables.getOrDefault("PGBACKREST_REPO1_PATH", "/var/lib/pgbackrest"))
+                        .toAbsolutePath();
+        // other members can't reach the node's own volume, and it is lost together with the data
+        if (!elsewhere
+                && (!container.inVolume(path)
+                        || path.startsWith(container.file(ImageFiles.VOLUME)))) {
+            draft.refuse(
+                    Variable.BACKUP_ENABLED,
+                    "needs a repository that all members reach. Mount a shared volume at /var/lib/pgbackrest, or set PGBACKREST_REPO1_* or PGBACKREST_CONFIG");
+        }
     }
 
     /** Returns the extensions that the first start must create because the agent doesn't. */

@@ -80,6 +80,9 @@ enum Variable {
     SLEEP_MODE(Family.MODES, "`true`: the container idles and leaves the volume untouched"),
     LOG_LEVEL(Family.MODES, "the agent's log level"),
     TIMEOUT(Family.MODES, "seconds that PostgreSQL may take to start or stop (`pg_ctl_timeout`)"),
+    BACKUP_ENABLED(
+            Family.MODES,
+            "`true`: scheduled [backups](#backups). Needs a repository in `PGBACKREST_REPO1_*`"),
     CITUS_ENABLE(Family.MODES, "`true`: use Citus. The image must be built with `CITUS_PACKAGE`"),
     CITUS_ROLE(
             Family.MODES,
@@ -117,9 +120,6 @@ enum Variable {
             Family.REFUSED,
             "no variable deletes data. Use `kumkictl reinit`, or remove the volume",
             "RECREATE_DATADIR"),
-    BACKUP_ENABLED(
-            Family.REFUSED,
-            "the image doesn't schedule backups. Set ARCHIVE_MODE and ARCHIVE_COMMAND and run `pgbackrest backup` from a timer (docs/container.md, Backups)"),
     BACKUPS(
             Family.REFUSED,
             "the image doesn't schedule dumps. Run `pg_dump` from a timer (docs/container.md, Backups)",

@@ -1,5 +1,6 @@
 package io.kumki.agent.node;
 
+import io.kumki.agent.backup.Backups;
 import io.kumki.agent.changes.LeaderChangeRecorder;
 import io.kumki.agent.citus.CitusNode;
 import io.kumki.agent.citus.GroupCheck;
@@ -36,6 +37,7 @@ import io.vertx.core.net.ClientSSLOptions;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.time.InstantSource;
 import java.util.Optional;
 import java.util.function.IntConsumer;
 import org.jspecify.annotations.Nullable;
@@ -63,6 +65,7 @@ public final class Agent {
     private final LocalPostgres server;
     private final HttpPeers peers;
     private final Optional<CitusNode> citus;
+    private final Backups backups;
     private final HaLoop loop;
     private final LoopParts parts;
     private final Optional<DataDirectoryLock> lock;
@@ -123,6 +126,10 @@ public final class Agent {
         keepCrashes();
         keepLeases();
         citus.ifPresent(loop::accompany);
+        this.backups =
+                new Backups(
+                        () -> this.node.backup(), configuration::postgres, InstantSource.system());
+        loop.accompany(backups::afterTurn);
         image.ifPresent(duties -> loop.accompany(duties::afterTurn));
         loop.accompany(_ -> manager.turned(loop.snapshot(), ending));
     }
@@ -358,7 +365,12 @@ public final class Agent {
         RestServer.start(
                         vertx,
                         Mapping.rest(node.rest()),
-                        new AgentView(loop.publisher(), clock, server::walPosition, citus),
+                        new AgentView(
+                                loop.publisher(),
+                                clock,
+                                server::walPosition,
+                                citus,
+                                backups::status),
                         new AgentControl(loop, parts, this::reload, citus))
                 .onSuccess(opened -> {
                     if (ending) {

@@ -2,6 +2,7 @@ package io.kumki.agent.node;
 
 import io.kumki.agent.citus.CitusNode;
 import io.kumki.dcs.cluster.Lsn;
+import io.kumki.restapi.BackupStatus;
 import io.kumki.restapi.CitusStatus;
 import io.kumki.restapi.DecisionEntry;
 import io.kumki.restapi.EventJournal;
@@ -22,6 +23,7 @@ final class AgentView implements NodeView {
     private final LoopClock clock;
     private final Supplier<Future<Optional<Lsn>>> walPosition;
     private final Optional<CitusNode> citus;
+    private final Supplier<Optional<BackupStatus>> backup;
 
     /**
      * @param walPosition asks the server, on threads of its own
@@ -30,11 +32,18 @@ final class AgentView implements NodeView {
             NodePublisher publisher,
             LoopClock clock,
             Supplier<Future<Optional<Lsn>>> walPosition,
-            Optional<CitusNode> citus) {
+            Optional<CitusNode> citus,
+            Supplier<Optional<BackupStatus>> backup) {
+        this.backup = backup;
         this.publisher = publisher;
         this.clock = clock;
         this.walPosition = walPosition;
         this.citus = citus;
+    }
+
+    @Override
+    public Optional<BackupStatus> backup() {
+        return backup.get();
     }
 
     @Override

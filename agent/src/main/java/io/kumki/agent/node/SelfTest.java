@@ -128,7 +128,11 @@ final class SelfTest {
                             vertx,
                             RestConfig.of("127.0.0.1", 0),
                             new AgentView(
-                                    loop.publisher(), clock, server::walPosition, Optional.empty()),
+                                    loop.publisher(),
+                                    clock,
+                                    server::walPosition,
+                                    Optional.empty(),
+                                    Optional::empty),
                             new AgentControl(loop, parts, () -> {}, Optional.empty()))
                     .compose(rest -> {
                         loop.start();

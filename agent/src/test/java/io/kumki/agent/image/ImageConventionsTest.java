@@ -56,7 +56,7 @@ class ImageConventionsTest {
                     SLAVEPASSWORD=secret1                        | replicate by themselves
                     POSTGRESQL_PASSWORD=secret1                  | Use POSTGRES_USER
                     RECREATE_DATADIR=TRUE                        | no variable deletes data
-                    BACKUP_ENABLED=true                          | pgbackrest backup
+                    BACKUP_ENABLED=true                          | needs a repository
                     PGDATA=~/data                                | isn't in a volume
                     POSTGRES_INITDB_WALDIR=~/wal                 | isn't in a volume
                     POSTGRES_INITDB_ARGS=--waldir /wal           | use POSTGRES_INITDB_WALDIR

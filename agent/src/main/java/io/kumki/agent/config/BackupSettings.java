@@ -1,0 +1,64 @@
+package io.kumki.agent.config;
+
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import java.util.OptionalLong;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+
+/**
+ * The {@code backup} section: scheduled backups with pgBackRest.
+ *
+ * @param config pgBackRest's own file; empty for its default
+ * @param hour of the day in UTC at which backups become due
+ */
+public record BackupSettings(
+        String stanza, Optional<Path> config, int hour, Cycle full, Cycle differential) {
+
+    /**
+     * @param days between two backups of this type
+     * @param keep how many are kept, if the section says so
+     */
+    public record Cycle(int days, OptionalLong keep) {}
+
+    /** Empty unless {@code backup.enabled} is true. */
+    static Optional<BackupSettings> of(Section root) {
+        Section section = root.section("backup");
+        if (!section.flag("enabled", false)) {
+            return Optional.empty();
+        }
+        // each Citus group is a PostgreSQL cluster of its own
+        String stanza =
+                section.text("stanza").or(() -> root.text("scope")).orElse("")
+                        + root.section("citus").text("group").map(group -> "-" + group).orElse("");
+        return Optional.of(
+                new BackupSettings(
+                        stanza,
+                        section.path("config").map(Path::toAbsolutePath),
+                        section.integer("hour", 1),
+                        new Cycle(section.integer("full_days", 7), section.integer("keep_full")),
+                        new Cycle(
+                                section.integer("differential_days", 1),
+                                section.integer("keep_differential"))));
+    }
+
+    /** The program with the options that all its commands take. */
+    public List<String> program() {
+        List<String> words = new ArrayList<>(List.of("pgbackrest", "--stanza=" + stanza));
+        config.ifPresent(file -> words.add("--config=" + file));
+        return words;
+    }
+
+    /** For {@code archive_command} and {@code restore_command}, which a shell runs. */
+    String walCommand(Path dataDir, String command) {
+        return Stream.concat(
+                                program().stream(),
+                                Stream.of("--pg1-path=" + dataDir.toAbsolutePath()))
+                        .map(word -> ShellQuotes.added(word).replace("%", "%%"))
+                        .collect(Collectors.joining(" "))
+                + " "
+                + command;
+    }
+}
