@@ -7,8 +7,13 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.condition.EnabledIfSystemProperty;
 
 /** Scheduled backups with the real pgBackRest. */
+@EnabledIfSystemProperty(
+        named = "kumki.backup-check",
+        matches = "true",
+        disabledReason = "slow: make backup-check runs it")
 class BackupIT {
 
     private static final Duration LIMIT = Duration.ofSeconds(120);
