@@ -157,6 +157,10 @@ class EtcdFaultsIT {
 
     @Test
     void a_learner_s_refusal_sends_every_request_to_the_next_endpoint() {
+        skipsALearner(etcd);
+    }
+
+    private void skipsALearner(EtcdProcess etcd) {
         try (EtcdProcess.Learner learner = etcd.addLearner()) {
             EtcdClusterStore store = open(Timing.DEFAULT, learner.endpoint(), etcd.endpoint(0));
             assertThat(StoreTests.await(store.putConfig(Map.of("ttl", 30), OptionalLong.empty())))
@@ -280,6 +284,18 @@ class EtcdFaultsIT {
 
     @Test
     void an_etcd_that_was_restored_from_a_backup_is_used_on() {
+        survivesARestore(etcd);
+    }
+
+    @Test
+    void a_newer_etcd_is_usable_with_a_learner_and_after_a_restore() {
+        try (EtcdProcess newer = EtcdProcess.newerSingle()) {
+            skipsALearner(newer);
+            survivesARestore(newer);
+        }
+    }
+
+    private void survivesARestore(EtcdProcess etcd) {
         EtcdClusterStore store = open(Timing.DEFAULT, etcd.endpoint(0));
         long lease = StoreTests.lease(store).leaseId();
         Path backup = etcd.backup();

@@ -42,6 +42,9 @@ public final class EtcdProcess implements AutoCloseable {
 
     private static final Path SYSTEM = Path.of("");
 
+    /** {@code -Detcd.newer=true} runs every test against the newer etcd. */
+    private static final Path DEFAULT = Boolean.getBoolean("etcd.newer") ? NEWER : SYSTEM;
+
     private final Path programs;
     private final Path directory;
     private final List<Integer> ports;
@@ -72,7 +75,7 @@ public final class EtcdProcess implements AutoCloseable {
 
     /** Starts one etcd; returns when it answers. */
     public static EtcdProcess single(String... options) {
-        return new EtcdProcess(SYSTEM, 1, "http", List.of(options));
+        return new EtcdProcess(DEFAULT, 1, "http", List.of(options));
     }
 
     /** The same with the newest version at hand; skips the test that asks if there is none. */
@@ -87,12 +90,12 @@ public final class EtcdProcess implements AutoCloseable {
 
     /** Starts an etcd cluster of three; returns when it has a leader. */
     public static EtcdProcess three(String... options) {
-        return new EtcdProcess(SYSTEM, 3, "http", List.of(options));
+        return new EtcdProcess(DEFAULT, 3, "http", List.of(options));
     }
 
     /** Starts one etcd whose clients need TLS; the options name its files. */
     public static EtcdProcess singleWithTls(String... options) {
-        return new EtcdProcess(SYSTEM, 1, "https", List.of(options));
+        return new EtcdProcess(DEFAULT, 1, "https", List.of(options));
     }
 
     /** The client URLs of all members. */
@@ -211,7 +214,7 @@ public final class EtcdProcess implements AutoCloseable {
         String peer = "http://127.0.0.1:" + ports.get(1);
         run(
                 List.of(
-                        "etcdctl",
+                        programs.equals(NEWER) ? NEWER.resolve("etcdutl").toString() : "etcdctl",
                         "snapshot",
                         "restore",
                         backup.toString(),
