@@ -87,6 +87,10 @@ final class TestCluster implements AutoCloseable {
     }
 
     String yaml(TestNode node) {
+        return UserSettings.applied(users, plainYaml(node), node.dir);
+    }
+
+    private String plainYaml(TestNode node) {
         return """
         scope: it
         name: %1$s
