@@ -52,6 +52,10 @@ public final class ImageVolume {
                 Path.of(ImageFiles.CLIENT_DEFAULTS),
                 JsonText.writeSpaced(client) + "\n",
                 AtomicFiles.Access.OWNER);
+        if (node.image().filter(ImageSetup::managesRoles).isPresent()) {
+            // After a failed start the agent falls back to this copy, which may admit more clients.
+            Files.deleteIfExists(postgres.files().dataDir().resolve("pg_hba.conf.backup"));
+        }
         Optional<Path> certificates = node.image().flatMap(ImageSetup::certificateDirectory);
         if (certificates.isPresent()) {
             Tls.ensureCertificate(certificates.get(), postgres.listen().connectHost());
