@@ -45,6 +45,7 @@ public record GroupRemoval(Formation formation, int group) {
                                 + String.join(", ", running)
                                 + ". Stop them, or the coordinator registers the group again");
             }
+            requireOtherGroups(coordinator.nodes(), groups);
             confirm.accept("Remove group " + group + " from pg_dist_node and etcd?");
             // an agent may be alive and only unreachable from here; its keys show that
             formation.await(
@@ -93,6 +94,22 @@ public record GroupRemoval(Formation formation, int group) {
             throw refusal("Citus is moving shards. Wait until that has ended");
         }
         return nodes;
+    }
+
+    private void requireOtherGroups(List<Node> nodes, Groups groups) {
+        boolean registered = nodes.stream().anyMatch(node -> node.group() == group);
+        for (Node other : nodes) {
+            if (registered
+                    && other.group() != group
+                    && other.primary()
+                    && other.active()
+                    && groups.view(other.group()).leader().isEmpty()) {
+                throw refusal(
+                        "Citus must reach every other group, and group "
+                                + other.group()
+                                + " has no leader. Start its agents, and remove one group at a time");
+            }
+        }
     }
 
     /** Citus sends each change to all active primaries, so the stopped one is disabled first. */

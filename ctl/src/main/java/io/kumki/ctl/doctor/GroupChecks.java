@@ -13,6 +13,7 @@ import io.kumki.dcs.cluster.DynamicKeys;
 import io.kumki.dcs.cluster.SettingsCheck;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Locale;
 import java.util.Optional;
 
 /**
@@ -36,6 +37,7 @@ final class GroupChecks {
     static List<Finding> of(ClusterView view, List<Report> reports) {
         GroupChecks checks = new GroupChecks(view, reports);
         checks.leader();
+        checks.departed();
         checks.failover();
         checks.sync();
         checks.rehearsal.standbys().stream()
@@ -70,6 +72,26 @@ final class GroupChecks {
                                         "Keep clients away from it, and read kumkictl why "
                                                 + report.name()
                                                 + ".")));
+    }
+
+    /** A dead member has no key, but the leader keeps its slot for member_slots_ttl. */
+    private void departed() {
+        List<String> kept = view.status().retainSlots();
+        List<String> present =
+                view.members().keySet().stream()
+                        .map(name -> name.value().toLowerCase(Locale.ROOT).replaceAll("[-.]", "_"))
+                        .toList();
+        if (kept.size() > present.size()) {
+            kept.stream()
+                    .filter(slot -> !present.contains(slot))
+                    .forEach(slot ->
+                            findings.add(
+                                    Check.members.warning(
+                                            "the member with the slot "
+                                                    + slot
+                                                    + " has left the cluster",
+                                            "Start its agent. If it was removed, this ends after member_slots_ttl.")));
+        }
     }
 
     private void failover() {

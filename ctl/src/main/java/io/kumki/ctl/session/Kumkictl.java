@@ -22,8 +22,11 @@ public final class Kumkictl implements Runnable {
     @Option(
             names = {"-c", "--config-file"},
             paramLabel = "PATH",
-            description =
-                    "file or directory (default: PATRONICTL_CONFIG_FILE, ~/.config/patroni/patronictl.yaml, /etc/kumki/kumki.yml)")
+            description = {
+                "file or directory. Default: PATRONICTL_CONFIG_FILE,",
+                "~/.config/patroni/patronictl.yaml,",
+                "/etc/kumki/kumki.yml"
+            })
     private @Nullable String configFile;
 
     @Option(

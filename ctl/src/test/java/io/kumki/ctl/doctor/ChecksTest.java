@@ -1,0 +1,84 @@
+package io.kumki.ctl.doctor;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.kumki.ctl.Views;
+import io.kumki.dcs.cluster.ClusterStatus;
+import io.kumki.dcs.cluster.ClusterView;
+import io.kumki.dcs.cluster.Member;
+import io.kumki.dcs.cluster.MemberName;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.TreeMap;
+import java.util.stream.Collectors;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+
+/** The boundaries of the checks that need no answer from a member. */
+class ChecksTest {
+
+    private static final Instant NOW = Instant.parse("2030-01-01T00:00:00Z");
+
+    private final ClusterView view = Views.batman().build();
+
+    @ParameterizedTest
+    @CsvSource({
+        "30, ''",
+        "29, WARNING it expires in 29 days",
+        "6, CRITICAL it expires in 6 days",
+        "-1, CRITICAL it has expired"
+    })
+    void certificates_are_reported_a_month_ahead(int days, String expected) {
+        assertThat(
+                        text(
+                                Certificates.check("it", NOW.plus(Duration.ofDays(days)), NOW)
+                                        .stream()
+                                        .toList()))
+                .isEqualTo(expected);
+    }
+
+    @ParameterizedTest
+    @CsvSource({
+        "postgresql0, true, 1024, ''",
+        "postgresql0, true, 2048, WARNING the slot s on postgresql0 holds 2.0 GB of WAL",
+        "postgresql0, false, 1, NOTE the slot s on postgresql0 is unused and holds 1.0 MB of WAL",
+        "postgresql1, false, 1, ''"
+    })
+    void slots_are_reported_if_large_or_unused_on_the_leader(
+            String member, boolean active, long megabytes, String expected) {
+        ServerFacts facts =
+                new ServerFacts(
+                        new TreeMap<>(),
+                        List.of(new ServerFacts.Slot("s", active, false, megabytes << 20)),
+                        Optional.empty(),
+                        Optional.empty());
+        assertThat(
+                        text(
+                                ServerChecks.of(
+                                        view,
+                                        Map.of(Member.nameOnly(new MemberName(member)), facts))))
+                .isEqualTo(expected);
+    }
+
+    @Test
+    void a_kept_slot_shows_a_member_that_left() {
+        ClusterStatus status =
+                new ClusterStatus(
+                        Optional.empty(),
+                        new TreeMap<>(),
+                        List.of("postgresql0", "postgresql1", "pg_2"));
+        assertThat(text(GroupChecks.of(view.withStatus(status), List.of())))
+                .containsOnlyOnce("has left")
+                .contains("WARNING the member with the slot pg_2 has left");
+    }
+
+    private static String text(List<Finding> findings) {
+        return findings.stream()
+                .map(finding -> finding.severity() + " " + finding.problem())
+                .collect(Collectors.joining("\n"));
+    }
+}
