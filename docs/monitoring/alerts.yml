@@ -22,7 +22,7 @@ groups:
         labels: {severity: critical}
         annotations:
           summary: "{{ $labels.scope }}: no member takes writes"
-          action: "kumkictl list; kumkictl why."
+          action: "kumkictl list; kumkictl why --all."
       - alert: KumkiMemberGone
         expr: up == 0 and on (instance) max_over_time(patroni_version[1d]) > 0
         for: 2m
@@ -90,7 +90,7 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "PostgreSQL isn't running on {{ $labels.name }}"
-          action: "kumkictl why; the log of the agent says what it waits for."
+          action: "kumkictl why --all; the log of the agent says what it waits for."
       - alert: KumkiStandbyStandsStill
         expr: kumki_standby_stalled_seconds > 30
         labels: {severity: warning}

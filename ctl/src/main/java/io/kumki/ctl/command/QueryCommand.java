@@ -15,6 +15,7 @@ import java.sql.Connection;
 import java.sql.SQLException;
 import java.sql.Statement;
 import java.util.Optional;
+import java.util.Set;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
@@ -27,6 +28,9 @@ import picocli.CommandLine.Parameters;
  */
 @Command(name = "query", description = "Run SQL on a member.")
 final class QueryCommand extends ClusterCommand {
+
+    /** No password, no such user or rule, a wrong password. */
+    private static final Set<String> LOGIN_REFUSED = Set.of("08004", "28000", "28P01");
 
     @Parameters(
             arity = "0..1",
@@ -126,6 +130,11 @@ final class QueryCommand extends ClusterCommand {
                 fail(choice.noConnection());
             }
         } catch (SQLException e) {
+            if (LOGIN_REFUSED.contains(String.valueOf(e.getSQLState()))) {
+                console()
+                        .printError(
+                                "Note: query logs in as psql does. Use -U and --password, PGUSER and PGPASSWORD, or ~/.pgpass");
+            }
             fail("ERROR, SQLSTATE: " + Sql.message(e));
         }
     }
