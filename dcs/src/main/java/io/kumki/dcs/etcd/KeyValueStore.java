@@ -107,7 +107,7 @@ abstract class KeyValueStore implements OperatorStore {
 
     @Override
     public Future<WriteOutcome> beginBootstrap() {
-        // an empty key may be anybody's: after a lost answer nobody can tell whose
+        // an empty key doesn't show which member wrote it, so a lost answer stays unknown
         return perform(Write.create(path, "initialize", "", 0, _ -> false));
     }
 

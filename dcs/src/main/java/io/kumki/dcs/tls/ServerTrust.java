@@ -38,7 +38,7 @@ final class ServerTrust {
         return managers.getTrustManagers();
     }
 
-    /** All: encryption without any proof who is there, as libpq does without a root certificate. */
+    /** Trusts every server, as libpq does without a root certificate. */
     static TrustManager[] unverified() {
         return new TrustManager[] {new Anybody()};
     }
