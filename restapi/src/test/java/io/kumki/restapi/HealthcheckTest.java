@@ -63,7 +63,7 @@ class HealthcheckTest {
                                     "healthy: PostgreSQL takes connections, this member is ready,"
                                             + " data has 64 MB free\n"));
             api.node.snapshot = Nodes.leader();
-            assertThat(check(api, "disk").line()).contains("isn't known");
+            assertThat(check(api, "disk").line()).contains("is unknown");
         }
     }
 
