@@ -16,7 +16,7 @@ import java.util.function.BiConsumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The dashboard at {@code /ui}: three static files from the jar.
+ * The dashboard at {@code /ui}: static files from the jar.
  *
  * <p>The page gets its data from the public API, so it costs nothing while it is closed. The
  * security headers forbid other origins, inline scripts, HTML built from text, and framing.
@@ -25,6 +25,8 @@ final class Dashboard {
 
     /** The path of the page. Its other files are below it. */
     private static final String ROOT = "/ui";
+
+    private static final String SCRIPT = "text/javascript;charset=utf-8";
 
     private static final String POLICY =
             "default-src 'none'; script-src 'self'; style-src 'self'; connect-src 'self';"
@@ -100,7 +102,11 @@ final class Dashboard {
                 ROOT + "/ui.css",
                 read("ui.css", "text/css;charset=utf-8"),
                 ROOT + "/ui.js",
-                read("ui.js", "text/javascript;charset=utf-8"));
+                read("ui.js", SCRIPT),
+                ROOT + "/page.js",
+                read("page.js", SCRIPT),
+                ROOT + "/dialogs.js",
+                read("dialogs.js", SCRIPT));
     }
 
     private static File read(String name, String contentType) {

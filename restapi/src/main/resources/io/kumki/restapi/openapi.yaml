@@ -659,6 +659,30 @@ paths:
               schema: {type: string}
         '304': {$ref: '#/components/responses/Unchanged'}
         default: {$ref: '#/components/responses/Refused'}
+  /ui/page.js:
+    get:
+      tags: [status]
+      summary: "Kumki's: the dashboard"
+      responses:
+        '200':
+          description: a file of the page
+          content:
+            text/javascript:
+              schema: {type: string}
+        '304': {$ref: '#/components/responses/Unchanged'}
+        default: {$ref: '#/components/responses/Refused'}
+  /ui/dialogs.js:
+    get:
+      tags: [status]
+      summary: "Kumki's: the dashboard"
+      responses:
+        '200':
+          description: a file of the page
+          content:
+            text/javascript:
+              schema: {type: string}
+        '304': {$ref: '#/components/responses/Unchanged'}
+        default: {$ref: '#/components/responses/Refused'}
   /config:
     get:
       tags: [status]

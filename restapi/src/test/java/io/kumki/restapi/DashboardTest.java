@@ -84,8 +84,8 @@ class DashboardTest {
                                 .matcher(page)
                                 .find())
                 .isFalse();
-        for (String text :
-                new String[] {page, api.get("/ui/ui.css").body(), api.get("/ui/ui.js").body()}) {
+        for (String path : Dashboard.paths()) {
+            String text = api.get(path).body();
             assertThat(text.replace("http://www.w3.org/2000/svg", "")).doesNotContain("://");
             assertThat(text)
                     .doesNotContain(

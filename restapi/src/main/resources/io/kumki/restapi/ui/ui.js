@@ -1,7 +1,9 @@
 // The dashboard. Data from the API is inserted as text, never as HTML (the page's policy forbids that too).
 // Facts come from GET /cluster?lease, /patroni and /decisions; GET /events says when it's worth asking again.
 
-const base = new URL(".", location.href);
+import { checkField, confirmThen, timeField } from "./dialogs.js";
+import { $, base, bytes, el, fill, pageOf, plain, tell, text, when } from "./page.js";
+
 const LIVE_MS = 5000;      // positions and the lease make no events
 const POLL_MS = 3000;      // without the stream
 const REOPEN_MS = 10000;   // a stream that the browser has given up
@@ -22,79 +24,14 @@ let citus = null;          // the last GET /citus
 let decisions = [];
 let allDecisions = false;
 let lease = null;          // { endsAt, ttlMs } on performance.now()'s clock, if the leader reported it
-let credentials = null;    // the Authorization header's value, in memory only
 let lastAnswer = null;     // when this member last answered
 const problems = new Map();    // path -> what went wrong with it last
 const operations = new Map();  // title -> last event of it
 const rows = new Map();        // member name -> Row
 
-// ---- small tools
-
-const $ = (id) => document.getElementById(id);
-
-function el(tag, options = {}, ...children) {
-  const made = document.createElement(tag);
-  for (const [key, value] of Object.entries(options)) {
-    if (key === "class") made.className = value;
-    else if (key in made && key !== "list") made[key] = value;
-    else made.setAttribute(key, value);
-  }
-  made.append(...children.filter((child) => child !== null));
-  return made;
-}
-
-/** Writes only what differs, so that selections and screen readers are left alone. */
-function text(element, value) {
-  if (element.textContent !== value) element.textContent = value;
-}
-
-/** Replaces the children if what they are made of differs. */
-function fill(element, facts, make) {
-  const signature = JSON.stringify(facts);
-  if (element.signature !== signature) {
-    element.signature = signature;
-    element.replaceChildren(...make());
-  }
-}
-
-const plain = (value) => (typeof value === "string" ? value : JSON.stringify(value));
 const isLeader = (member) => member.role === "leader" || member.role === "standby_leader";
 const leaderOf = (view) => view?.members.find(isLeader) ?? null;
 const selfName = () => node?.patroni?.name ?? null;
-
-function bytes(value) {
-  if (typeof value !== "number") return "unknown";
-  const units = ["B", "KiB", "MiB", "GiB", "TiB"];
-  let shown = value;
-  let unit = 0;
-  while (shown >= 1024 && unit < units.length - 1) { shown /= 1024; unit++; }
-  return unit === 0 ? `${value} B` : `${shown.toFixed(1)} ${units[unit]} (${value.toLocaleString("en")} B)`;
-}
-
-function when(iso) {
-  const date = new Date(iso);
-  if (Number.isNaN(date.getTime())) return plain(iso);
-  const two = (n) => String(n).padStart(2, "0");
-  const day = `${date.getFullYear()}-${two(date.getMonth() + 1)}-${two(date.getDate())}`;
-  return `${day} ${two(date.getHours())}:${two(date.getMinutes())}:${two(date.getSeconds())}`;
-}
-
-/** The dashboard of the member with this REST address; null if it isn't an HTTP URL. */
-function pageOf(apiUrl) {
-  try {
-    const url = new URL(apiUrl);
-    return url.protocol === "http:" || url.protocol === "https:" ? `${url.origin}/ui` : null;
-  } catch {
-    return null;
-  }
-}
-
-let newsTimer = 0;
-function tell(sentence) {
-  $("news").textContent = sentence;
-  clearTimeout(newsTimer);
-  newsTimer = setTimeout(() => { $("news").textContent = ""; }, 8000);
-}
 
 // ---- asking the API
 
@@ -514,118 +451,7 @@ function renderMembers() {
 
 // ---- changing something: a dialog says what will happen, then the API's answer
 
-/**
- * @param wish { title, go, says: [sentences], fields: [elements], request: () => ({ method, path, body }) }
- */
-function confirmThen(wish) {
-  const dialog = $("action");
-  const form = $("action-form");
-  text($("action-title"), wish.title);
-  $("action-text").replaceChildren(el("ul", {}, ...wish.says.map((sentence) => el("li", {}, sentence))));
-  $("action-fields").replaceChildren(...(wish.fields ?? []));
-  $("action-answer").hidden = true;
-  text($("action-answer"), "");
-  $("action-cancel").textContent = "Cancel";
-  const go = $("action-go");
-  go.textContent = wish.go;
-  go.hidden = false;
-  go.disabled = false;
-  const mine = {};
-  dialog.current = mine;
-  form.onsubmit = async (event) => {
-    event.preventDefault();
-    go.disabled = true;
-    const answer = await send(wish.request(), (sentence) => { if (dialog.current === mine) showAnswer("", sentence); });
-    const sentence = answer.status === 0 ? answer.text : `${answer.text} (status ${answer.status})`;
-    if (dialog.current === mine && dialog.open) {
-      showAnswer(answer.ok ? "good" : "bad", sentence);
-      go.hidden = true;
-      $("action-fields").replaceChildren();
-      $("action-cancel").textContent = "Close";
-      $("action-cancel").focus();
-    } else {
-      tell(`${wish.title}: ${sentence}`);
-    }
-    refresh();
-  };
-  dialog.showModal();
-}
-
-function showAnswer(kind, sentence) {
-  const box = $("action-answer");
-  box.className = `answer ${kind}`;
-  box.hidden = false;
-  text(box, sentence);
-}
-$("action-cancel").onclick = () => $("action").close();
-
-/** Asks for name and password only when the API does, and then until they are right or not given. */
-async function send(request, progress) {
-  for (;;) {
-    progress("Waiting for the answer…");
-    const headers = { "X-Requested-With": "kumki-ui" };
-    if (credentials) headers.Authorization = credentials;
-    if (request.body !== undefined) headers["Content-Type"] = "application/json";
-    let answer;
-    let said;
-    try {
-      answer = await fetch(new URL(request.path, base), {
-        method: request.method, headers, cache: "no-store", redirect: "error",
-        body: request.body === undefined ? undefined : JSON.stringify(request.body),
-      });
-      said = await answer.text();
-    } catch {
-      return { ok: false, status: 0, text: "No answer. The request may still have succeeded, so check before you try again." };
-    }
-    if (answer.status !== 401) {
-      return { ok: answer.ok, status: answer.status, text: readable(said, request) };
-    }
-    const refused = credentials !== null;
-    credentials = await login(refused ? "That name and password were not right." : "The API asks for them before it changes anything.");
-    if (credentials === null) return { ok: false, status: 401, text: said };
-  }
-}
-
-/** Error pages are HTML: their text is shown. Texts have only < > & escaped. */
-function readable(said, request) {
-  if (request.says) {
-    try {
-      return request.says(JSON.parse(said));
-    } catch { /* no JSON: a refusal, shown as it is */ }
-  }
-  const shown = said.includes("<!DOCTYPE") ? said.replace(/^[^]*<body>/, "").replace(/<[^>]*>/g, " ") : said;
-  return shown.replace(/&lt;/g, "<").replace(/&gt;/g, ">").replace(/&amp;/g, "&").replace(/\s+/g, " ").trim() || "(no text)";
-}
-
-function login(why) {
-  return new Promise((resolve) => {
-    const dialog = $("login");
-    let given = null;
-    text($("login-text"), why);
-    $("login-password").value = "";
-    $("login-cancel").onclick = () => dialog.close();
-    $("login-form").onsubmit = (event) => {
-      event.preventDefault();
-      const pair = new TextEncoder().encode(`${$("login-name").value}:${$("login-password").value}`);
-      given = `Basic ${btoa(String.fromCharCode(...pair))}`;
-      dialog.close();
-    };
-    dialog.onclose = () => { $("login-password").value = ""; resolve(given); };
-    dialog.showModal();
-    ($("login-name").value ? $("login-password") : $("login-name")).focus();
-  });
-}
-
-function timeField() {
-  const input = el("input", { type: "datetime-local" });
-  return { label: el("label", {}, "At (empty: now)", input),
-    iso: () => (input.value ? new Date(input.value).toISOString().replace(/\.\d+Z$/, "+00:00") : null) };
-}
-
-function checkField(sentence) {
-  const input = el("input", { type: "checkbox" });
-  return { label: el("label", {}, input, ` ${sentence}`), on: () => input.checked };
-}
+$("action").addEventListener("answered", refresh);
 
 $("switchover").onclick = () => {
   const leader = leaderOf(cluster);
