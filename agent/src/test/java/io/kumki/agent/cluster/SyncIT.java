@@ -310,10 +310,15 @@ class SyncIT {
                     .isEqualTo("ANY 1 (%s)".formatted(voters.get(1).name));
             assertThat(leader.query("SHOW synchronous_standby_names"))
                     .isEqualTo("ANY 1 (%s)".formatted(voters.get(1).name));
+            // with one of two confirming, the winner needs the other's vote
+            configure("{\"synchronous_node_count\": 1}");
             voters.getFirst().start();
             awaitStandbys("quorum_standby", 2);
+            assertThat(voters.getLast().json("/patroni").toString()).contains("confirms_commits");
             leader.killAll();
             TestNode now = cluster.awaitLeaderOtherThan(leader, Duration.ofSeconds(60));
+            TestNode voter = voters.get(1 - voters.indexOf(now));
+            assertThat(voter.json("/decisions").toString()).contains("election.stops-confirming");
             writer.stop();
             assertThat(writer.missingOn(now)).isEmpty();
         }
