@@ -29,11 +29,12 @@ final class ChaosCluster {
     final List<ChaosNode> nodes = new ArrayList<>();
     final List<ChaosEtcd> etcd = new ArrayList<>();
 
-    ChaosCluster(int slot, Path home, Path distribution, Mode mode) {
-        hosts = new Hosts(slot);
+    ChaosCluster(Options options) {
+        Path home = options.home();
+        hosts = new Hosts(options.slot());
         ChaosEtcd.NAMES.forEach(name -> etcd.add(new ChaosEtcd(name, hosts, home)));
         for (String name : List.of("n1", "n2", "n3")) {
-            nodes.add(new ChaosNode(name, hosts, distribution, home, mode));
+            nodes.add(new ChaosNode(name, hosts, options));
         }
         Hosts.giveToPostgres(home);
     }
@@ -48,7 +49,7 @@ final class ChaosCluster {
         require("a leader and two streaming standbys", Duration.ofSeconds(90), this::healthy);
     }
 
-    private static void require(String what, Duration limit, BooleanSupplier condition) {
+    static void require(String what, Duration limit, BooleanSupplier condition) {
         if (!await(limit, condition)) {
             throw new IllegalStateException("not within " + limit.toSeconds() + " s: " + what);
         }
@@ -73,6 +74,21 @@ final class ChaosCluster {
 
     Optional<ChaosNode> leader() {
         return nodes.stream().filter(node -> node.status("/primary", PROBE) == 200).findFirst();
+    }
+
+    /** A standby to which a switchover is allowed, if there is one. */
+    ChaosNode successor(ChaosNode leader) {
+        return others(leader).stream()
+                .filter(node -> node.status("/sync", PROBE) == 200)
+                .findFirst()
+                .orElse(others(leader).getFirst());
+    }
+
+    /**
+     * This node, or another if it runs Patroni: for faults that Patroni doesn't protect against.
+     */
+    ChaosNode withKumki(ChaosNode node) {
+        return node.runsPatroni() ? nodes.getFirst() : node;
     }
 
     List<ChaosNode> others(ChaosNode node) {

@@ -50,9 +50,7 @@ public final class ChaosMain {
 
     private ChaosMain(Options options) throws IOException {
         this.options = options;
-        this.cluster =
-                new ChaosCluster(
-                        options.slot(), options.home(), options.distribution(), options.mode());
+        this.cluster = new ChaosCluster(options);
         this.log =
                 new PrintWriter(
                         Files.newBufferedWriter(
@@ -116,9 +114,14 @@ public final class ChaosMain {
     private void faults() {
         Random random = new Random(options.seed());
         Faults injector = new Faults(cluster, this::say);
+        Incidents incidents = new Incidents(cluster, options.seed(), this::say);
         long deadline = begin + options.time().toNanos();
         while (System.nanoTime() - deadline < 0) {
             rounds++;
+            if (options.incidentEvery() > 0 && rounds % options.incidentEvery() == 0) {
+                incident(incidents);
+                continue;
+            }
             List<Plan> plans = Plan.draw(random, options.mode());
             boolean waits = random.nextDouble() < 0.7;
             long gapMs = random.nextInt(3000);
@@ -128,6 +131,20 @@ public final class ChaosMain {
             }
             sleepUntil(System.nanoTime() + TimeUnit.MILLISECONDS.toNanos(gapMs), deadline);
         }
+    }
+
+    /** An incident begins in a complete cluster, as planned work does. */
+    private void incident(Incidents incidents) {
+        ChaosCluster.require("a complete cluster", WHOLE, this::wholeWithAgents);
+        cluster.leader()
+                .ifPresent(leader -> {
+                    Incidents.Kind kind = incidents.next();
+                    faults++;
+                    say("fault %d: %s; %s led".formatted(faults, kind, leader.name));
+                    incidents.run(kind, leader);
+                    say("fault %d is over".formatted(faults));
+                    serviceBack("after fault " + faults, System.nanoTime());
+                });
     }
 
     /** All faults of a round begin together; each ends in its own time. */
@@ -234,11 +251,13 @@ public final class ChaosMain {
         say(
                 violations.isEmpty()
                         ? "all held"
-                        : "VIOLATED; again with: make chaos MODE=%s SEED=%d MINUTES=%s"
+                        : "VIOLATED; again with: make chaos MODE=%s SEED=%d MINUTES=%s INCIDENT_EVERY=%d%s"
                                 .formatted(
                                         options.mode().name().toLowerCase(Locale.ROOT),
                                         options.seed(),
-                                        options.time().toMillis() / 60e3));
+                                        options.time().toMillis() / 60e3,
+                                        options.incidentEvery(),
+                                        options.patroni().isPresent() ? " PATRONI=yes" : ""));
     }
 
     /** What the leader has its standbys have too, once they have caught up. */

@@ -21,13 +21,16 @@ import org.jspecify.annotations.Nullable;
 final class ChaosNode {
 
     static final String PASSWORD = "chaos-Passw0rd";
+
+    private static final int TTL = 10;
+    private static final int PATRONI_MINIMUM_TTL = 20;
     private static final HttpClient HTTP =
             HttpClient.newBuilder().connectTimeout(Duration.ofSeconds(1)).build();
 
     final String name;
     final Path data;
     private final Hosts hosts;
-    private final Path distribution;
+    private final Options options;
     private final Path directory;
     private final Path log;
     private @Nullable Process agent;
@@ -35,10 +38,11 @@ final class ChaosNode {
     /** A fault keeps it down: nobody starts its agent meanwhile. */
     volatile boolean down;
 
-    ChaosNode(String name, Hosts hosts, Path distribution, Path home, Mode mode) {
+    ChaosNode(String name, Hosts hosts, Options options) {
+        Path home = options.home();
         this.name = name;
         this.hosts = hosts;
-        this.distribution = distribution;
+        this.options = options;
         this.directory = home.resolve(name);
         this.data = directory.resolve("data");
         Path logs = home.resolve("logs");
@@ -47,7 +51,8 @@ final class ChaosNode {
             Files.createDirectories(directory.resolve("run"));
             Files.createDirectories(logs.resolve(name + "-postgres"));
             Files.writeString(
-                    directory.resolve("node.yml"), yaml(mode, logs.resolve(name + "-postgres")));
+                    directory.resolve("node.yml"),
+                    yaml(options.mode(), logs.resolve(name + "-postgres")));
         } catch (IOException e) {
             throw new UncheckedIOException(e);
         }
@@ -65,7 +70,7 @@ final class ChaosNode {
           hosts: 10.77.0.11:2379,10.77.0.12:2379,10.77.0.13:2379
         bootstrap:
           dcs:
-            ttl: 10
+            ttl: %9$d
             loop_wait: 1
             retry_timeout: 3
         %3$s
@@ -111,7 +116,8 @@ final class ChaosNode {
                         binDir(),
                         directory,
                         PASSWORD,
-                        serverLogs);
+                        serverLogs,
+                        options.patroni().isPresent() ? PATRONI_MINIMUM_TTL : TTL);
     }
 
     private static Path binDir() {
@@ -122,6 +128,16 @@ final class ChaosNode {
             }
         }
         throw new IllegalStateException("no PostgreSQL below /usr/lib/postgresql");
+    }
+
+    boolean runsPatroni() {
+        return options.patroni().isPresent() && name.equals("n3");
+    }
+
+    private Path program() {
+        return runsPatroni()
+                ? options.patroni().orElseThrow().resolve("bin/patroni")
+                : options.distribution().resolve("bin/kumki");
     }
 
     String address() {
@@ -141,7 +157,7 @@ final class ChaosNode {
                                 "env",
                                 "KUMKI_JAVA_OPTS=-Dkumki.runtime-directory="
                                         + directory.resolve("run"),
-                                distribution.resolve("bin/kumki").toString(),
+                                program().toString(),
                                 directory.resolve("node.yml").toString()));
     }
 
@@ -196,14 +212,17 @@ final class ChaosNode {
         return send(HttpRequest.newBuilder(URI.create(url)).timeout(limit).build());
     }
 
-    /** Asks for a planned change of the leader; the answer's code and text. */
+    /** Requests a planned change of the leader. */
     String switchover(String leader) {
+        return request("POST", "/switchover", "{\"leader\": \"" + leader + "\"}");
+    }
+
+    /** The status code and text of the answer. */
+    String request(String method, String path, String body) {
         HttpRequest request =
-                HttpRequest.newBuilder(URI.create("http://" + address() + ":8008/switchover"))
+                HttpRequest.newBuilder(URI.create("http://" + address() + ":8008" + path))
                         .timeout(Duration.ofSeconds(30))
-                        .POST(
-                                HttpRequest.BodyPublishers.ofString(
-                                        "{\"leader\": \"" + leader + "\"}"))
+                        .method(method, HttpRequest.BodyPublishers.ofString(body))
                         .build();
         return send(request)
                 .map(answer -> answer.statusCode() + " " + answer.body().strip())

@@ -65,7 +65,7 @@ final class Faults {
             }
             case CUT_ETCD_MEMBER -> cutEtcd(etcd(plan), plan.direction());
             case FREEZE_AGENT -> {
-                ChaosNode node = node(plan);
+                ChaosNode node = cluster.withKumki(node(plan));
                 yield freeze(node.agent().map(Process::pid), "agent of " + node.name);
             }
             case FREEZE_POSTMASTER -> {
@@ -77,12 +77,12 @@ final class Faults {
                 yield freeze(member.pid(), "etcd member " + member.name);
             }
             case FREEZE_HOST -> {
-                String host = node(plan).name;
+                String host = cluster.withKumki(node(plan)).name;
                 hosts.freeze(host);
                 yield new Injected(
                         "freeze everything on " + host + " (SIGSTOP)", () -> hosts.thaw(host));
             }
-            case KILL_AGENT -> endAgent(node(plan), "KILL");
+            case KILL_AGENT -> endAgent(cluster.withKumki(node(plan)), "KILL");
             case KILL_POSTMASTER -> {
                 ChaosNode node = node(plan);
                 yield signal("KILL", node.postmaster(), "the postmaster of " + node.name);

@@ -1,5 +1,6 @@
 package io.kumki.agent.chaos;
 
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.Arrays;
@@ -17,11 +18,29 @@ import java.util.Random;
  * @param slot of the namespaces' names
  * @param home for data and logs
  * @param distribution that is run
+ * @param incidentEvery every round with a multiple of this number is an incident; 0 for none
+ * @param patroni the installation of Patroni that one member runs
  */
-record Options(Duration time, long seed, Mode mode, int slot, Path home, Path distribution) {
+record Options(
+        Duration time,
+        long seed,
+        Mode mode,
+        int slot,
+        Path home,
+        Path distribution,
+        int incidentEvery,
+        Optional<Path> patroni) {
 
     private static final List<String> KNOWN =
-            List.of("--minutes", "--seed", "--mode", "--slot", "--home", "--distribution");
+            List.of(
+                    "--minutes",
+                    "--seed",
+                    "--mode",
+                    "--incident-every",
+                    "--patroni",
+                    "--slot",
+                    "--home",
+                    "--distribution");
 
     /**
      * @throws IllegalArgumentException with what is wrong and what is right
@@ -31,7 +50,7 @@ record Options(Duration time, long seed, Mode mode, int slot, Path home, Path di
         for (int i = 0; i < args.length; i += 2) {
             if (!KNOWN.contains(args[i])) {
                 throw new IllegalArgumentException(
-                        "unknown option \"" + args[i] + "\"; known are " + KNOWN.subList(0, 3));
+                        "unknown option \"" + args[i] + "\"; known are " + KNOWN.subList(0, 5));
             }
             if (i + 1 == args.length) {
                 throw new IllegalArgumentException("\"" + args[i] + "\" needs a value");
@@ -49,6 +68,20 @@ record Options(Duration time, long seed, Mode mode, int slot, Path home, Path di
         if (!seed.matches("-?[0-9]{1,18}")) {
             throw new IllegalArgumentException("--seed \"" + seed + "\" is no whole number");
         }
+        String every = values.getOrDefault("--incident-every", "4");
+        if (!every.matches("[0-9]{1,4}")) {
+            throw new IllegalArgumentException(
+                    "--incident-every \"" + every + "\" isn't a number of rounds such as 4");
+        }
+        Optional<Path> patroni =
+                Optional.ofNullable(values.get("--patroni"))
+                        .map(directory -> Path.of(directory).toAbsolutePath());
+        if (patroni.isPresent() && !Files.isExecutable(patroni.get().resolve("bin/patroni"))) {
+            throw new IllegalArgumentException(
+                    "--patroni \""
+                            + patroni.get()
+                            + "\" has no bin/patroni; use the directory that tools/fetch-patroni4 prints");
+        }
         for (String needed : List.of("--slot", "--home", "--distribution")) {
             if (!values.containsKey(needed)) {
                 throw new IllegalArgumentException(needed + " is missing; use tools/run-chaos");
@@ -60,7 +93,9 @@ record Options(Duration time, long seed, Mode mode, int slot, Path home, Path di
                 mode(values.getOrDefault("--mode", "sync")),
                 Integer.parseInt(values.getOrDefault("--slot", "")),
                 Path.of(values.getOrDefault("--home", "")),
-                Path.of(values.getOrDefault("--distribution", "")));
+                Path.of(values.getOrDefault("--distribution", "")),
+                Integer.parseInt(every),
+                patroni);
     }
 
     private static Mode mode(String name) {
