@@ -134,6 +134,15 @@ class SingleNodeIT {
     private static void isSoonToldIll(String node) {
         docker("exec", node, "kumkictl", "pause", "--wait");
         docker("exec", node, "pg_ctl", "stop", "-D", "/var/lib/postgresql/data", "-m", "fast");
+        // the health check answers from memory, so the agent must notice the stop first
+        Await.until(
+                "a failing health check",
+                LIMIT,
+                () ->
+                        Docker.tryDocker("exec", node, "kumki", "healthcheck", "postgresql")
+                                .output()
+                                .contains("takes no connections"),
+                () -> docker("logs", node));
         Result told = Docker.tryDocker("exec", node, "kumki", "healthcheck", "postgresql");
         assertThat(told.exitCode()).as(told.output()).isEqualTo(1);
         assertThat(told.output()).startsWith("unhealthy: PostgreSQL takes no connections");
