@@ -2,12 +2,14 @@ package io.kumki.image;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import com.github.dockerjava.api.model.Bind;
 import io.kumki.image.Programs.Result;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.function.UnaryOperator;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -21,7 +23,6 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.Arguments;
 import org.junit.jupiter.params.provider.MethodSource;
 import org.testcontainers.DockerClientFactory;
-import org.testcontainers.containers.BindMode;
 import org.testcontainers.containers.GenericContainer;
 import org.testcontainers.containers.Network;
 import org.testcontainers.containers.startupcheck.StartupCheckStrategy;
@@ -296,7 +297,10 @@ class ImageIT {
 
     /** Not a tmpfs: some engines give it the mode of the image's directory, where all may write. */
     private static GenericContainer<?> onForeignVolume(GenericContainer<?> node) {
-        return node.withFileSystemBind(foreign.toString(), VOLUME, BindMode.READ_WRITE);
+        // withFileSystemBind would first pull an image from a registry to test mounts
+        return node.withCreateContainerCmdModifier(command ->
+                Objects.requireNonNull(command.getHostConfig())
+                        .withBinds(Bind.parse(foreign + ":" + VOLUME)));
     }
 
     /** Gives a lambda its type. */
