@@ -9,7 +9,6 @@ import io.kumki.agent.config.RefusedConfigException;
 import io.kumki.agent.config.ResultingConfig;
 import io.kumki.agent.config.StrictValidator;
 import io.kumki.agent.image.ImageConventions;
-import io.kumki.agent.node.AgentProcess;
 import io.kumki.dcs.logging.FieldLogging;
 import java.io.IOException;
 import java.nio.file.Path;

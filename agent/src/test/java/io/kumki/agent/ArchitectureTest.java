@@ -7,14 +7,19 @@ import static com.tngtech.archunit.core.domain.JavaClass.Predicates.type;
 import static com.tngtech.archunit.core.domain.properties.HasName.Predicates.name;
 import static com.tngtech.archunit.core.domain.properties.HasOwner.Predicates.With.owner;
 import static com.tngtech.archunit.lang.syntax.ArchRuleDefinition.noClasses;
+import static com.tngtech.archunit.library.dependencies.SlicesRuleDefinition.slices;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.tngtech.archunit.core.domain.JavaClasses;
 import com.tngtech.archunit.core.importer.ClassFileImporter;
 import com.tngtech.archunit.core.importer.ImportOption;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
 import java.time.Clock;
 import java.time.Instant;
 import java.util.UUID;
+import java.util.regex.Pattern;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
@@ -113,16 +118,46 @@ class ArchitectureTest {
     void theAgentKnowsNoClientOfTheStoreButThePort() {
         noClasses()
                 .that()
-                .resideInAnyPackage(
-                        "io.kumki.agent.ha..", "io.kumki.agent.node..", "io.kumki.agent.postgres..")
-                // the composition root, and the self-test that wires the same parts
-                .and()
-                .haveNameNotMatching("io\\.kumki\\.agent\\.node\\.(Agent|Mapping|SelfTest)(\\$.*)?")
+                // everything but the composition root
+                .resideInAPackage("io.kumki.agent.*..")
                 .should()
                 .dependOnClassesThat()
                 .resideInAnyPackage(
                         "io.kumki.dcs.etcd..", "io.etcd..", "io.grpc..", "io.kumki.ctl..")
                 .check(KUMKI);
+    }
+
+    @Test
+    void theAgentsPackagesHaveNoCycles() {
+        slices().matching("io.kumki.agent.(*)..").should().beFreeOfCycles().check(KUMKI);
+    }
+
+    @Test
+    void noPackageUsesTheCompositionRoot() {
+        noClasses()
+                .that()
+                .resideInAPackage("io.kumki.agent.*..")
+                .should()
+                .dependOnClassesThat()
+                .resideInAPackage("io.kumki.agent")
+                .check(KUMKI);
+    }
+
+    @Test
+    void theDocumentListsExactlyTheAgentsPackages() throws IOException {
+        var listed =
+                Pattern.compile("(?m)^\\| `(agent[a-z.]*)`")
+                        .matcher(Files.readString(Path.of("../docs/architecture.md")))
+                        .results()
+                        .map(row -> "io.kumki." + row.group(1));
+
+        assertThat(listed)
+                .hasSameElementsAs(
+                        KUMKI.stream()
+                                .map(type -> type.getPackageName())
+                                .filter(name -> name.startsWith("io.kumki.agent"))
+                                .distinct()
+                                .toList());
     }
 
     @Test

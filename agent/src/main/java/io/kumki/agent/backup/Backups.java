@@ -5,7 +5,7 @@ import io.kumki.agent.config.BackupSettings;
 import io.kumki.agent.config.PostgresConfig;
 import io.kumki.agent.ha.LocalServer;
 import io.kumki.agent.ha.Situation;
-import io.kumki.agent.postgres.Cancellation;
+import io.kumki.agent.postgres.programs.Cancellation;
 import io.kumki.restapi.BackupStatus;
 import java.io.IOException;
 import java.time.Duration;

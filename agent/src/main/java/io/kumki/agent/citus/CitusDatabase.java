@@ -2,9 +2,9 @@ package io.kumki.agent.citus;
 
 import io.kumki.agent.config.PostgresConfig;
 import io.kumki.agent.config.PostgresConfig.Credentials;
-import io.kumki.agent.postgres.ConnInfo;
-import io.kumki.agent.postgres.PgConnections;
-import io.kumki.agent.postgres.RoleSql;
+import io.kumki.agent.postgres.sql.ConnInfo;
+import io.kumki.agent.postgres.sql.PgConnections;
+import io.kumki.agent.postgres.sql.RoleSql;
 import java.sql.Connection;
 import java.sql.ResultSet;
 import java.sql.SQLException;

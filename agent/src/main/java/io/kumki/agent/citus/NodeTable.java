@@ -1,8 +1,8 @@
 package io.kumki.agent.citus;
 
-import io.kumki.agent.postgres.Deadline;
-import io.kumki.agent.postgres.PgConnections;
-import io.kumki.agent.postgres.RoleSql;
+import io.kumki.agent.postgres.sql.PgConnections;
+import io.kumki.agent.postgres.sql.RoleSql;
+import io.kumki.agent.time.Deadline;
 import java.sql.Connection;
 import java.sql.ResultSet;
 import java.sql.SQLException;

@@ -1,6 +1,6 @@
 package io.kumki.agent.citus;
 
-import io.kumki.agent.postgres.Deadline;
+import io.kumki.agent.time.Deadline;
 import io.kumki.dcs.cluster.ClusterView;
 import io.kumki.dcs.cluster.Member;
 import io.kumki.restapi.CitusEvent;

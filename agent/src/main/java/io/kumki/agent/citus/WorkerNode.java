@@ -3,7 +3,7 @@ package io.kumki.agent.citus;
 import io.kumki.agent.ha.Durations;
 import io.kumki.agent.ha.Operation;
 import io.kumki.agent.ha.Situation;
-import io.kumki.agent.node.LoopClock;
+import io.kumki.agent.time.LoopClock;
 import io.kumki.dcs.GroupStore;
 import io.kumki.dcs.cluster.ClusterView;
 import io.kumki.restapi.CitusEvent;

@@ -2,7 +2,7 @@ package io.kumki.agent.image;
 
 import io.kumki.agent.config.ImageSetup.Sourced;
 import io.kumki.agent.config.Section;
-import io.kumki.agent.postgres.ShellWords;
+import io.kumki.agent.postgres.programs.ShellWords;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;

@@ -3,7 +3,7 @@ package io.kumki.agent.image;
 import io.kumki.agent.config.DynamicConfigCache;
 import io.kumki.agent.config.RefusedConfigException;
 import io.kumki.agent.ha.LocalServer;
-import io.kumki.agent.postgres.AtomicFiles;
+import io.kumki.agent.postgres.files.AtomicFiles;
 import io.kumki.agent.postgres.rejoin.UnfinishedMarker;
 import java.io.IOException;
 import java.nio.file.Files;

@@ -1,7 +1,7 @@
 package io.kumki.agent.image;
 
 import io.kumki.agent.config.ImageSetup.Sourced;
-import io.kumki.agent.postgres.GeneratedConf;
+import io.kumki.agent.postgres.files.GeneratedConf;
 import io.kumki.dcs.cluster.ControlledParameters;
 import io.kumki.dcs.environment.OwnVariables;
 import java.io.IOException;

@@ -2,7 +2,7 @@ package io.kumki.agent.image;
 
 import io.kumki.agent.config.PostgresConfig;
 import io.kumki.agent.config.PostgresConfig.Credentials;
-import io.kumki.agent.postgres.ConfiguredRoles;
+import io.kumki.agent.postgres.sql.ConfiguredRoles;
 import java.security.SecureRandom;
 import java.sql.SQLException;
 import java.util.HexFormat;

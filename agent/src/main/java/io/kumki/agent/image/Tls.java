@@ -1,11 +1,11 @@
 package io.kumki.agent.image;
 
 import io.kumki.agent.config.ImageSetup.Sourced;
-import io.kumki.agent.postgres.AtomicFiles;
-import io.kumki.agent.postgres.ProgramCall;
-import io.kumki.agent.postgres.ProgramRun;
-import io.kumki.agent.postgres.Programs;
-import io.kumki.agent.postgres.ShellWords;
+import io.kumki.agent.postgres.files.AtomicFiles;
+import io.kumki.agent.postgres.programs.ProgramCall;
+import io.kumki.agent.postgres.programs.ProgramRun;
+import io.kumki.agent.postgres.programs.Programs;
+import io.kumki.agent.postgres.programs.ShellWords;
 import io.kumki.dcs.environment.ImageFiles;
 import java.io.IOException;
 import java.nio.file.Files;

@@ -1,5 +1,8 @@
 package io.kumki.agent.node;
 
+import io.kumki.agent.lease.FailsafePromise;
+import io.kumki.agent.lease.LeaseKeeper;
+import io.kumki.agent.lease.NameWatch;
 import io.kumki.dcs.ClusterStore;
 import io.kumki.dcs.cluster.MemberName;
 

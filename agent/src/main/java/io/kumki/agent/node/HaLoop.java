@@ -9,6 +9,13 @@ import io.kumki.agent.ha.OperationOutcome;
 import io.kumki.agent.ha.OperatorCommand;
 import io.kumki.agent.ha.Situation;
 import io.kumki.agent.ha.Upkeep;
+import io.kumki.agent.host.CrashFile;
+import io.kumki.agent.lease.GuardDuty;
+import io.kumki.agent.lease.LeaseAlarm;
+import io.kumki.agent.lease.LeaseKeeper;
+import io.kumki.agent.lease.LeaseNotes;
+import io.kumki.agent.peers.PrimaryWatch;
+import io.kumki.agent.time.LoopClock;
 import io.kumki.dcs.ClusterStore;
 import io.kumki.dcs.cluster.ClusterSettings;
 import io.kumki.dcs.cluster.ClusterView;
@@ -142,7 +149,7 @@ public final class HaLoop {
     }
 
     /** Before {@link #start}: continues the crash count of the previous agent. */
-    void keepCrashes(CrashFile file) {
+    public void keepCrashes(CrashFile file) {
         knowledge.crashesInherited(file.read(clock.nanos()));
         accompany(s -> file.write(s.memory().crashes()));
     }
@@ -207,7 +214,7 @@ public final class HaLoop {
     }
 
     /** One restart may wait for its time; false if one does. */
-    boolean schedule(ScheduledRestart restart) {
+    public boolean schedule(ScheduledRestart restart) {
         boolean taken = own.restarts().add(restart);
         publisher.scheduledRestartChanged();
         wake();
@@ -215,7 +222,7 @@ public final class HaLoop {
     }
 
     /** False if none was scheduled. */
-    boolean unschedule() {
+    public boolean unschedule() {
         boolean was = own.restarts().remove();
         publisher.scheduledRestartChanged();
         wake();
@@ -548,7 +555,7 @@ public final class HaLoop {
                                                 .log("the scheduled restart has ended")));
     }
 
-    NodePublisher publisher() {
+    public NodePublisher publisher() {
         return publisher;
     }
 
@@ -563,16 +570,16 @@ public final class HaLoop {
     }
 
     /** The last view that the store gave; empty before the first. On any thread. */
-    Optional<ClusterView> lastGoodView() {
+    public Optional<ClusterView> lastGoodView() {
         return knowledge.lastGood().map(NodeBoard.LastGood::view);
     }
 
-    ClusterSettings settings() {
+    public ClusterSettings settings() {
         return knowledge.settings();
     }
 
     /** How late the loop's thread runs what is due, in nanoseconds; on the loop's context. */
-    void lagged(long nanos) {
+    public void lagged(long nanos) {
         meter.lagged(nanos);
     }
 

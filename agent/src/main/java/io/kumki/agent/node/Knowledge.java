@@ -10,6 +10,7 @@ import io.kumki.agent.ha.PeerAnswer;
 import io.kumki.agent.ha.Self;
 import io.kumki.agent.ha.Situation;
 import io.kumki.agent.ha.StandbyTarget;
+import io.kumki.agent.time.LoopClock;
 import io.kumki.dcs.cluster.ClusterSettings;
 import io.kumki.dcs.cluster.ClusterView;
 import io.kumki.dcs.cluster.Leadership;

@@ -1,5 +1,6 @@
 package io.kumki.agent.node;
 
+import io.kumki.agent.time.LoopClock;
 import io.kumki.dcs.cluster.Leadership;
 import io.kumki.dcs.cluster.MemberName;
 import io.kumki.restapi.LoopMetrics;

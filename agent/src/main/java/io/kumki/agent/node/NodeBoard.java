@@ -8,7 +8,7 @@ import io.kumki.agent.ha.Published;
 import io.kumki.agent.ha.Situation;
 import io.kumki.agent.ha.Standstill;
 import io.kumki.agent.ha.Timelines;
-import io.kumki.agent.postgres.CloneProgress;
+import io.kumki.agent.postgres.rejoin.CloneProgress;
 import io.kumki.dcs.cluster.ClusterView;
 import io.kumki.dcs.cluster.Lsn;
 import io.kumki.dcs.cluster.ScheduledRestart;

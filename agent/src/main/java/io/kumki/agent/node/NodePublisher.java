@@ -2,6 +2,8 @@ package io.kumki.agent.node;
 
 import io.kumki.agent.ha.Decision;
 import io.kumki.agent.ha.Situation;
+import io.kumki.agent.peers.PrimaryWatch;
+import io.kumki.agent.time.LoopClock;
 import io.kumki.restapi.DecisionEntry;
 import io.kumki.restapi.EventJournal;
 import io.kumki.restapi.LoopMetrics;
@@ -21,7 +23,7 @@ import org.jspecify.annotations.Nullable;
  * The one place that publishes what others see of this node: snapshot, decisions, events and
  * metrics.
  */
-final class NodePublisher {
+public final class NodePublisher {
 
     private final LoopParts parts;
     private final LoopClock clock;
@@ -105,7 +107,7 @@ final class NodePublisher {
     }
 
     /** On any thread. */
-    NodeSnapshot snapshot() {
+    public NodeSnapshot snapshot() {
         return parts.server()
                 .cloneProgress()
                 .map(clone -> snapshot.withClone(NodeBoard.progress(clone)))
@@ -113,14 +115,14 @@ final class NodePublisher {
     }
 
     /** The snapshot unless it is older than {@code maxAge}. On any thread. */
-    Optional<NodeSnapshot> recent(Duration maxAge) {
+    public Optional<NodeSnapshot> recent(Duration maxAge) {
         return clock.nanos() - snapshotNanos < maxAge.toNanos()
                 ? Optional.of(snapshot())
                 : Optional.empty();
     }
 
     /** The snapshot, with a fresh look at the server if it is older than {@code maxAge}. */
-    Future<NodeSnapshot> fresh(Duration maxAge) {
+    public Future<NodeSnapshot> fresh(Duration maxAge) {
         Optional<NodeSnapshot> recent = recent(maxAge);
         if (recent.isPresent()) {
             return Future.succeededFuture(recent.get());
@@ -141,12 +143,12 @@ final class NodePublisher {
     }
 
     /** On any thread. */
-    List<DecisionEntry> decisions() {
+    public List<DecisionEntry> decisions() {
         return decisions.newestFirst();
     }
 
     /** On any thread. */
-    EventJournal events() {
+    public EventJournal events() {
         return events;
     }
 
@@ -154,7 +156,7 @@ final class NodePublisher {
      * Reports the progress of a copy at each percent, or else every ten seconds. More events would
      * push all others out of the journal. On the loop's context.
      */
-    void reportProgress() {
+    public void reportProgress() {
         Optional<NodeSnapshot.CloneProgress> now =
                 own.operations()
                         .ongoing()
@@ -177,7 +179,7 @@ final class NodePublisher {
     }
 
     /** On any thread. */
-    LoopMetrics metrics() {
+    public LoopMetrics metrics() {
         return meter.metrics(
                 decisions.byRule(),
                 parts.server().slotsReady(),

@@ -4,6 +4,8 @@ import io.kumki.agent.ha.Following;
 import io.kumki.agent.ha.LocalServer;
 import io.kumki.agent.ha.Memory;
 import io.kumki.agent.ha.StandbyTarget;
+import io.kumki.agent.time.LoopClock;
+import io.kumki.agent.time.Within;
 import io.vertx.core.Future;
 import java.time.Duration;
 import java.util.Optional;

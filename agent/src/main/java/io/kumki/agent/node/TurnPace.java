@@ -2,6 +2,7 @@ package io.kumki.agent.node;
 
 import io.kumki.agent.ha.Decision;
 import io.kumki.agent.ha.Durations;
+import io.kumki.agent.time.LoopClock;
 import java.time.Duration;
 import java.util.Optional;
 

@@ -1,4 +1,4 @@
-/** The imperative shell: the loop, operations, the decision log, the composition root. */
+/** The loop: what the node has learned, its operations, and what it publishes. */
 @NullMarked
 package io.kumki.agent.node;
 

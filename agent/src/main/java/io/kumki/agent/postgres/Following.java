@@ -2,7 +2,12 @@ package io.kumki.agent.postgres;
 
 import io.kumki.agent.ha.StandbyTarget;
 import io.kumki.agent.ha.Upstream;
-import io.kumki.agent.postgres.MonitoringQuery.Reading;
+import io.kumki.agent.postgres.files.DataDirectories;
+import io.kumki.agent.postgres.health.MonitoringQuery;
+import io.kumki.agent.postgres.health.MonitoringQuery.Reading;
+import io.kumki.agent.postgres.settings.ConfigFiles;
+import io.kumki.agent.postgres.settings.Installation;
+import io.kumki.agent.postgres.settings.RecoverySettings;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.util.List;

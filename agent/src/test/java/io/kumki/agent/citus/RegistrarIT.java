@@ -5,8 +5,8 @@ import static io.kumki.restapi.CitusEvent.Type.BEFORE_DEMOTE;
 import static io.kumki.restapi.CitusEvent.Type.BEFORE_PROMOTE;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.kumki.agent.postgres.PgConnections;
 import io.kumki.agent.postgres.ServerFixture;
+import io.kumki.agent.postgres.sql.PgConnections;
 import io.kumki.dcs.cluster.ClusterView;
 import io.kumki.dcs.cluster.Leadership;
 import io.kumki.dcs.cluster.Member;

@@ -1,6 +1,6 @@
 package io.kumki.agent.cluster;
 
-import io.kumki.agent.postgres.PgConnections;
+import io.kumki.agent.postgres.sql.PgConnections;
 import java.sql.Connection;
 import java.sql.PreparedStatement;
 import java.sql.SQLException;

@@ -11,7 +11,7 @@ import io.kumki.agent.config.NodeConfig;
 import io.kumki.agent.config.PostgresConfig;
 import io.kumki.agent.config.Problem;
 import io.kumki.agent.config.StrictValidator;
-import io.kumki.agent.postgres.ShellWords;
+import io.kumki.agent.postgres.programs.ShellWords;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;

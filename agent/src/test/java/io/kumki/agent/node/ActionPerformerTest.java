@@ -8,9 +8,12 @@ import io.kumki.agent.ha.LocalServer;
 import io.kumki.agent.ha.Operation;
 import io.kumki.agent.ha.Situation;
 import io.kumki.agent.ha.SlotChange;
-import io.kumki.agent.postgres.Cancellation;
-import io.kumki.agent.postgres.OperationResult;
+import io.kumki.agent.lease.Guard;
+import io.kumki.agent.peers.Peers;
 import io.kumki.agent.postgres.PostgresServer;
+import io.kumki.agent.postgres.programs.Cancellation;
+import io.kumki.agent.postgres.programs.OperationResult;
+import io.kumki.agent.time.LoopClock;
 import io.kumki.dcs.ClusterStore;
 import io.kumki.dcs.cluster.ClusterSettings;
 import io.kumki.dcs.cluster.ClusterView;
@@ -34,12 +37,12 @@ import org.junit.jupiter.params.provider.CsvSource;
 
 /** What may not hold a turn up, nor break it off. */
 @Timeout(10)
-class ActionPerformerTest {
+public class ActionPerformerTest {
 
     private static final MemberName ME = new MemberName("n1");
 
     /** Answers what it is given; any other call is a mistake of the test. */
-    static <T> T answering(Class<T> type, Map<String, Object> answers) {
+    public static <T> T answering(Class<T> type, Map<String, Object> answers) {
         Object proxy =
                 Proxy.newProxyInstance(
                         ActionPerformerTest.class.getClassLoader(),

@@ -2,6 +2,8 @@ package io.kumki.agent.node;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.kumki.agent.time.LagMeter;
+import io.kumki.agent.time.LoopClock;
 import io.kumki.dcs.cluster.Leadership;
 import io.kumki.dcs.cluster.MemberName;
 import io.micrometer.core.instrument.Timer;

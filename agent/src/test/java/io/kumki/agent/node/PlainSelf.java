@@ -6,11 +6,11 @@ import io.kumki.dcs.cluster.MemberName;
 import io.kumki.dcs.cluster.Tags;
 
 /** A member without anything particular. */
-final class PlainSelf {
+public final class PlainSelf {
 
     private PlainSelf() {}
 
-    static Self named(MemberName name) {
+    public static Self named(MemberName name) {
         return new Self(
                 name,
                 Member.nameOnly(name).addresses(),

@@ -11,10 +11,10 @@ import java.util.Optional;
 import java.util.TreeMap;
 
 /** A member that remembers nothing, holds no lease and does nothing. */
-final class PlainSituation {
+public final class PlainSituation {
 
     /** Nothing was created yet. */
-    static final LocalServer NO_SERVER =
+    public static final LocalServer NO_SERVER =
             new LocalServer(
                     new LocalServer.DataDirectory.Empty(),
                     LocalServer.Postmaster.STOPPED,
@@ -23,7 +23,7 @@ final class PlainSituation {
 
     private PlainSituation() {}
 
-    static Situation of(
+    public static Situation of(
             Self self,
             ClusterView view,
             ClusterSettings settings,

@@ -12,6 +12,8 @@ import io.kumki.agent.ha.LocalServer.Postmaster;
 import io.kumki.agent.ha.LocalServer.Slot;
 import io.kumki.agent.ha.SlotChange;
 import io.kumki.agent.ha.StandbyTarget;
+import io.kumki.agent.postgres.programs.Cancellation;
+import io.kumki.agent.postgres.sql.PgConnections;
 import io.kumki.dcs.cluster.Lsn;
 import io.kumki.dcs.cluster.ParameterChange;
 import java.nio.file.Path;

@@ -18,6 +18,7 @@ import io.kumki.agent.ha.StandbyTarget;
 import io.kumki.agent.ha.Upstream;
 import io.kumki.agent.postgres.PostgresServer.ShutdownListener;
 import io.kumki.agent.postgres.PostgresServer.StopMode;
+import io.kumki.agent.postgres.programs.Cancellation;
 import io.kumki.dcs.cluster.ParameterChange;
 import java.nio.file.Files;
 import java.nio.file.Path;

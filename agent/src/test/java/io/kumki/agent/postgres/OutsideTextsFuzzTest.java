@@ -3,6 +3,13 @@ package io.kumki.agent.postgres;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.params.provider.Arguments.argumentSet;
 
+import io.kumki.agent.postgres.files.ControlFile;
+import io.kumki.agent.postgres.files.GeneratedConf;
+import io.kumki.agent.postgres.files.PostmasterPid;
+import io.kumki.agent.postgres.health.LastWords;
+import io.kumki.agent.postgres.settings.HeldOffAccess;
+import io.kumki.agent.postgres.settings.SettingValue;
+import io.kumki.agent.postgres.sql.ConnInfo;
 import io.kumki.dcs.fuzz.Mutations;
 import java.io.IOException;
 import java.io.UncheckedIOException;

@@ -7,6 +7,10 @@ import io.kumki.agent.ha.LocalServer;
 import io.kumki.agent.ha.Upstream;
 import io.kumki.agent.postgres.PostgresServer.ShutdownListener;
 import io.kumki.agent.postgres.PostgresServer.StopMode;
+import io.kumki.agent.postgres.programs.Cancellation;
+import io.kumki.agent.postgres.programs.OperationResult;
+import io.kumki.agent.postgres.sql.PgConnections;
+import io.kumki.agent.time.Deadline;
 import io.kumki.dcs.FreePort;
 import io.kumki.dcs.cluster.MemberName;
 import io.vertx.core.Future;
@@ -117,7 +121,8 @@ public final class ServerFixture implements AutoCloseable {
     }
 
     /** The same but for the scripts. */
-    static PostgresConfig withScripts(PostgresConfig config, PostgresConfig.Scripts scripts) {
+    public static PostgresConfig withScripts(
+            PostgresConfig config, PostgresConfig.Scripts scripts) {
         return new PostgresConfig(
                 config.clusterName(),
                 config.memberName(),
@@ -140,7 +145,7 @@ public final class ServerFixture implements AutoCloseable {
     }
 
     /** The same but for these parts. */
-    static PostgresConfig changed(
+    public static PostgresConfig changed(
             PostgresConfig config,
             PostgresConfig.Listen listen,
             PostgresConfig.Files files,
@@ -275,7 +280,7 @@ public final class ServerFixture implements AutoCloseable {
     }
 
     /** The stopped server's data directory, for another one. */
-    void copyTo(ServerFixture other) {
+    public void copyTo(ServerFixture other) {
         try (Stream<Path> files = Files.walk(dataDir())) {
             for (Path file : files.toList()) {
                 Files.copy(

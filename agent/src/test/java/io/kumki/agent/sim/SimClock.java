@@ -1,6 +1,6 @@
 package io.kumki.agent.sim;
 
-import io.kumki.agent.node.LoopClock;
+import io.kumki.agent.time.LoopClock;
 import java.time.Duration;
 import java.time.Instant;
 

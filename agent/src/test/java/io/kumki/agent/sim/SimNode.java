@@ -2,10 +2,10 @@ package io.kumki.agent.sim;
 
 import io.kumki.agent.ha.Decision;
 import io.kumki.agent.ha.Situation;
-import io.kumki.agent.node.Guard;
-import io.kumki.agent.node.Guards;
+import io.kumki.agent.lease.Guard;
+import io.kumki.agent.lease.Guards;
+import io.kumki.agent.lease.LeaseNotes;
 import io.kumki.agent.node.HaLoop;
-import io.kumki.agent.node.LeaseNotes;
 import io.kumki.agent.node.LoopParts;
 import io.kumki.agent.watchdog.Watchdog;
 import java.util.ArrayList;

@@ -2,7 +2,7 @@ package io.kumki.agent.sim;
 
 import io.kumki.agent.ha.PeerAnswer;
 import io.kumki.agent.node.HaLoop;
-import io.kumki.agent.node.Peers;
+import io.kumki.agent.peers.Peers;
 import io.kumki.dcs.cluster.Lsn;
 import io.kumki.dcs.cluster.Member;
 import io.kumki.dcs.cluster.MemberName;

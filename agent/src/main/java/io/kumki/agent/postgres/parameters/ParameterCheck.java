@@ -1,10 +1,10 @@
 package io.kumki.agent.postgres.parameters;
 
-import io.kumki.agent.postgres.PgPrograms;
-import io.kumki.agent.postgres.ProgramCall;
-import io.kumki.agent.postgres.ProgramRun;
-import io.kumki.agent.postgres.Programs;
 import io.kumki.agent.postgres.parameters.ParameterRules.Adapted;
+import io.kumki.agent.postgres.programs.PgPrograms;
+import io.kumki.agent.postgres.programs.ProgramCall;
+import io.kumki.agent.postgres.programs.ProgramRun;
+import io.kumki.agent.postgres.programs.Programs;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;

@@ -1,7 +1,6 @@
 package io.kumki.agent.postgres.rejoin;
 
-import io.kumki.agent.postgres.CloneProgress;
-import io.kumki.agent.postgres.Deadline;
+import io.kumki.agent.time.Deadline;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;

@@ -1,9 +1,9 @@
 package io.kumki.agent.postgres.rejoin;
 
 import io.kumki.agent.config.PostgresConfig;
-import io.kumki.agent.postgres.AtomicFiles;
-import io.kumki.agent.postgres.ForeignText;
-import io.kumki.agent.postgres.GeneratedConf;
+import io.kumki.agent.postgres.files.AtomicFiles;
+import io.kumki.agent.postgres.files.ForeignText;
+import io.kumki.agent.postgres.files.GeneratedConf;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;

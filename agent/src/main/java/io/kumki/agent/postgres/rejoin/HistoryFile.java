@@ -1,6 +1,6 @@
 package io.kumki.agent.postgres.rejoin;
 
-import io.kumki.agent.postgres.ForeignText;
+import io.kumki.agent.postgres.files.ForeignText;
 import io.kumki.dcs.cluster.Lsn;
 import io.kumki.dcs.cluster.TimelineHistory;
 import io.kumki.dcs.cluster.TimelineHistory.Entry;

@@ -2,12 +2,12 @@ package io.kumki.agent.postgres.rejoin;
 
 import io.kumki.agent.config.PostgresConfig;
 import io.kumki.agent.ha.LocalServer.ClusterState;
-import io.kumki.agent.postgres.Cancellation;
-import io.kumki.agent.postgres.ControlFile;
-import io.kumki.agent.postgres.OperationResult;
-import io.kumki.agent.postgres.PgPrograms;
-import io.kumki.agent.postgres.ProgramRun;
-import io.kumki.agent.postgres.Programs;
+import io.kumki.agent.postgres.files.ControlFile;
+import io.kumki.agent.postgres.programs.Cancellation;
+import io.kumki.agent.postgres.programs.OperationResult;
+import io.kumki.agent.postgres.programs.PgPrograms;
+import io.kumki.agent.postgres.programs.ProgramRun;
+import io.kumki.agent.postgres.programs.Programs;
 import io.kumki.dcs.cluster.Lsn;
 import java.io.IOException;
 import java.nio.file.Path;

@@ -1,7 +1,7 @@
 package io.kumki.agent.postgres.rejoin;
 
 import io.kumki.agent.ha.LocalServer.ClusterState;
-import io.kumki.agent.postgres.ControlFile;
+import io.kumki.agent.postgres.files.ControlFile;
 import io.kumki.dcs.cluster.Lsn;
 import java.util.Optional;
 

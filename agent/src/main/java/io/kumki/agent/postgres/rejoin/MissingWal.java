@@ -1,9 +1,9 @@
 package io.kumki.agent.postgres.rejoin;
 
-import io.kumki.agent.postgres.Cancellation;
-import io.kumki.agent.postgres.ProgramCall;
-import io.kumki.agent.postgres.ProgramRun;
-import io.kumki.agent.postgres.Programs;
+import io.kumki.agent.postgres.programs.Cancellation;
+import io.kumki.agent.postgres.programs.ProgramCall;
+import io.kumki.agent.postgres.programs.ProgramRun;
+import io.kumki.agent.postgres.programs.Programs;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;

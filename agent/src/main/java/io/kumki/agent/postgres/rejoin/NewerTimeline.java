@@ -1,7 +1,7 @@
 package io.kumki.agent.postgres.rejoin;
 
-import io.kumki.agent.postgres.ProgramCall;
-import io.kumki.agent.postgres.Programs;
+import io.kumki.agent.postgres.programs.ProgramCall;
+import io.kumki.agent.postgres.programs.Programs;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;

@@ -1,8 +1,8 @@
 package io.kumki.agent.postgres.rejoin;
 
 import io.kumki.agent.config.PostgresConfig;
-import io.kumki.agent.postgres.AtomicFiles;
-import io.kumki.agent.postgres.DataDirectories;
+import io.kumki.agent.postgres.files.AtomicFiles;
+import io.kumki.agent.postgres.files.DataDirectories;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.LinkOption;

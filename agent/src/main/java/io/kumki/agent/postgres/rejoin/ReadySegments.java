@@ -1,12 +1,12 @@
 package io.kumki.agent.postgres.rejoin;
 
 import io.kumki.agent.ha.Durations;
-import io.kumki.agent.postgres.AtomicFiles;
-import io.kumki.agent.postgres.Cancellation;
-import io.kumki.agent.postgres.Deadline;
-import io.kumki.agent.postgres.ProgramCall;
-import io.kumki.agent.postgres.ProgramRun;
-import io.kumki.agent.postgres.Programs;
+import io.kumki.agent.postgres.files.AtomicFiles;
+import io.kumki.agent.postgres.programs.Cancellation;
+import io.kumki.agent.postgres.programs.ProgramCall;
+import io.kumki.agent.postgres.programs.ProgramRun;
+import io.kumki.agent.postgres.programs.Programs;
+import io.kumki.agent.time.Deadline;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.NoSuchFileException;

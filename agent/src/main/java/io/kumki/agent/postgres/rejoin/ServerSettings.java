@@ -1,10 +1,10 @@
 package io.kumki.agent.postgres.rejoin;
 
 import io.kumki.agent.config.PostgresConfig;
-import io.kumki.agent.postgres.DataDirectories;
-import io.kumki.agent.postgres.PgPrograms;
-import io.kumki.agent.postgres.ProgramRun;
-import io.kumki.agent.postgres.Programs;
+import io.kumki.agent.postgres.files.DataDirectories;
+import io.kumki.agent.postgres.programs.PgPrograms;
+import io.kumki.agent.postgres.programs.ProgramRun;
+import io.kumki.agent.postgres.programs.Programs;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;

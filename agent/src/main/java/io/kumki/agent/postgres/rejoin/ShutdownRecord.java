@@ -1,8 +1,8 @@
 package io.kumki.agent.postgres.rejoin;
 
-import io.kumki.agent.postgres.PgPrograms;
-import io.kumki.agent.postgres.ProgramRun;
-import io.kumki.agent.postgres.Programs;
+import io.kumki.agent.postgres.programs.PgPrograms;
+import io.kumki.agent.postgres.programs.ProgramRun;
+import io.kumki.agent.postgres.programs.Programs;
 import io.kumki.agent.postgres.rejoin.LogComparison.RecordEnd;
 import io.kumki.dcs.cluster.Lsn;
 import java.nio.file.Path;

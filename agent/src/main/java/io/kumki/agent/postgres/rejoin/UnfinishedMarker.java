@@ -1,10 +1,10 @@
 package io.kumki.agent.postgres.rejoin;
 
 import io.kumki.agent.ha.LocalServer.UnfinishedWork;
-import io.kumki.agent.postgres.AtomicFiles;
-import io.kumki.agent.postgres.ProgramCall;
-import io.kumki.agent.postgres.ProgramRun;
-import io.kumki.agent.postgres.Programs;
+import io.kumki.agent.postgres.files.AtomicFiles;
+import io.kumki.agent.postgres.programs.ProgramCall;
+import io.kumki.agent.postgres.programs.ProgramRun;
+import io.kumki.agent.postgres.programs.Programs;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.LinkOption;

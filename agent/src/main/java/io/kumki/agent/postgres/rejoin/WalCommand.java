@@ -1,6 +1,6 @@
 package io.kumki.agent.postgres.rejoin;
 
-import io.kumki.agent.postgres.ProgramCall;
+import io.kumki.agent.postgres.programs.ProgramCall;
 import java.nio.file.Path;
 import java.util.List;
 

@@ -1,6 +1,6 @@
 package io.kumki.agent.postgres.socket;
 
-import io.kumki.agent.postgres.Deadline;
+import io.kumki.agent.time.Deadline;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.InterruptedIOException;

@@ -3,8 +3,8 @@ package io.kumki.agent.postgres.parameters;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.kumki.agent.config.PostgresConfig;
-import io.kumki.agent.postgres.PgPrograms;
 import io.kumki.agent.postgres.parameters.ParameterRules.Adapted;
+import io.kumki.agent.postgres.programs.PgPrograms;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;

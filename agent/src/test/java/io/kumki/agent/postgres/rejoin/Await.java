@@ -1,6 +1,6 @@
 package io.kumki.agent.postgres.rejoin;
 
-import io.kumki.agent.postgres.Deadline;
+import io.kumki.agent.time.Deadline;
 import java.time.Duration;
 import java.util.concurrent.Callable;
 import java.util.function.Predicate;

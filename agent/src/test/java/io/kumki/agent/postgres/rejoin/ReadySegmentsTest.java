@@ -2,7 +2,7 @@ package io.kumki.agent.postgres.rejoin;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.kumki.agent.postgres.Cancellation;
+import io.kumki.agent.postgres.programs.Cancellation;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;

@@ -4,8 +4,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.kumki.agent.ha.ClonePurpose;
 import io.kumki.agent.ha.Upstream;
-import io.kumki.agent.postgres.Cancellation;
-import io.kumki.agent.postgres.OperationResult;
+import io.kumki.agent.postgres.programs.Cancellation;
+import io.kumki.agent.postgres.programs.OperationResult;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;

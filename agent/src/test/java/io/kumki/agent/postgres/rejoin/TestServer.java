@@ -4,13 +4,13 @@ import io.kumki.agent.config.PostgresConfig;
 import io.kumki.agent.config.PostgresConfig.Credentials;
 import io.kumki.agent.ha.LocalServer.Postmaster;
 import io.kumki.agent.ha.Upstream;
-import io.kumki.agent.postgres.ControlFile;
-import io.kumki.agent.postgres.OperationResult;
-import io.kumki.agent.postgres.PgConnections;
-import io.kumki.agent.postgres.PgConnections.Target;
-import io.kumki.agent.postgres.PgPrograms;
-import io.kumki.agent.postgres.ProgramRun;
-import io.kumki.agent.postgres.Programs;
+import io.kumki.agent.postgres.files.ControlFile;
+import io.kumki.agent.postgres.programs.OperationResult;
+import io.kumki.agent.postgres.programs.PgPrograms;
+import io.kumki.agent.postgres.programs.ProgramRun;
+import io.kumki.agent.postgres.programs.Programs;
+import io.kumki.agent.postgres.sql.PgConnections;
+import io.kumki.agent.postgres.sql.PgConnections.Target;
 import io.kumki.dcs.FreePort;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -297,7 +297,7 @@ final class TestServer implements AutoCloseable {
         return ProcessHandle.of(Long.parseLong(pid)).orElseThrow();
     }
 
-    private static void must(io.kumki.agent.postgres.ProgramCall call) {
+    private static void must(io.kumki.agent.postgres.programs.ProgramCall call) {
         ProgramRun run = Programs.run(call);
         if (!run.succeeded()) {
             throw new AssertionError(call.command() + ": " + run.summary());

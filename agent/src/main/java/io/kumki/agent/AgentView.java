@@ -1,0 +1,96 @@
+package io.kumki.agent;
+
+import io.kumki.agent.citus.CitusNode;
+import io.kumki.agent.node.NodePublisher;
+import io.kumki.agent.time.LoopClock;
+import io.kumki.dcs.cluster.Lsn;
+import io.kumki.restapi.BackupStatus;
+import io.kumki.restapi.CitusStatus;
+import io.kumki.restapi.DecisionEntry;
+import io.kumki.restapi.EventJournal;
+import io.kumki.restapi.LoopMetrics;
+import io.kumki.restapi.NodeSnapshot;
+import io.kumki.restapi.NodeView;
+import io.vertx.core.Future;
+import io.vertx.core.Promise;
+import java.time.Duration;
+import java.util.List;
+import java.util.Optional;
+import java.util.function.Supplier;
+
+/** Lets the REST API see the loop. */
+final class AgentView implements NodeView {
+
+    private final NodePublisher publisher;
+    private final LoopClock clock;
+    private final Supplier<Future<Optional<Lsn>>> walPosition;
+    private final Optional<CitusNode> citus;
+    private final Supplier<Optional<BackupStatus>> backup;
+
+    /**
+     * @param walPosition asks the server, on threads of its own
+     */
+    AgentView(
+            NodePublisher publisher,
+            LoopClock clock,
+            Supplier<Future<Optional<Lsn>>> walPosition,
+            Optional<CitusNode> citus,
+            Supplier<Optional<BackupStatus>> backup) {
+        this.backup = backup;
+        this.publisher = publisher;
+        this.clock = clock;
+        this.walPosition = walPosition;
+        this.citus = citus;
+    }
+
+    @Override
+    public Optional<BackupStatus> backup() {
+        return backup.get();
+    }
+
+    @Override
+    public Optional<CitusStatus> citus() {
+        return citus.map(CitusNode::status);
+    }
+
+    @Override
+    public NodeSnapshot snapshot() {
+        return publisher.snapshot();
+    }
+
+    @Override
+    public Future<NodeSnapshot> fresh(Duration maxAge) {
+        Optional<NodeSnapshot> recent = publisher.recent(maxAge);
+        if (recent.isPresent()) {
+            return Future.succeededFuture(recent.get()); // the loop isn't disturbed for it
+        }
+        Promise<NodeSnapshot> promise = Promise.promise();
+        clock.execute(() -> publisher.fresh(maxAge).onComplete(promise));
+        return promise.future();
+    }
+
+    @Override
+    public Future<Optional<Lsn>> walPosition() {
+        return walPosition.get();
+    }
+
+    @Override
+    public long nowNanos() {
+        return clock.nanos();
+    }
+
+    @Override
+    public List<DecisionEntry> decisions() {
+        return publisher.decisions();
+    }
+
+    @Override
+    public EventJournal events() {
+        return publisher.events();
+    }
+
+    @Override
+    public LoopMetrics loopMetrics() {
+        return publisher.metrics();
+    }
+}

@@ -1,0 +1,110 @@
+package io.kumki.agent.lease;
+
+import io.kumki.agent.ha.Situation;
+import io.kumki.agent.ha.SlotNames;
+import io.kumki.dcs.cluster.ClusterStatus;
+import io.kumki.dcs.cluster.ClusterView;
+import io.kumki.dcs.cluster.Leadership;
+import io.kumki.dcs.cluster.Lsn;
+import io.kumki.dcs.cluster.Member;
+import io.kumki.dcs.cluster.MemberName;
+import io.kumki.dcs.cluster.Tags;
+import io.kumki.restapi.NodeControl.FailsafeAnswer;
+import io.kumki.restapi.NodeControl.FailsafeCall;
+import java.time.Duration;
+import java.util.Optional;
+import java.util.OptionalLong;
+import java.util.SortedMap;
+import java.util.TreeMap;
+
+/**
+ * This member's promise in failsafe mode: another member stays leader without etcd, and this one
+ * doesn't run for leader until the promise ends.
+ *
+ * <p>A promise and a candidacy exclude each other. Both happen on the loop's context. After a
+ * request for the leader key, nothing is promised until etcd shows the holder.
+ */
+public final class FailsafePromise {
+
+    private Optional<FailsafeCall> leader = Optional.empty();
+    private long untilNanos;
+    private boolean mayHoldKey;
+
+    /** Answers a leader that asks. */
+    public FailsafeAnswer answer(FailsafeCall call, Situation s) {
+        if (!s.settings().failsafeMode()) {
+            return new FailsafeAnswer.ModeOff();
+        }
+        boolean leads = mayHoldKey || s.iHoldKey() || s.leadsByClock() || s.couldWrite();
+        if (leads || call.name().equals(s.me())) {
+            return new FailsafeAnswer.RunningAsLeader();
+        }
+        Duration ttl = s.settings().timing().ttl();
+        leader = Optional.of(call);
+        untilNanos = s.nowNanos() + ttl.toNanos();
+        return new FailsafeAnswer.Accepted(
+                s.position().isZero() ? Optional.empty() : Optional.of(s.position()), ttl);
+    }
+
+    /** The leader that this member has confirmed. */
+    public Optional<MemberName> leader(long nowNanos) {
+        return leader.filter(_ -> untilNanos - nowNanos > 0).map(FailsafeCall::name);
+    }
+
+    /** End of the promise, if there is one. */
+    public OptionalLong until(long nowNanos) {
+        return leader(nowNanos).isPresent() ? OptionalLong.of(untilNanos) : OptionalLong.empty();
+    }
+
+    /** A request for the leader key goes out. */
+    public void asksForKey() {
+        mayHoldKey = true;
+    }
+
+    /** The store answered, and what it shows is known. */
+    public void storeShown() {
+        mayHoldKey = false;
+    }
+
+    /** A view whose leader key is free or unknown, with the promised leader's positions. */
+    public ClusterView complete(ClusterView view, long nowNanos) {
+        boolean known = view.leadership() instanceof Leadership.Held;
+        if (known || leader(nowNanos).isEmpty()) {
+            return view;
+        }
+        FailsafeCall call = leader.orElseThrow();
+        SortedMap<MemberName, Member> members = new TreeMap<>(view.members());
+        members.putIfAbsent(call.name(), member(call));
+        ClusterView completed = view.withMembers(members).withStatus(status(view, call));
+        return view.leadership() instanceof Leadership.Vacant
+                ? completed.withLeadership(new Leadership.Held(call.name(), 0, 0, 0))
+                : completed;
+    }
+
+    private static ClusterStatus status(ClusterView view, FailsafeCall call) {
+        if (call.slots().isEmpty()) {
+            return view.status();
+        }
+        SortedMap<String, Lsn> slots = call.slots().get();
+        return new ClusterStatus(
+                Optional.ofNullable(slots.get(SlotNames.of(call.name())))
+                        .or(view.status()::leaderLsn),
+                slots,
+                view.status().retainSlots(),
+                view.status().lostSlots(),
+                view.status().remote());
+    }
+
+    private static Member member(FailsafeCall call) {
+        return new Member(
+                call.name(),
+                new Member.Addresses(
+                        Optional.of(call.connUrl()).filter(url -> !url.isEmpty()),
+                        Optional.of(call.apiUrl()).filter(url -> !url.isEmpty()),
+                        Optional.empty()),
+                Member.Status.of("running", "primary", ""),
+                Member.WalProgress.UNKNOWN,
+                Tags.NONE,
+                0);
+    }
+}

@@ -1,0 +1,36 @@
+package io.kumki.agent.lease;
+
+import io.kumki.agent.ha.Situation;
+import java.util.OptionalLong;
+
+/** Gives the lease's guard its orders. */
+public final class GuardDuty {
+
+    private GuardDuty() {}
+
+    /**
+     * The deadline is written before anything that it covers. No server is promoted while etcd is
+     * silent, so one that can't write needs no guard then.
+     */
+    public static void tell(Guard guard, Situation s) {
+        OptionalLong until = s.lease().leaderUntilNanos();
+        guard.timing(s.settings().timing());
+        if (s.paused()
+                || !s.couldWrite() && (until.isEmpty() || s.etcdSilent() || guard.failing())) {
+            guard.idle();
+        } else if (until.isPresent()) {
+            if (s.couldWrite() || s.settings().standbyCluster().isEmpty()) {
+                guard.armed(until.getAsLong(), s.settings().timing());
+            } else {
+                guard.armedAsReader(until.getAsLong(), s.settings().timing());
+            }
+        }
+    }
+
+    /** The agent ends in good order: a server that may still write keeps its guard. */
+    public static void end(Guard guard, Situation s) {
+        if (s.paused() || !s.couldWrite()) {
+            guard.end();
+        }
+    }
+}

@@ -1,0 +1,268 @@
+package io.kumki.agent.postgres.bootstrap;
+
+import io.kumki.agent.config.BootstrapConfig;
+import io.kumki.agent.config.PostgresConfig;
+import io.kumki.agent.config.PostgresConfig.Credentials;
+import io.kumki.agent.postgres.files.AtomicFiles;
+import io.kumki.agent.postgres.files.DataDirectories;
+import io.kumki.agent.postgres.files.ForeignText;
+import io.kumki.agent.postgres.process.ServerHooks;
+import io.kumki.agent.postgres.process.ServerStarter;
+import io.kumki.agent.postgres.programs.Cancellation;
+import io.kumki.agent.postgres.programs.OperationResult;
+import io.kumki.agent.postgres.programs.ProgramCall;
+import io.kumki.agent.postgres.programs.ProgramRun;
+import io.kumki.agent.postgres.programs.Programs;
+import io.kumki.agent.postgres.programs.ShellWords;
+import io.kumki.agent.postgres.rejoin.SetAside;
+import io.kumki.agent.postgres.rejoin.UnfinishedMarker;
+import io.kumki.agent.postgres.rejoin.WorkPlace;
+import io.kumki.agent.postgres.settings.ConfigFiles.Role;
+import io.kumki.agent.postgres.settings.Installation;
+import io.kumki.agent.postgres.sql.ConnInfo;
+import io.kumki.agent.postgres.sql.LocalAddress;
+import io.kumki.agent.postgres.sql.PgConnections;
+import io.kumki.agent.postgres.sql.PgPass;
+import io.kumki.agent.postgres.sql.PgPass.Temporary;
+import io.kumki.agent.postgres.sql.RoleSql;
+import io.kumki.agent.postgres.sql.SessionSettings;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.sql.Connection;
+import java.sql.SQLException;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/** Creates a cluster with initdb, starts it, and makes its roles. */
+public final class Bootstrapper {
+
+    /** initdb on a slow disk with fsync. */
+    private static final Duration INITDB_LIMIT = Duration.ofMinutes(30);
+
+    /** Restoring a backup or filling a schema may take long, but still needs a limit. */
+    public static final Duration SCRIPT_LIMIT = Duration.ofHours(24);
+
+    private static final Logger LOG = LoggerFactory.getLogger(Bootstrapper.class);
+
+    private final Installation installation;
+    private final ServerStarter starter;
+    private final CustomBootstrap custom;
+    private final ServerHooks hooks;
+    private volatile Optional<WorkPlace> begun = Optional.empty();
+
+    public Bootstrapper(
+            Installation installation,
+            ServerStarter starter,
+            CustomBootstrap custom,
+            ServerHooks hooks) {
+        this.installation = installation;
+        this.starter = starter;
+        this.custom = custom;
+        this.hooks = hooks;
+    }
+
+    public OperationResult bootstrap(BootstrapConfig bootstrap, Cancellation cancellation)
+            throws IOException, InterruptedException {
+        Path dataDir = installation.dataDir();
+        begun = Optional.empty();
+        if (!DataDirectories.isEmpty(dataDir)) {
+            return new OperationResult.Failed(
+                    "cannot bootstrap: " + dataDir + " isn't empty; nothing was changed");
+        }
+        if (bootstrap.method().equals("initdb") && !bootstrap.initdbProblems().isEmpty()) {
+            return new OperationResult.Failed(
+                    "initdb was not run: " + String.join("; ", bootstrap.initdbProblems()));
+        }
+        mark(dataDir, WorkPlace.of(dataDir));
+        if (!bootstrap.method().equals("initdb")) {
+            return custom.run(bootstrap, cancellation, () -> markMade(dataDir));
+        }
+        ProgramRun run = initdb(bootstrap, cancellation);
+        markMade(dataDir);
+        if (cancellation.cancelled()) {
+            return new OperationResult.Cancelled();
+        }
+        if (!run.succeeded()) {
+            return new OperationResult.Failed("initdb failed: " + run.summary());
+        }
+        appendAccess(bootstrap);
+        return starter.start(
+                        new Role.Primary(),
+                        HeldArchive.needed(installation.config())
+                                ? HeldArchive.arguments(installation.major())
+                                : List.of(),
+                        installation.config().pgCtlTimeout(),
+                        cancellation)
+                .result();
+    }
+
+    /**
+     * Marks the bootstrap as unfinished, so that a half-created cluster is never started. The
+     * parent of a mount point may not be writable. The bootstrap then continues without the marker.
+     */
+    private void mark(Path dataDir, WorkPlace place) {
+        begun = Optional.of(place);
+        try {
+            UnfinishedMarker.beginBootstrap(dataDir, place);
+        } catch (IOException e) {
+            LOG.atWarn()
+                    .addKeyValue("error", e.getMessage())
+                    .log(
+                            "can't mark this bootstrap as unfinished: if the agent is killed now, delete the data directory, since a half-created cluster looks complete");
+        }
+    }
+
+    private void markMade(Path dataDir) throws IOException {
+        mark(dataDir, begun.orElseThrow().afterwards(dataDir));
+    }
+
+    private ProgramRun initdb(BootstrapConfig bootstrap, Cancellation cancellation)
+            throws IOException {
+        PostgresConfig config = installation.config();
+        List<String> arguments = new ArrayList<>(bootstrap.initdbOptions());
+        arguments.add("--pgdata=" + installation.dataDir());
+        Credentials superuser = config.superuser();
+        superuser.username().ifPresent(name -> arguments.add("--username=" + name));
+        ProgramCall call =
+                installation
+                        .programs()
+                        .callInOwnLocale("initdb")
+                        .within(INITDB_LIMIT)
+                        .cancelledBy(cancellation);
+        if (superuser.password().isEmpty()) {
+            return Programs.run(call.plus(arguments));
+        }
+        try (Temporary file =
+                PgPass.temporary(config.files().pgpass(), List.of(superuser.password().get()))) {
+            arguments.add("--pwfile=" + file.file());
+            return Programs.run(call.plus(arguments));
+        }
+    }
+
+    private void appendAccess(BootstrapConfig bootstrap) throws IOException {
+        PostgresConfig config = installation.config();
+        Path file = installation.dataDir().resolve("pg_hba.conf");
+        if (bootstrap.pgHba().isEmpty()
+                || !config.pgHba().isEmpty()
+                || config.parameters().containsKey("hba_file")) {
+            return;
+        }
+        String lines = "\n" + String.join("\n", bootstrap.pgHba()) + "\n";
+        AtomicFiles.replace(
+                file,
+                ForeignText.read(file) + lines,
+                AtomicFiles.Access.in(installation.dataDir()));
+    }
+
+    /** Roles and {@code post_bootstrap} on the new primary. */
+    public OperationResult afterBootstrap(BootstrapConfig bootstrap, Cancellation cancellation)
+            throws IOException, InterruptedException {
+        PostgresConfig config = installation.config();
+        try (Connection connection =
+                PgConnections.openPatiently(
+                        PgConnections.Target.local(config, "bootstrap"), Duration.ofSeconds(30))) {
+            RoleSql.silence(connection);
+            if (config.superuser().password().isPresent()) {
+                RoleSql.ensure(connection, config.superuser(), "SUPERUSER");
+            }
+            Optional<OperationResult> failure = setUpExtensions(bootstrap);
+            if (failure.isEmpty()) {
+                failure = postBootstrap(bootstrap, cancellation);
+            }
+            if (failure.isPresent()) {
+                return failure.get();
+            }
+            RoleSql.ensure(connection, config.replication(), "REPLICATION");
+            Optional<String> rewind = config.rewind().username();
+            if (rewind.isPresent() && !config.rewind().equals(config.superuser())) {
+                RoleSql.ensure(connection, config.rewind(), "");
+                RoleSql.grantRewind(connection, rewind.get());
+            }
+        } catch (SQLException e) {
+            return new OperationResult.Failed(
+                    "the new cluster's roles can't be created: " + e.getMessage());
+        }
+        OperationResult finished = custom.finish(cancellation);
+        if (finished.done()) {
+            begun = Optional.empty();
+            UnfinishedMarker.end(installation.dataDir());
+        }
+        return finished;
+    }
+
+    /** Data from a custom method brings its own extensions. */
+    private Optional<OperationResult> setUpExtensions(BootstrapConfig bootstrap) {
+        try {
+            if (bootstrap.method().equals("initdb")) {
+                hooks.created();
+            }
+            return Optional.empty();
+        } catch (SQLException e) {
+            return Optional.of(
+                    new OperationResult.Failed(
+                            "the new cluster's extension can't be set up: " + e.getMessage()));
+        }
+    }
+
+    /**
+     * Sets aside the data of a bootstrap by this agent, or by an earlier one that was killed. The
+     * server must be stopped.
+     *
+     * @param copied the copy of a remote with which a standby cluster began
+     */
+    public OperationResult discard(Optional<WorkPlace> copied) throws IOException {
+        custom.discard();
+        Path dataDir = installation.dataDir();
+        Optional<WorkPlace> made = begun.or(() -> copied);
+        if (made.isEmpty() && UnfinishedMarker.read(dataDir).isEmpty()) {
+            return new OperationResult.Done("nothing was made, so " + dataDir + " stays as it is");
+        }
+        Optional<WorkPlace> place = made.isPresent() ? made : UnfinishedMarker.place(dataDir);
+        String what = SetAside.orRemove(dataDir, place);
+        UnfinishedMarker.end(dataDir);
+        begun = Optional.empty();
+        return new OperationResult.Done(what);
+    }
+
+    private Optional<OperationResult> postBootstrap(
+            BootstrapConfig bootstrap, Cancellation cancellation) throws IOException {
+        if (bootstrap.postBootstrap().isEmpty()) {
+            return Optional.empty();
+        }
+        PostgresConfig config = installation.config();
+        LocalAddress at = LocalAddress.ofSuperuser(config);
+        String conninfo =
+                ConnInfo.to(at.host(), at.port(), config.listen().database(), config.superuser())
+                        .forMajor(installation.major())
+                        .text();
+        List<String> words = new ArrayList<>(ShellWords.split(bootstrap.postBootstrap().get()));
+        words.add(conninfo);
+        try (Temporary passFile =
+                PgPass.temporary(
+                        config.files().pgpass(),
+                        PgPass.lines(at.host(), at.port(), config.superuser()))) {
+            ProgramRun run =
+                    Programs.run(
+                            passFile.give(
+                                    ProgramCall.of(words)
+                                            .with(
+                                                    "PGOPTIONS",
+                                                    "-c synchronous_commit=local "
+                                                            + SessionSettings.forPrograms(
+                                                                    installation.major()))
+                                            .within(SCRIPT_LIMIT)
+                                            .cancelledBy(cancellation)));
+            if (cancellation.cancelled()) {
+                return Optional.of(new OperationResult.Cancelled());
+            }
+            return run.succeeded()
+                    ? Optional.empty()
+                    : Optional.of(
+                            new OperationResult.Failed("post_bootstrap failed: " + run.summary()));
+        }
+    }
+}

@@ -1,0 +1,88 @@
+package io.kumki.agent.postgres.health;
+
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.Comparator;
+import java.util.Optional;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Detects a stuck archiver: the oldest segment that waits for it stays the same. A backlog that
+ * moves doesn't count.
+ */
+final class ArchiverWatch {
+
+    private static final Logger LOG = LoggerFactory.getLogger(ArchiverWatch.class);
+
+    /** PostgreSQL retries a failed segment after a minute, so one failure isn't enough. */
+    private static final Duration STUCK_AFTER = Duration.ofSeconds(90);
+
+    /** The directory has one file for each waiting segment, and can be large. */
+    private static final Duration INTERVAL = Duration.ofSeconds(10);
+
+    private static final Pattern READY = Pattern.compile("([0-9A-F]{24})\\.ready");
+
+    private record Seen(Optional<String> oldest, long firstNanos, long lastNanos) {}
+
+    private volatile @Nullable Seen seen;
+
+    /** Blocks while it lists the directory. */
+    void look(Path walDirectory, long nowNanos) {
+        Seen before = seen;
+        if (before != null && nowNanos - before.lastNanos() < INTERVAL.toNanos()) {
+            return;
+        }
+        Optional<String> wasStuck = stuckOn();
+        Optional<String> oldest = oldestReady(walDirectory.resolve("archive_status"));
+        seen =
+                new Seen(
+                        oldest,
+                        before != null && before.oldest().equals(oldest)
+                                ? before.firstNanos()
+                                : nowNanos,
+                        nowNanos);
+        if (wasStuck.isEmpty()) {
+            stuckOn()
+                    .ifPresent(segment ->
+                            LOG.atWarn()
+                                    .addKeyValue("segment", segment)
+                                    .log(
+                                            "the archiver is stuck, so WAL piles up; check archive_command and PostgreSQL's log"));
+        } else if (stuckOn().isEmpty()) {
+            LOG.atInfo().log("the archiver works again");
+        }
+    }
+
+    /** For a server that isn't a primary: it may keep waiting segments without archiving them. */
+    void reset() {
+        seen = null;
+    }
+
+    /** Doesn't block. */
+    Optional<String> stuckOn() {
+        Seen last = seen;
+        return last != null && last.lastNanos() - last.firstNanos() >= STUCK_AFTER.toNanos()
+                ? last.oldest()
+                : Optional.empty();
+    }
+
+    private static Optional<String> oldestReady(Path directory) {
+        try (Stream<Path> files = Files.list(directory)) {
+            return files.map(file -> READY.matcher(file.getFileName().toString()))
+                    .filter(Matcher::matches)
+                    .map(name -> name.group(1))
+                    .min(Comparator.naturalOrder());
+        } catch (IOException | UncheckedIOException e) {
+            LOG.atDebug().addKeyValue("error", e.toString()).log("archive_status can't be listed");
+            return Optional.empty();
+        }
+    }
+}

@@ -1,0 +1,109 @@
+package io.kumki.agent.postgres.health;
+
+import io.kumki.agent.ha.Health;
+import io.kumki.agent.ha.LocalServer;
+import io.kumki.agent.postgres.settings.Installation;
+import java.time.Duration;
+import java.time.InstantSource;
+import java.util.Optional;
+import java.util.OptionalLong;
+import java.util.concurrent.atomic.AtomicReference;
+import java.util.function.LongSupplier;
+
+/** Adds the state of the volumes and the cause of a crash to an observation. Calls block. */
+public final class HealthWatch {
+
+    /** While a server is down, the cause is checked repeatedly, because it may have been fixed. */
+    private static final Duration AGAIN = Duration.ofSeconds(5);
+
+    private final Installation installation;
+    private final VolumeWatch volumes;
+    private final ArchiverWatch archiver = new ArchiverWatch();
+    private final LongSupplier clock;
+    private final InstantSource wall;
+    private final AtomicReference<Look> last = new AtomicReference<>(Look.NONE);
+    private final AtomicReference<String> cluster = new AtomicReference<>("");
+
+    /**
+     * @param clock monotonic nanoseconds
+     */
+    public HealthWatch(Installation installation, LongSupplier clock, InstantSource wall) {
+        this.installation = installation;
+        this.volumes = new VolumeWatch(installation, clock);
+        this.clock = clock;
+        this.wall = wall;
+    }
+
+    /**
+     * @param atNanos when; empty if there was none since the server ended
+     */
+    private record Look(OptionalLong atNanos, Optional<Health.Cause> cause) {
+        static final Look NONE = new Look(OptionalLong.empty(), Optional.empty());
+    }
+
+    /** From now on data with this system identifier are ours, and may be written to. */
+    public void clusterIs(String systemIdentifier) {
+        if (!cluster.getAndSet(systemIdentifier).equals(systemIdentifier)) {
+            last.set(Look.NONE);
+        }
+    }
+
+    public LocalServer examined(LocalServer server) {
+        if (server.primary()) {
+            archiver.look(installation.walDirectory(), clock.getAsLong());
+        } else {
+            archiver.reset();
+        }
+        return server.withHealth(
+                new Health(volumes.look().withArchiverStuck(archiver.stuckOn()), cause(server)));
+    }
+
+    /** The same without anything that could block. */
+    public LocalServer remembered(LocalServer server) {
+        return server.withHealth(
+                new Health(
+                        volumes.last().withArchiverStuck(archiver.stuckOn()), last.get().cause()));
+    }
+
+    /**
+     * After a failed start the cause is checked at once, because the known one belongs to the
+     * previous crash.
+     */
+    public void startedAnew() {
+        last.set(Look.NONE);
+    }
+
+    /** A failed start leaves the same state: the primary's WAL doesn't end in a clean shutdown. */
+    private Optional<Health.Cause> cause(LocalServer server) {
+        boolean died =
+                server.postmaster() == LocalServer.Postmaster.STOPPED
+                        && server.control()
+                                .filter(control ->
+                                        control.state().unclean()
+                                                || control.state()
+                                                        == LocalServer.ClusterState
+                                                                .IN_ARCHIVE_RECOVERY)
+                                .isPresent();
+        if (!died) {
+            last.set(Look.NONE);
+            return Optional.empty();
+        }
+        Look before = last.get();
+        long now = clock.getAsLong();
+        if (before.atNanos().isPresent() && now - before.atNanos().getAsLong() < AGAIN.toNanos()) {
+            return before.cause();
+        }
+        boolean ours =
+                server.control()
+                        .filter(control -> control.systemIdentifier().equals(cluster.get()))
+                        .isPresent();
+        Optional<Health.Cause> cause =
+                (ours
+                                ? LastWords.refused(
+                                        installation.dataDir(), installation.walDirectory())
+                                : Optional.<Health.Cause>empty())
+                        .or(() -> LastWords.said(installation.dataDir(), wall.instant()));
+        last.set(new Look(OptionalLong.of(now), cause));
+        return cause;
+    }
+}

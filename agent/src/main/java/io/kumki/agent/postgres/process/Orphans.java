@@ -1,0 +1,175 @@
+package io.kumki.agent.postgres.process;
+
+import io.kumki.agent.postgres.files.DirectoryIdentity;
+import io.kumki.agent.postgres.files.ProcessIdentity;
+import io.kumki.agent.postgres.settings.Installation;
+import io.kumki.agent.time.Deadline;
+import java.io.IOException;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.DirectoryStream;
+import java.nio.file.Files;
+import java.nio.file.NoSuchFileException;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import java.util.function.Predicate;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Server processes whose postmaster is gone. Idle ones exit by themselves, but a busy one
+ * continues, and its commit is acknowledged. So a server counts as stopped only when all of them
+ * have exited.
+ *
+ * <p>A process counts if its working directory is the data directory and it has the server's shared
+ * memory, which every write needs. {@link DirectoryIdentity} compares the directories, because
+ * another container may use the same path. The logger doesn't count, and exits with the last of the
+ * others. Neither does a single-user server, which its lock file identifies. {@code VolumeLock} is
+ * no help here, because the server may have been started without it. Calls block for one scan of
+ * {@code /proc}, a few milliseconds.
+ */
+public final class Orphans {
+
+    private static final Logger LOG = LoggerFactory.getLogger(Orphans.class);
+
+    private static final Duration STEP = Duration.ofMillis(5);
+
+    /** A killed process ends in milliseconds; one that was missed is killed after this. */
+    private static final Duration AGAIN = Duration.ofMillis(200);
+
+    /** What the kernel adds to the path of a directory that was removed under its processes. */
+    private static final String REMOVED = " (deleted)";
+
+    private final Installation installation;
+    private final ServerProcess process;
+
+    /** Processes of a server whose data directory is gone are found by it. */
+    private volatile Optional<DirectoryIdentity> lastHome = Optional.empty();
+
+    public Orphans(Installation installation, ServerProcess process) {
+        this.installation = installation;
+        this.process = process;
+    }
+
+    /** Empty while a postmaster runs, because the processes are its children. */
+    List<ProcessIdentity> find() {
+        Predicate<Long> worksHere = home();
+        List<ProcessIdentity> found = new ArrayList<>();
+        try (DirectoryStream<Path> all =
+                Files.newDirectoryStream(Path.of("/proc"), name -> number(name) > 1)) {
+            for (Path entry : all) {
+                // check the working directory last: that accesses its file system, which may hang
+                if (hasSharedMemory(entry) && worksHere.test(number(entry))) {
+                    ProcessIdentity.of(number(entry)).ifPresent(found::add);
+                }
+            }
+        } catch (IOException e) {
+            throw new IllegalStateException("/proc can't be read: " + e, e);
+        }
+        if (found.isEmpty()) {
+            return List.of();
+        }
+        // checked last: a server has its lock file before it has shared memory
+        long single = process.file().map(file -> -file.pid()).orElse(0L);
+        found.removeIf(one -> one.pid() == single);
+        return process.postmaster().isPresent() ? List.of() : List.copyOf(found);
+    }
+
+    /**
+     * Waits for those that end by themselves.
+     *
+     * @return whether none is left
+     */
+    public boolean endWithin(Duration limit) throws InterruptedException {
+        Deadline deadline = Deadline.in(limit);
+        List<ProcessIdentity> left = find();
+        while (!left.isEmpty() && !deadline.passed()) {
+            deadline.pause(STEP);
+            left = left.stream().anyMatch(ProcessIdentity::alive) ? left : find();
+        }
+        return left.isEmpty();
+    }
+
+    /**
+     * Kills them, as PostgreSQL itself does with what is left after a crash; the recovery that
+     * follows is safe.
+     *
+     * @return how many there were
+     * @throws IllegalStateException if some can't be ended within the limit
+     */
+    int kill(Duration limit) throws InterruptedException {
+        Deadline deadline = Deadline.in(limit);
+        List<ProcessIdentity> left = find();
+        int count = left.size();
+        if (count > 0) {
+            LOG.atWarn()
+                    .addKeyValue("pids", left.stream().map(ProcessIdentity::pid).toList())
+                    .log("the postmaster is gone and left processes behind; killing them");
+        }
+        while (!left.isEmpty()) {
+            left.stream()
+                    .filter(ProcessIdentity::alive)
+                    .forEach(one ->
+                            ProcessHandle.of(one.pid()).ifPresent(ProcessHandle::destroyForcibly));
+            if (!endWithin(deadline.left().compareTo(AGAIN) < 0 ? deadline.left() : AGAIN)
+                    && deadline.passed()) {
+                throw new IllegalStateException(
+                        "the postmaster is gone, and its processes "
+                                + find().stream().map(ProcessIdentity::pid).toList()
+                                + " cannot be killed: check that their disk responds");
+            }
+            left = find();
+        }
+        return count;
+    }
+
+    /** Another user's process can't be inspected, and doesn't belong to this server. */
+    private Predicate<Long> home() {
+        Path named = installation.dataDir();
+        Optional<DirectoryIdentity> now = DirectoryIdentity.of(named);
+        if (now.isPresent()) {
+            lastHome = now;
+            return pid -> now.equals(DirectoryIdentity.whereWorks(pid));
+        }
+        // removed under its processes: no other directory has its inode before they have ended
+        Optional<DirectoryIdentity> last = lastHome;
+        String gone = named.toAbsolutePath().normalize() + REMOVED;
+        return pid -> {
+            String shown = workingDirectory(pid);
+            return last.isPresent()
+                    ? shown.endsWith(REMOVED) && last.equals(DirectoryIdentity.whereWorks(pid))
+                    : shown.equals(gone) && DirectoryIdentity.samePlace(pid, Path.of("/"));
+        };
+    }
+
+    /** As the kernel shows it; empty if it can't be read. */
+    private static String workingDirectory(long pid) {
+        try {
+            return Files.readSymbolicLink(Path.of("/proc/" + pid + "/cwd")).toString();
+        } catch (IOException e) {
+            return "";
+        }
+    }
+
+    private static long number(Path entry) {
+        Path name = entry.getFileName();
+        String text = name == null ? "" : name.toString();
+        return text.matches("\\d{1,18}") ? Long.parseLong(text) : 0;
+    }
+
+    /** Each server process attaches a System V segment, even if most shared memory uses mmap. */
+    private static boolean hasSharedMemory(Path entry) {
+        try {
+            return new String(
+                            Files.readAllBytes(entry.resolve("maps")), StandardCharsets.ISO_8859_1)
+                    .contains("/SYSV");
+        } catch (NoSuchFileException e) {
+            return false;
+        } catch (IOException e) {
+            // unreadable or exiting; the next scan decides
+            return true;
+        }
+    }
+}

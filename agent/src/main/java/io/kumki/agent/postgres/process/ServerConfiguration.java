@@ -1,0 +1,332 @@
+package io.kumki.agent.postgres.process;
+
+import io.kumki.agent.config.PostgresConfig;
+import io.kumki.agent.postgres.files.ControlFile;
+import io.kumki.agent.postgres.files.DataDirectories;
+import io.kumki.agent.postgres.files.ProcessIdentity;
+import io.kumki.agent.postgres.process.ServerProcess.Signal;
+import io.kumki.agent.postgres.programs.OperationResult;
+import io.kumki.agent.postgres.programs.ProgramRun;
+import io.kumki.agent.postgres.programs.Programs;
+import io.kumki.agent.postgres.rejoin.ConfigBackups;
+import io.kumki.agent.postgres.rejoin.UnfinishedMarker;
+import io.kumki.agent.postgres.settings.ConfigFiles;
+import io.kumki.agent.postgres.settings.ConfigFiles.Role;
+import io.kumki.agent.postgres.settings.Installation;
+import io.kumki.agent.postgres.settings.PendingRestart;
+import io.kumki.agent.postgres.sql.PgConnections;
+import io.kumki.agent.time.Deadline;
+import io.kumki.dcs.cluster.ParameterChange;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.sql.Connection;
+import java.sql.ResultSet;
+import java.sql.SQLException;
+import java.sql.Statement;
+import java.time.Duration;
+import java.util.Collections;
+import java.util.List;
+import java.util.Optional;
+import java.util.SortedMap;
+import java.util.concurrent.atomic.AtomicReference;
+import java.util.concurrent.locks.ReentrantLock;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/** Applies a changed configuration to the server, and tracks pending restarts. */
+public final class ServerConfiguration {
+
+    private static final Logger LOG = LoggerFactory.getLogger(ServerConfiguration.class);
+
+    private static final Duration WAIT = Duration.ofSeconds(2);
+
+    /** Postmaster and session read a short file. */
+    private static final Duration SHOWN_WITHIN = Duration.ofSeconds(1);
+
+    private static final Duration STEP = Duration.ofMillis(10);
+
+    /** A rule that was read has a type, also if the server remarks that it can't match. */
+    private static final String WRONG_RULES =
+            "SELECT pg_catalog.concat('line ', line_number, ' of the file: ', error), type"
+                    + " FROM pg_catalog.pg_hba_file_rules WHERE error IS NOT NULL"
+                    + " ORDER BY type IS NOT NULL, line_number LIMIT 20";
+
+    private final Installation installation;
+    private final ServerProcess process;
+    private final ConfigFiles files;
+    private final Heartbeat heartbeat;
+    private final Runnable onReload;
+    private final AtomicReference<SortedMap<String, ParameterChange>> pending =
+            new AtomicReference<>(Collections.emptySortedMap());
+    private final ReentrantLock looks = new ReentrantLock();
+
+    /** When the files were read that {@link #pending} is about. */
+    private String lookedAt = "";
+
+    /**
+     * @param onReload called after the running server was signalled to reload
+     */
+    public ServerConfiguration(
+            Installation installation,
+            ServerProcess process,
+            ConfigFiles files,
+            Heartbeat heartbeat,
+            Runnable onReload) {
+        this.installation = installation;
+        this.process = process;
+        this.files = files;
+        this.heartbeat = heartbeat;
+        this.onReload = onReload;
+    }
+
+    /**
+     * Checks the server's settings if it has reloaded since the last check. {@code ALTER SYSTEM}
+     * and edited files bypass the agent.
+     */
+    public void lookIfReloaded() {
+        Optional<ProcessIdentity> server = process.postmaster();
+        if (server.isEmpty() || !process.accepting() || !looks.tryLock()) {
+            return;
+        }
+        try {
+            String loaded = loadTime(server.get());
+            if (!loaded.isEmpty() && !loaded.equals(lookedAt) && computePending(server.get())) {
+                lookAtAccessRules(server.get());
+                lookedAt = loaded;
+            }
+        } finally {
+            looks.unlock();
+        }
+    }
+
+    public SortedMap<String, ParameterChange> pendingRestart() {
+        return pending.get();
+    }
+
+    public void setPendingRestart(SortedMap<String, ParameterChange> changes) {
+        pending.set(changes);
+    }
+
+    /** Applies the configuration. Files are written only if a data directory exists. */
+    public void apply(PostgresConfig config) throws IOException {
+        installation.use(config);
+        write(false);
+    }
+
+    public void reload() throws IOException {
+        write(true);
+    }
+
+    /**
+     * @return done only if the server shows it as well, or doesn't run
+     */
+    public OperationResult setSyncNames(Optional<String> names)
+            throws IOException, InterruptedException {
+        files.setSyncNames(names);
+        Optional<ProcessIdentity> server = process.postmaster();
+        boolean changed = writeFiles();
+        if (server.isPresent() && (changed || names.isPresent())) {
+            if (!process.signal(server.get(), Signal.HUP)) {
+                return new OperationResult.Failed("the server can't be signalled to reload");
+            }
+            if (changed) {
+                onReload.run();
+            }
+        }
+        if (server.isPresent() && names.isPresent() && !shows(server.get(), names.get())) {
+            return new OperationResult.Failed(
+                    "the server doesn't show "
+                            + ConfigFiles.SYNC_NAMES
+                            + " = "
+                            + names.get()
+                            + "; is it set on its command line?");
+        }
+        return new OperationResult.Done(
+                ConfigFiles.SYNC_NAMES + " = " + names.orElse("as configured"));
+    }
+
+    public boolean clientsHeldOff() {
+        return files.clientsHeldOff();
+    }
+
+    public OperationResult holdClientsOff() throws IOException {
+        if (!files.holdClientsOff()) {
+            LOG.atError()
+                    .addKeyValue("key", "postgresql.parameters.hba_file")
+                    .addKeyValue("remedy", "move its lines to postgresql.pg_hba, and remove it")
+                    .log(
+                            "the agent doesn't manage this server's pg_hba.conf, so clients may see"
+                                    + " commits that no standby has confirmed");
+            return new OperationResult.Done("not possible with a custom hba_file");
+        }
+        LOG.atWarn()
+                .addKeyValue("operation", "hold-clients-off")
+                .log(
+                        "blocking clients of the starting server until standbys have confirmed"
+                                + " the end of its WAL (synchronous_mode_strict)");
+        return new OperationResult.Done("only the cluster's own roles get in");
+    }
+
+    /** Done only if the running server was signalled. */
+    public OperationResult admitClients() throws IOException {
+        Optional<ProcessIdentity> server = process.postmaster();
+        boolean told =
+                files.admitClients(
+                        () -> server.isEmpty() || process.signal(server.get(), Signal.HUP));
+        if (!told) {
+            return new OperationResult.Failed("the server can't be signalled to reload");
+        }
+        LOG.atInfo().addKeyValue("operation", "admit-clients").log("clients are let in");
+        ConfigBackups.save(installation.config());
+        return new OperationResult.Done("clients are let in");
+    }
+
+    private boolean shows(ProcessIdentity server, String value) throws InterruptedException {
+        Deadline deadline = Deadline.in(SHOWN_WITHIN);
+        while (!deadline.passed()) {
+            try {
+                if (heartbeat.ask(server, WAIT, ServerConfiguration::syncNames).equals(value)) {
+                    return true;
+                }
+            } catch (SQLException e) {
+                LOG.atDebug().addKeyValue("error", e.getMessage()).log("server gave no answer");
+            }
+            deadline.pause(STEP);
+        }
+        return false;
+    }
+
+    private static String syncNames(Connection connection) throws SQLException {
+        try (Statement statement = connection.createStatement();
+                ResultSet row = statement.executeQuery("SHOW " + ConfigFiles.SYNC_NAMES)) {
+            return row.next() ? String.valueOf(row.getString(1)) : "";
+        }
+    }
+
+    private boolean writeFiles() throws IOException {
+        return files.write(installation.parameters(), new Role.Unchanged());
+    }
+
+    /** Applies changes that arrived during a bootstrap. */
+    public void catchUp() throws IOException {
+        write(false);
+    }
+
+    /** Nothing is written to a directory while a bootstrap or a clone is filling it. */
+    private void write(boolean always) throws IOException {
+        Path dataDir = installation.dataDir();
+        if (!ControlFile.exists(dataDir) || UnfinishedMarker.read(dataDir).isPresent()) {
+            return;
+        }
+        boolean changed = writeFiles();
+        Optional<ProcessIdentity> server = process.postmaster();
+        if (server.isEmpty()) {
+            return;
+        }
+        boolean accepting = process.accepting();
+        String loaded = accepting ? loadTime(server.get()) : "";
+        boolean told = (changed || always) && process.signal(server.get(), Signal.HUP);
+        if (told) {
+            LOG.atInfo().addKeyValue("operation", "reload").log("server told to reload");
+            onReload.run();
+        }
+        if (accepting) {
+            if (told) {
+                awaitReload(server.get(), loaded);
+            }
+            computePending(server.get());
+            lookAtAccessRules(server.get());
+        }
+    }
+
+    /** A running server keeps its previous rules. Only a start fails on invalid ones. */
+    private void lookAtAccessRules(ProcessIdentity server) {
+        try {
+            installation.accessProblems(
+                    heartbeat.ask(
+                            server,
+                            WAIT,
+                            connection ->
+                                    accessProblems(PgConnections.rows(connection, WRONG_RULES))));
+        } catch (SQLException e) {
+            LOG.atDebug()
+                    .addKeyValue("error", e.getMessage())
+                    .log("can't read the server's view of pg_hba.conf");
+        }
+    }
+
+    /** One rule that can't be read keeps the whole file from being loaded. */
+    static List<String> accessProblems(List<List<Optional<String>>> wrongRules) {
+        boolean loaded = wrongRules.stream().noneMatch(row -> row.get(1).isEmpty());
+        String loadedAnyway = "; this rule can't match, all others are in force";
+        return wrongRules.stream()
+                .map(row ->
+                        "pg_hba: "
+                                + row.getFirst().orElse("")
+                                + (loaded
+                                        ? loadedAnyway
+                                        : "; the rules before stay in force until it is corrected"))
+                .toList();
+    }
+
+    /** When our session last read the files; empty if it can't be asked. */
+    private String loadTime(ProcessIdentity server) {
+        try {
+            return heartbeat.ask(
+                    server,
+                    WAIT,
+                    connection ->
+                            PgConnections.rows(
+                                            connection,
+                                            "SELECT pg_catalog.pg_conf_load_time()::text")
+                                    .getFirst()
+                                    .getFirst()
+                                    .orElse(""));
+        } catch (SQLException e) {
+            // the server is starting, stopping or slow, so there is nothing to compare
+            return "";
+        }
+    }
+
+    /** The signal needs time to pass through the postmaster to the agent's session. */
+    private void awaitReload(ProcessIdentity server, String before) {
+        Deadline deadline = Deadline.in(WAIT);
+        try {
+            while (!deadline.passed() && loadTime(server).equals(before)) {
+                deadline.pause(STEP);
+            }
+        } catch (InterruptedException e) {
+            Thread.currentThread().interrupt();
+        }
+    }
+
+    private boolean computePending(ProcessIdentity server) {
+        SortedMap<String, String> wanted = installation.parameters();
+        try {
+            pending.set(
+                    heartbeat.ask(
+                            server,
+                            WAIT,
+                            connection -> PendingRestart.compute(connection, wanted, this::next)));
+            return true;
+        } catch (SQLException e) {
+            LOG.atWarn()
+                    .addKeyValue("error", e.getMessage())
+                    .log("cannot find out which parameters wait for a restart");
+            return false;
+        }
+    }
+
+    /** The value that a start with these files would use. The running server isn't affected. */
+    private Optional<String> next(String name) {
+        ProgramRun run =
+                Programs.run(
+                        installation
+                                .programs()
+                                .call("postgres", "-C", name)
+                                .plus(DataDirectories.options(installation.dataDir()))
+                                .plus(List.of("--config-file=" + installation.confFile()))
+                                .within(WAIT));
+        return run.succeeded() ? Optional.of(run.stdout().strip()) : Optional.empty();
+    }
+}

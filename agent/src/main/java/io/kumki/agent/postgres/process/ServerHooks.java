@@ -1,0 +1,25 @@
+package io.kumki.agent.postgres.process;
+
+import java.sql.SQLException;
+import java.time.Duration;
+
+/**
+ * Steps that an extension adds to the server's life. They run on the operation's thread and may
+ * block.
+ */
+public interface ServerHooks {
+
+    ServerHooks NONE = new ServerHooks() {};
+
+    /**
+     * On the new primary after initdb, before {@code post_bootstrap}. A failure fails the
+     * bootstrap.
+     */
+    default void created() throws SQLException {}
+
+    /**
+     * Between the checkpoint and the signal of a planned stop or restart. Returns within {@code
+     * limit}.
+     */
+    default void beforePlannedStop(Duration limit) throws InterruptedException {}
+}

@@ -1,0 +1,201 @@
+package io.kumki.agent.postgres.process;
+
+import io.kumki.agent.ha.LocalServer.ClusterState;
+import io.kumki.agent.postgres.files.ControlFile;
+import io.kumki.agent.postgres.files.DataDirectories;
+import io.kumki.agent.postgres.files.ProcessIdentity;
+import io.kumki.agent.postgres.process.ServerProcess.Signal;
+import io.kumki.agent.postgres.programs.Cancellation;
+import io.kumki.agent.postgres.programs.OperationResult;
+import io.kumki.agent.postgres.programs.ProgramCall;
+import io.kumki.agent.postgres.programs.ProgramRun;
+import io.kumki.agent.postgres.programs.Programs;
+import io.kumki.agent.postgres.programs.ShellWords;
+import io.kumki.agent.postgres.settings.Installation;
+import io.kumki.agent.time.Deadline;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.sql.Connection;
+import java.sql.ResultSet;
+import java.sql.SQLException;
+import java.sql.Statement;
+import java.time.Duration;
+import java.util.Optional;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Promotes the standby and waits until it takes writes.
+ *
+ * <p>Like {@code pg_ctl promote}, it uses a file and a signal, so it needs no free connection. The
+ * control file shows when recovery ends, and a query confirms it.
+ */
+public final class ServerPromoter {
+
+    private static final Logger LOG = LoggerFactory.getLogger(ServerPromoter.class);
+
+    private static final Duration STEP = Duration.ofMillis(5);
+
+    /** How often the replay position is read. Most promotions end before the first time. */
+    private static final Duration REPLAY_CHECK = Duration.ofMillis(500);
+
+    private final Installation installation;
+    private final ServerProcess process;
+    private final Heartbeat heartbeat;
+    private final ServerStopper stopper;
+
+    public ServerPromoter(
+            Installation installation,
+            ServerProcess process,
+            Heartbeat heartbeat,
+            ServerStopper stopper) {
+        this.installation = installation;
+        this.process = process;
+        this.heartbeat = heartbeat;
+        this.stopper = stopper;
+    }
+
+    /**
+     * @param limit for {@code pre_promote}, and then for each period in which replay doesn't
+     *     advance
+     */
+    public OperationResult promote(Duration limit, Cancellation cancellation)
+            throws IOException, InterruptedException {
+        Deadline deadline = Deadline.in(limit);
+        Optional<ProcessIdentity> running = process.postmaster();
+        if (running.isEmpty()) {
+            return new OperationResult.Failed("cannot promote: the server doesn't run");
+        }
+        ProcessIdentity server = running.get();
+        if (!DataDirectories.standbySignal(installation.dataDir()) && takesWrites(server)) {
+            return new OperationResult.Done("is primary already");
+        }
+        if (!process.accepting()) {
+            return new OperationResult.Failed(
+                    "cannot promote: the standby doesn't accept connections yet (not consistent)");
+        }
+        Optional<OperationResult> refusal = runPrePromote(deadline, cancellation);
+        if (refusal.isPresent()) {
+            return refusal.get();
+        }
+        Optional<String> lost = cancellation.lostGround();
+        if (lost.isPresent()) {
+            return new OperationResult.Postponed("not promoted: " + lost.get());
+        }
+        Path request = installation.dataDir().resolve("promote");
+        Files.writeString(request, "");
+        if (!process.signal(server, Signal.USR1)) {
+            Files.deleteIfExists(request);
+            return new OperationResult.Failed("cannot promote: the server can't be signalled");
+        }
+        OperationResult result = await(server, limit, cancellation);
+        if (!result.done()) {
+            // an unread request would promote the standby unexpectedly later
+            Files.deleteIfExists(request);
+        }
+        return result;
+    }
+
+    private Optional<OperationResult> runPrePromote(Deadline deadline, Cancellation cancellation) {
+        Optional<String> script = installation.config().scripts().prePromote();
+        if (script.isPresent()) {
+            ProgramRun run =
+                    Programs.run(
+                            ProgramCall.of(ShellWords.split(script.get()))
+                                    .within(deadline.left())
+                                    .cancelledBy(cancellation));
+            if (!run.succeeded() && !cancellation.cancelled()) {
+                return Optional.of(
+                        new OperationResult.Failed("pre_promote failed: " + run.summary()));
+            }
+        }
+        return cancellation.cancelled()
+                ? Optional.of(new OperationResult.Cancelled())
+                : Optional.empty();
+    }
+
+    private OperationResult await(ProcessIdentity server, Duration limit, Cancellation cancellation)
+            throws InterruptedException {
+        Deadline begun = Deadline.in(limit);
+        Deadline deadline = begun;
+        Deadline nextCheck = Deadline.in(REPLAY_CHECK);
+        long replayed = 0;
+        while (!deadline.passed()) {
+            if (inProduction() && takesWrites(server)) {
+                return new OperationResult.Done(
+                        "takes writes after " + begun.elapsed().toMillis() + " ms");
+            }
+            if (!server.alive()) {
+                return new OperationResult.Failed("the server ended while being promoted");
+            }
+            if (nextCheck.passed() && !cancellation.cancelled()) {
+                long now = replayedBytes(server);
+                if (now > replayed) {
+                    replayed = now;
+                    deadline = Deadline.in(limit);
+                }
+                nextCheck = Deadline.in(REPLAY_CHECK);
+            }
+            deadline.pause(STEP);
+        }
+        // the request can't be withdrawn, so the server could become a primary while another member
+        // leads
+        boolean ended = stopper.end(server);
+        return new OperationResult.Failed(
+                "the server is still in recovery, and "
+                        + (cancellation.cancelled()
+                                ? "the promotion was cancelled"
+                                : "its replay hasn't advanced for " + limit.toSeconds() + " s")
+                        + "; it "
+                        + (ended ? "was stopped" : "can't be stopped"));
+    }
+
+    /** 0 if the server doesn't answer. */
+    private long replayedBytes(ProcessIdentity server) {
+        try {
+            return heartbeat.ask(server, Duration.ofSeconds(2), ServerPromoter::replayPosition);
+        } catch (SQLException e) {
+            LOG.atDebug()
+                    .addKeyValue("error", e.getMessage())
+                    .log("can't read the replay position");
+            return 0;
+        }
+    }
+
+    private static long replayPosition(Connection connection) throws SQLException {
+        try (Statement statement = connection.createStatement();
+                ResultSet row =
+                        statement.executeQuery(
+                                "SELECT pg_wal_lsn_diff(pg_last_wal_replay_lsn(), '0/0')")) {
+            return row.next() ? row.getLong(1) : 0;
+        }
+    }
+
+    private boolean inProduction() {
+        try {
+            return ControlFile.read(installation.programs(), installation.dataDir()).state()
+                    == ClusterState.IN_PRODUCTION;
+        } catch (IOException e) {
+            // not readable now: the server's own answer decides
+            return true;
+        }
+    }
+
+    /** Over the kept connection: a new one would cost more than the promotion's last step. */
+    private boolean takesWrites(ProcessIdentity server) {
+        try {
+            return heartbeat.ask(server, Duration.ofSeconds(2), ServerPromoter::outOfRecovery);
+        } catch (SQLException e) {
+            LOG.atDebug().addKeyValue("error", e.getMessage()).log("server gave no answer");
+            return false;
+        }
+    }
+
+    private static boolean outOfRecovery(Connection connection) throws SQLException {
+        try (Statement statement = connection.createStatement();
+                ResultSet row = statement.executeQuery("SELECT NOT pg_is_in_recovery()")) {
+            return row.next() && row.getBoolean(1);
+        }
+    }
+}

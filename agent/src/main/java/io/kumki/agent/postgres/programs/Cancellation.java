@@ -1,0 +1,59 @@
+package io.kumki.agent.postgres.programs;
+
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import java.util.function.Supplier;
+
+/** Asks running work to stop. Thread-safe; a hook registered after the cancel runs at once. */
+public final class Cancellation {
+
+    private final List<Runnable> hooks = new ArrayList<>();
+    private final Supplier<Optional<String>> lost;
+    private boolean cancelled;
+
+    public Cancellation() {
+        this(Optional::empty);
+    }
+
+    /**
+     * @param lost why the work's precondition no longer holds; empty while it does. Called on any
+     *     thread
+     */
+    public Cancellation(Supplier<Optional<String>> lost) {
+        this.lost = lost;
+    }
+
+    /** Why an irreversible step must not run. Call it right before such a step. */
+    public Optional<String> lostGround() {
+        return lost.get();
+    }
+
+    public synchronized boolean cancelled() {
+        return cancelled;
+    }
+
+    /** Registers what ends the current step, such as terminating its process. */
+    public void onCancel(Runnable hook) {
+        synchronized (this) {
+            if (!cancelled) {
+                hooks.add(hook);
+                return;
+            }
+        }
+        hook.run();
+    }
+
+    public void cancel() {
+        List<Runnable> toRun;
+        synchronized (this) {
+            if (cancelled) {
+                return;
+            }
+            cancelled = true;
+            toRun = List.copyOf(hooks);
+            hooks.clear();
+        }
+        toRun.forEach(Runnable::run);
+    }
+}

@@ -1,0 +1,101 @@
+package io.kumki.agent.postgres.programs;
+
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.List;
+import java.util.Optional;
+import java.util.SortedMap;
+import java.util.TreeMap;
+
+/**
+ * A program to be run.
+ *
+ * @param command the program and its arguments; never a password among them
+ * @param environment overrides the agent's environment, from which the agent's own variables are
+ *     removed
+ * @param limit ended after this
+ * @param cancellation ended when cancelled
+ * @param grace between asking it to end (SIGTERM) and killing it
+ */
+public record ProgramCall(
+        List<String> command,
+        SortedMap<String, String> environment,
+        Duration limit,
+        Cancellation cancellation,
+        Optional<Path> workingDirectory,
+        Duration grace) {
+
+    /** A program that has not ended after a minute has a limit of its own or is stuck. */
+    private static final Duration DEFAULT_LIMIT = Duration.ofMinutes(1);
+
+    private static final Duration DEFAULT_GRACE = Duration.ofSeconds(10);
+
+    public ProgramCall {
+        command = List.copyOf(command);
+        environment = Collections.unmodifiableSortedMap(new TreeMap<>(environment));
+    }
+
+    public static ProgramCall of(List<String> command) {
+        return new ProgramCall(
+                command,
+                Collections.emptySortedMap(),
+                DEFAULT_LIMIT,
+                new Cancellation(),
+                Optional.empty(),
+                DEFAULT_GRACE);
+    }
+
+    public ProgramCall with(String variable, String value) {
+        TreeMap<String, String> changed = new TreeMap<>(environment);
+        changed.put(variable, value);
+        return new ProgramCall(command, changed, limit, cancellation, workingDirectory, grace);
+    }
+
+    /** Requests messages in English, so that the agent can parse them. */
+    public ProgramCall inEnglish() {
+        return with("LANG", "C").with("LC_ALL", "C");
+    }
+
+    public ProgramCall within(Duration newLimit) {
+        return new ProgramCall(
+                command, environment, newLimit, cancellation, workingDirectory, grace);
+    }
+
+    /** Kills the program without a grace period. */
+    public ProgramCall withoutGrace() {
+        return new ProgramCall(
+                command, environment, limit, cancellation, workingDirectory, Duration.ZERO);
+    }
+
+    /** Sets the time between SIGTERM and SIGKILL. */
+    public ProgramCall withGrace(Duration newGrace) {
+        return new ProgramCall(
+                command, environment, limit, cancellation, workingDirectory, newGrace);
+    }
+
+    public ProgramCall cancelledBy(Cancellation by) {
+        return new ProgramCall(command, environment, limit, by, workingDirectory, grace);
+    }
+
+    public ProgramCall in(Path directory) {
+        return new ProgramCall(
+                command, environment, limit, cancellation, Optional.of(directory), grace);
+    }
+
+    /** What it writes to standard output is thrown away, however much it is. */
+    public ProgramCall withoutOutput() {
+        List<String> quiet =
+                new ArrayList<>(List.of("/bin/sh", "-c", "exec \"$@\" >/dev/null", "sh"));
+        quiet.addAll(command);
+        return new ProgramCall(quiet, environment, limit, cancellation, workingDirectory, grace);
+    }
+
+    /** The same with more arguments at its end. */
+    public ProgramCall plus(List<String> arguments) {
+        List<String> longer = new ArrayList<>(command);
+        longer.addAll(arguments);
+        return new ProgramCall(longer, environment, limit, cancellation, workingDirectory, grace);
+    }
+}

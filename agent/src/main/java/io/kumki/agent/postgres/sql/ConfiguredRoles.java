@@ -1,0 +1,104 @@
+package io.kumki.agent.postgres.sql;
+
+import io.kumki.agent.config.PostgresConfig;
+import io.kumki.agent.config.PostgresConfig.Credentials;
+import io.kumki.agent.postgres.files.DataDirectories;
+import java.sql.Connection;
+import java.sql.SQLException;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Optional;
+import java.util.TreeMap;
+
+/**
+ * Makes the roles of an existing cluster match the configuration. The superuser must be able to log
+ * in through the unix socket without a password. Calls block.
+ */
+public final class ConfiguredRoles {
+
+    private static final Duration LIMIT = Duration.ofSeconds(30);
+
+    /** The SQL state for a wrong password, and for a role that doesn't exist. */
+    private static final String INVALID_PASSWORD = "28P01";
+
+    private ConfiguredRoles() {}
+
+    /** The roles whose configured password the local server rejects. */
+    public static List<Credentials> rejected(PostgresConfig config) throws SQLException {
+        List<Credentials> rejected = new ArrayList<>();
+        for (Credentials role :
+                new LinkedHashSet<>(
+                        List.of(config.superuser(), config.replication(), config.rewind()))) {
+            if (role.password().isPresent() && rejects(config, role)) {
+                rejected.add(role);
+            }
+        }
+        return rejected;
+    }
+
+    private static boolean rejects(PostgresConfig config, Credentials role) throws SQLException {
+        // without the TLS options, which are meant for other hosts
+        Credentials plain = new Credentials(role.username(), role.password(), new TreeMap<>());
+        PgConnections.Target target =
+                PgConnections.Target.of(
+                        LocalAddress.tcpHost(config.listen().addresses()),
+                        LocalAddress.ofSuperuser(config).port(),
+                        config.listen().database(),
+                        plain,
+                        "password check");
+        try (Connection _ = PgConnections.open(target, LIMIT)) {
+            return false;
+        } catch (SQLException e) {
+            String state = String.valueOf(e.getSQLState());
+            // 28: the login was refused; 42501: the password is right, but the role lacks a
+            // privilege
+            if (state.startsWith("28") || state.equals("42501")) {
+                return state.equals(INVALID_PASSWORD);
+            }
+            throw e;
+        }
+    }
+
+    /** On a primary: creates these roles or sets their passwords, and lets the rewind role work. */
+    public static void repair(PostgresConfig config, List<Credentials> roles) throws SQLException {
+        try (Connection connection = open(config)) {
+            RoleSql.silence(connection);
+            for (Credentials role : roles) {
+                RoleSql.ensure(
+                        connection, role, role.equals(config.replication()) ? "REPLICATION" : "");
+            }
+            Credentials rewind = config.rewind();
+            if (!rewind.equals(config.superuser()) && rewind.username().isPresent()) {
+                RoleSql.grantRewind(connection, rewind.username().get());
+            }
+        }
+    }
+
+    public static boolean superuserHasPassword(PostgresConfig config) throws SQLException {
+        try (Connection connection = open(config)) {
+            return !PgConnections.rows(
+                            connection,
+                            "SELECT 1 FROM pg_authid WHERE rolname = current_user AND rolpassword IS NOT NULL")
+                    .isEmpty();
+        }
+    }
+
+    /** For programs that connect to the local server as the superuser. It has no password. */
+    public static String connectionString(PostgresConfig config) {
+        LocalAddress at = LocalAddress.ofSuperuser(config);
+        return ConnInfo.to(
+                        at.host(),
+                        at.port(),
+                        config.listen().database(),
+                        new Credentials(
+                                config.superuser().username(), Optional.empty(), new TreeMap<>()))
+                .forMajor(DataDirectories.major(config.files().dataDir()))
+                .text();
+    }
+
+    private static Connection open(PostgresConfig config) throws SQLException {
+        return PgConnections.open(PgConnections.Target.local(config, "roles"), LIMIT);
+    }
+}
