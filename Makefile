@@ -2,9 +2,9 @@
 # missing packages with tools/install-deps, so a bare Debian with a JDK 25 is enough.
 SHELL := /bin/bash
 .DEFAULT_GOAL := help
-.PHONY: help build packages package-check test demo bench sim chaos containers backup-check watchdog-vm systemd-check format clean
+.PHONY: help build packages package-check test demo bench sim chaos containers backup-check citus-check watchdog-vm systemd-check format clean
 
-ifneq ($(filter build packages package-check test demo bench sim chaos containers backup-check watchdog-vm systemd-check format clean,$(MAKECMDGOALS)),)
+ifneq ($(filter build packages package-check test demo bench sim chaos containers backup-check citus-check watchdog-vm systemd-check format clean,$(MAKECMDGOALS)),)
 export JAVA_HOME := $(shell . packaging/lib/find-java && find_java jdk)
 ifeq ($(JAVA_HOME),)
 $(error no JDK 25, see above)
@@ -75,6 +75,11 @@ containers: ## image and compose clusters under faults, with a Docker engine tha
 backup-check: ## scheduled backups with pgBackRest: the leader changes during one, and the result is restored
 	tools/install-deps test
 	$(MVN) -q -Dquick -pl agent -am verify -Dtest=ScheduleTest -Dit.test=BackupIT -Dkumki.backup-check=true \
+	    -Dsurefire.failIfNoSpecifiedTests=false -Dfailsafe.failIfNoSpecifiedTests=false
+
+citus-check: ## switchovers, failovers and shard moves on the real Citus, which you install for PostgreSQL 15; ROUNDS=10
+	tools/install-deps test
+	$(MVN) -q -Dquick -pl agent -am verify -Dtest=TransitionTest '-Dit.test=Citus*IT' -Dkumki.citus.rounds=$(or $(ROUNDS),1) \
 	    -Dsurefire.failIfNoSpecifiedTests=false -Dfailsafe.failIfNoSpecifiedTests=false
 
 watchdog-vm: ## the agent's watchdog code with real drivers in a virtual machine, which is reset when it freezes
