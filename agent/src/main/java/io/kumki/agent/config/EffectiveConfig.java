@@ -5,7 +5,9 @@ import io.kumki.dcs.cluster.ClusterSettings.Timing;
 import io.kumki.dcs.cluster.DynamicConfig;
 import io.kumki.dcs.cluster.LenientValues;
 import io.kumki.dcs.cluster.SettingsCheck;
+import io.kumki.dcs.json.ConfigPatch;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -89,7 +91,21 @@ public record EffectiveConfig(
         List<ConfigWarning> findings = new ArrayList<>(merged.warnings());
         findings.addAll(LockedOutRoles.of(postgres));
         warnings.forEach(text -> findings.add(new ConfigWarning.General(text)));
-        return new EffectiveConfig(postgres, settings, adjusted, findings);
+        return new EffectiveConfig(postgres, settings, withVariables(local, adjusted), findings);
+    }
+
+    /** When a single server moves to etcd, its cached copy becomes the cluster's configuration. */
+    private static Map<String, @Nullable Object> withVariables(
+            NodeConfig local, Map<String, @Nullable Object> dynamic) {
+        Map<String, String> asked = new TreeMap<>();
+        local.image()
+                .filter(ImageSetup::standalone)
+                .ifPresent(image ->
+                        image.clusterParameters()
+                                .forEach((name, given) -> asked.put(name, given.value())));
+        Map<String, @Nullable Object> patch =
+                Collections.singletonMap("postgresql", Map.of("parameters", asked));
+        return asked.isEmpty() ? dynamic : ConfigPatch.apply(dynamic, patch);
     }
 
     /**

@@ -15,6 +15,7 @@ import java.util.TreeMap;
  * @param clusterParameters controlled parameters that variables ask for
  * @param managesRoles the image wrote {@code pg_hba.conf}, so the agent can log in without a
  *     password and keep the roles' passwords as configured
+ * @param restrictsClients variables limit the networks or require TLS
  * @param certificateDirectory where a self-signed certificate is created if there is none
  * @param everyStart the command that the leader runs once after each start; empty for none
  */
@@ -23,6 +24,7 @@ public record ImageSetup(
         SortedMap<String, Sourced> baseParameters,
         SortedMap<String, Sourced> clusterParameters,
         boolean managesRoles,
+        boolean restrictsClients,
         Optional<Path> certificateDirectory,
         List<String> everyStart) {
 

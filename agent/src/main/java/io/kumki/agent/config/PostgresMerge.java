@@ -87,6 +87,9 @@ final class PostgresMerge {
         PostgresConfig.Files files = files();
         SortedMap<String, String> parameters = new TreeMap<>(serverParameters);
         leaveOutDefaultPlaces(parameters, files);
+        node.image()
+                .filter(ImageSetup::managesRoles)
+                .ifPresent(image -> keepImageRules(image, parameters));
         node.backup().ifPresent(backup -> archive(backup, parameters, files.dataDir()));
         if (node.citus().isPresent()) {
             CitusParameters.apply(
@@ -233,6 +236,18 @@ final class PostgresMerge {
                         parameters.remove(name);
                     }
                 });
+    }
+
+    /** If the image writes the rules, these two parameters can only be dynamic ones. */
+    private void keepImageRules(ImageSetup image, SortedMap<String, String> parameters) {
+        if (image.restrictsClients() && parameters.remove("hba_file") != null) {
+            warnings.add(
+                    "hba_file is ignored because ALLOW_IP_RANGE, FORCE_SSL or EXTERNAL_ACCESS_ENABLE sets the rules; remove the parameter or these variables");
+        }
+        if (!parameters.containsKey("hba_file") && parameters.remove("ident_file") != null) {
+            warnings.add(
+                    "ident_file is ignored because the image's pg_hba.conf needs the image's user map; remove the parameter, or set pg_hba in the local configuration");
+        }
     }
 
     private List<String> lines(String key) {

@@ -28,6 +28,7 @@ final class Access {
     private final Draft draft;
     private final Parameters parameters;
     private boolean managed;
+    private boolean restricted;
 
     Access(Draft draft, Parameters parameters) {
         this.draft = draft;
@@ -39,7 +40,34 @@ final class Access {
         return managed;
     }
 
+    /** Whether the variables admit fewer clients than the standard rules. */
+    boolean restricted() {
+        return restricted;
+    }
+
     void apply(Modes modes) {
+        if (modes.standalone()) {
+            protectRestApi(modes);
+        }
+        writeRules(modes);
+    }
+
+    /** A client that may change the configuration can run commands in the container. */
+    private void protectRestApi(Modes modes) {
+        if (Stream.of("allowlist", "allowlist_include_members", "authentication")
+                        .anyMatch(key -> draft.at("restapi." + key) != null)
+                || !draft.text("restapi.verify_client").orElse("none").equals("none")) {
+            return;
+        }
+        // kumkictl uses the member's published address, also inside the container
+        draft.setDefault("restapi.allowlist_include_members", true);
+        // In a cluster, any entry would block the members' POST /failsafe.
+        if (modes.standalone()) {
+            draft.setDefault("restapi.allowlist", List.of("127.0.0.1", "::1"));
+        }
+    }
+
+    private void writeRules(Modes modes) {
         String origin =
                 draft.names(
                         Variable.EXTERNAL_ACCESS_ENABLE,
@@ -70,11 +98,13 @@ final class Access {
                 draft.choice(Variable.EXTERNAL_ACCESS_METHOD, List.of(SCRAM, "md5", "password"))
                         .orElse(SCRAM);
         List<String> networks = networks();
+        restricted = tls || !networks.contains("all");
         List<String> rules = new ArrayList<>(List.of("local all all peer map=kumki"));
         allow(rules, "host", "all", "127.0.0.1/32 " + method);
         allow(rules, "host", "all", "::1/128 " + method);
         if (!modes.standalone() && (certificates || !networks.contains("all"))) {
             allow(rules, type, memberRoles(origin), "all " + method);
+            protectRestApi(modes);
         }
         for (String network : networks) {
             allow(

@@ -1,10 +1,13 @@
 package io.kumki.agent.image;
 
+import io.kumki.dcs.environment.ImageFiles;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
@@ -14,22 +17,36 @@ record Container(Path root) {
 
     static final Container REAL = new Container(Path.of("/"));
 
+    /** The directory of a volume that the engine named itself. */
+    private static final Pattern ANONYMOUS = Pattern.compile(".*/[0-9a-f]{64}(/_data)?");
+
     /** The file with this absolute name. */
     Path file(String name) {
         return root.resolve(name.substring(1));
     }
 
-    /** Whether a mount other than the container's own file system holds this path. */
+    /**
+     * Whether a mount other than the container's own file system holds this path. If the user
+     * mounted only {@code data/}, the image's anonymous volume around it doesn't count.
+     */
     boolean inVolume(Path path) throws IOException {
         Path existing = path;
         while (!Files.exists(existing) && existing.getParent() != null) {
             existing = existing.getParent();
         }
         Path real = existing.toRealPath().resolve(existing.relativize(path));
-        return read("/proc/self/mountinfo")
-                .lines()
-                .map(line -> line.split(" ", -1)[4].replace("\\040", " "))
-                .anyMatch(mount -> !mount.equals("/") && real.startsWith(mount));
+        Map<Path, String> sources = new HashMap<>();
+        for (String line : read("/proc/self/mountinfo").lines().toList()) {
+            String[] fields = line.split(" ", -1);
+            sources.put(Path.of(fields[4].replace("\\040", " ")), fields[3]);
+        }
+        sources.remove(Path.of("/"));
+        Path volume = file(ImageFiles.VOLUME);
+        if (sources.containsKey(volume.resolve("data"))
+                && ANONYMOUS.matcher(sources.getOrDefault(volume, "")).matches()) {
+            sources.remove(volume);
+        }
+        return sources.keySet().stream().anyMatch(real::startsWith);
     }
 
     /**

@@ -1,5 +1,6 @@
 package io.kumki.agent.image;
 
+import io.kumki.agent.config.ImageSetup.Sourced;
 import io.kumki.dcs.environment.ImageFiles;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -19,7 +20,7 @@ final class Identity {
 
     static void apply(Draft draft, Container container) throws IOException {
         draft.copy(Variable.POSTGRES_USER, SUPERUSER + ".username");
-        draft.copy(Variable.POSTGRES_PASSWORD, SUPERUSER + ".password");
+        draft.get(Variable.POSTGRES_PASSWORD).ifPresent(given -> password(draft, given));
         draft.copy(Variable.REPLICATION_USER, REPLICATION + ".username");
         draft.copy(Variable.REPLICATION_PASS, REPLICATION + ".password");
         if (draft.isTrue(Variable.RESET_PASSWORD)
@@ -35,6 +36,18 @@ final class Identity {
         checkId(draft, Variable.POSTGRES_UID, container.id("uid"));
         checkId(draft, Variable.POSTGRES_GID, container.id("gid"));
         dataDirectory(draft, container);
+    }
+
+    /** PGPASSWORD may be meant for a client, so it never replaces a configured password. */
+    private static void password(Draft draft, Sourced given) {
+        String path = SUPERUSER + ".password";
+        Optional<String> configured = draft.text(path);
+        if (configured.isEmpty() || !given.origin().startsWith("PGPASSWORD")) {
+            draft.set(path, given.value(), given.origin());
+        } else if (!configured.get().equals(given.value())) {
+            draft.ignore(
+                    "the superuser's password is already configured", Variable.POSTGRES_PASSWORD);
+        }
     }
 
     static String superuser(Draft draft) {

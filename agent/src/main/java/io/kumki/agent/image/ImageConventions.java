@@ -65,6 +65,7 @@ public final class ImageConventions implements LocalConfigLoader.Conventions {
                         parameters.base(),
                         parameters.ofCluster(),
                         access.managed(),
+                        access.restricted(),
                         tls.certificateDirectory(),
                         firstStart.everyStart()));
     }

@@ -68,6 +68,9 @@ public final class ImageDuties {
         this.membership = new Membership(dataDir, Path.of(ImageFiles.STATE));
         this.starting = runtime.resolve("starting");
         this.scriptsDue = !setup.everyStart().isEmpty() && Identity.holdsCluster(dataDir);
+        if (!Identity.holdsCluster(dataDir)) {
+            passwords.clusterIsNew();
+        }
         announce(
                 setup.standalone()
                         ? "the agent is starting"
@@ -97,6 +100,7 @@ public final class ImageDuties {
         if (!(s.memory().bootstrap() instanceof Memory.BootstrapStage.None)) {
             announce("the database is being created, or its init scripts are running");
             scriptsDue = false;
+            passwords.clusterIsNew();
             if (answers && setup.standalone()) {
                 membership.mark();
             }

@@ -4,11 +4,13 @@ import io.kumki.agent.config.DynamicConfigCache;
 import io.kumki.agent.config.RefusedConfigException;
 import io.kumki.agent.ha.LocalServer;
 import io.kumki.agent.postgres.files.AtomicFiles;
+import io.kumki.agent.postgres.files.GeneratedConf;
 import io.kumki.agent.postgres.rejoin.UnfinishedMarker;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
+import java.util.Optional;
 
 /**
  * Keeps a cluster member's volume from starting as a single writable server.
@@ -22,31 +24,31 @@ record Membership(Path dataDir, Path state) {
 
     static final String SINGLE = "kumki.single";
 
+    /** The text of {@value #SINGLE} until the init scripts have ended. */
+    private static final String UNFINISHED = "The first start of this server isn't complete.\n";
+
     private static final List<String> TRACES =
             List.of(DynamicConfigCache.FILE, "postgresql.base.conf", "standby.signal");
 
     /** Must precede the first contact with etcd. */
     void startAsMember(String scope) throws IOException, RefusedConfigException {
-        String before = Files.exists(memberNote()) ? Files.readString(memberNote()) : scope;
+        refuseInterruptedFirstStart();
+        String before = previousScope().orElse(scope);
         if (scope.equals(Modes.DEFAULT_SCOPE) && !before.equals(scope)) {
             throw new RefusedConfigException(
-                    "This volume belongs to the cluster %1$s, and under the default scope it would become a second primary. Set KUMKI_SCOPE=%1$s. To rename the cluster, delete the file %2$s"
-                            .formatted(before, memberNote()));
+                    "This volume belongs to the cluster %1$s, and under the default scope it would become a second primary. Set KUMKI_SCOPE=%1$s. To rename the cluster, delete the file %2$s if it exists, and create the file %3$s"
+                            .formatted(before, memberNote(), dataDir.resolve(SINGLE)));
         }
         AtomicFiles.replace(memberNote(), scope, AtomicFiles.Access.OWNER);
         unmark();
     }
 
     void startAsSingle() throws IOException, RefusedConfigException {
+        refuseInterruptedFirstStart();
         boolean hasData = Identity.holdsCluster(dataDir);
-        // the agent sets a half-created cluster aside and never starts it
-        boolean halfCreated =
-                UnfinishedMarker.read(dataDir)
-                        .filter(LocalServer.UnfinishedWork.BOOTSTRAP::equals)
-                        .isPresent();
         boolean wasMember =
                 Files.exists(memberNote())
-                        || (!halfCreated
+                        || (!halfCreated()
                                 && TRACES.stream().map(dataDir::resolve).anyMatch(Files::exists));
         if (wasMember && !Files.exists(dataDir.resolve(SINGLE))) {
             throw new RefusedConfigException(
@@ -61,10 +63,40 @@ record Membership(Path dataDir, Path state) {
         Files.deleteIfExists(memberNote());
     }
 
+    /** Patroni's volumes have no note, nor has a new container that mounts only the data. */
+    private Optional<String> previousScope() throws IOException {
+        if (Files.exists(memberNote())) {
+            return Optional.of(Files.readString(memberNote()));
+        }
+        Path conf = dataDir.resolve("postgresql.conf");
+        return !Files.exists(dataDir.resolve(SINGLE))
+                        && Files.exists(conf)
+                        && GeneratedConf.isGenerated(conf)
+                ? Optional.ofNullable(GeneratedConf.read(conf).get("cluster_name"))
+                : Optional.empty();
+    }
+
+    /** The agent sets such a cluster aside and never starts it. */
+    private boolean halfCreated() throws IOException {
+        return UnfinishedMarker.read(dataDir)
+                .filter(LocalServer.UnfinishedWork.BOOTSTRAP::equals)
+                .isPresent();
+    }
+
+    /** The marker beside the data directory is lost with a container that mounts only the data. */
+    private void refuseInterruptedFirstStart() throws IOException, RefusedConfigException {
+        Path file = dataDir.resolve(SINGLE);
+        if (Files.exists(file) && Files.readString(file).equals(UNFINISHED) && !halfCreated()) {
+            throw new RefusedConfigException(
+                    "The first start was interrupted, so the init scripts may not have finished. To begin again, empty the directory %s. To use the data as it is, empty the file %s"
+                            .formatted(dataDir, file));
+        }
+    }
+
     void mark() throws IOException {
         AtomicFiles.replace(
                 dataDir.resolve(SINGLE),
-                "This server may run without etcd.\n",
+                halfCreated() ? UNFINISHED : "This server may run without etcd.\n",
                 AtomicFiles.Access.in(dataDir));
     }
 

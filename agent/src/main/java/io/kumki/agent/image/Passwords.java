@@ -25,6 +25,12 @@ final class Passwords {
     private List<Credentials> checked = List.of();
     private List<Credentials> rejected = List.of();
     private boolean applied;
+    private boolean newCluster;
+
+    /** Allows one random password. In an existing cluster, a missing password is deliberate. */
+    void clusterIsNew() {
+        newCluster = true;
+    }
 
     void update(PostgresConfig config, boolean leads) throws SQLException {
         List<Credentials> roles =
@@ -48,7 +54,10 @@ final class Passwords {
                             .addKeyValue("role", role.username().orElse(""))
                             .log(
                                     "the role was missing or had another password; it has the configured password now"));
-            generateIfMissing(config);
+            if (newCluster) {
+                generateIfMissing(config);
+                newCluster = false;
+            }
             applied = true;
         }
     }

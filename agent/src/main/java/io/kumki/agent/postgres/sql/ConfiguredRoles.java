@@ -66,7 +66,7 @@ public final class ConfiguredRoles {
         try (Connection connection = open(config)) {
             RoleSql.silence(connection);
             for (Credentials role : roles) {
-                RoleSql.ensure(
+                RoleSql.ensureKeepingLock(
                         connection, role, role.equals(config.replication()) ? "REPLICATION" : "");
             }
             Credentials rewind = config.rewind();

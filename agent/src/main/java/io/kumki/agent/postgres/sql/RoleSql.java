@@ -49,15 +49,29 @@ public final class RoleSql {
      */
     public static void ensure(Connection connection, Credentials role, String options)
             throws SQLException {
+        write(connection, role, options, true);
+    }
+
+    /** As {@link #ensure}, but an existing role with {@code NOLOGIN} stays locked. */
+    static void ensureKeepingLock(Connection connection, Credentials role, String options)
+            throws SQLException {
+        write(connection, role, options, false);
+    }
+
+    private static void write(
+            Connection connection, Credentials role, String options, boolean unlock)
+            throws SQLException {
         if (role.username().isEmpty()) {
             return;
         }
         String name = role.username().get();
         String password = role.password().map(text -> " PASSWORD " + literal(text)).orElse("");
-        String verb = exists(connection, name) ? "ALTER" : "CREATE";
+        boolean exists = exists(connection, name);
+        String verb = exists ? "ALTER" : "CREATE";
+        String login = unlock || !exists ? "LOGIN " : "";
         execute(
                 connection,
-                verb + " ROLE " + identifier(name) + " WITH LOGIN " + options + password);
+                verb + " ROLE " + identifier(name) + " WITH " + login + options + password);
     }
 
     public static void grantRewind(Connection connection, String role) throws SQLException {
