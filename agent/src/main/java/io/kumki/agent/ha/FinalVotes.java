@@ -20,8 +20,8 @@ import java.util.Optional;
  * </ol>
  *
  * <p>The candidate itself may continue to confirm, because its promotion keeps all that it
- * received. If the former leader answers that its primary is down, as in a switchover, every vote
- * is final.
+ * received. If the former leader answers that its primary is down, and its agent keeps it down,
+ * every vote is final.
  */
 public final class FinalVotes {
 
@@ -110,10 +110,26 @@ public final class FinalVotes {
             case PeerAnswer.Reached former -> !former.primary();
             // a leader that is stopping gives up the key only after its last WAL record
             case PeerAnswer.NoPosition(String state, String _) ->
-                    state.equals("stopped")
-                            || state.equals("stopping") && Election.askedToStepDown(s).isPresent();
+                    staysDown(s)
+                            && (state.equals("stopped")
+                                    || state.equals("stopping")
+                                            && Election.askedToStepDown(s).isPresent());
             case PeerAnswer.Unreachable _ -> false;
             case null -> false;
         };
+    }
+
+    /**
+     * An agent that missed the end of maintenance mode lets an operator start its primary again.
+     */
+    private static boolean staysDown(Situation s) {
+        boolean supervised =
+                s.cluster()
+                        .sync()
+                        .leader()
+                        .flatMap(s.cluster()::member)
+                        .filter(former -> !former.status().pause())
+                        .isPresent();
+        return supervised || s.paused() && Election.askedToStepDown(s).isPresent();
     }
 }

@@ -135,7 +135,10 @@ final class RaceRules {
     private static Optional<Decision> walFlows(Situation s, LocalServer.Answer.Standby standby) {
         Memory.Vacancy vacancy = s.memory().vacancy().orElseThrow();
         boolean streams = standby.receiver().filter(LocalServer.Receiver::streaming).isPresent();
-        if (!streams) {
+        boolean grew = standby.position().compareTo(vacancy.receivedAtStart()) > 0;
+        // a voter interrupts its stream to stop confirming, which says nothing about the primary
+        boolean mayReconnect = grew && Candidates.votesCount(s) && !standby.confirms();
+        if (!streams && !mayReconnect) {
             return Optional.empty();
         }
         Duration vacant = s.since(vacancy.sinceNanos());
@@ -144,7 +147,6 @@ final class RaceRules {
                 quarter.compareTo(SHORTEST_WAIT_FOR_FLOWING_WAL) > 0
                         ? quarter
                         : SHORTEST_WAIT_FOR_FLOWING_WAL;
-        boolean grew = standby.position().compareTo(vacancy.receivedAtStart()) > 0;
         if (grew && vacant.compareTo(bound) < 0) {
             return Optional.of(
                     no(

@@ -5,8 +5,10 @@ import static io.kumki.agent.ha.Situations.peer;
 import static io.kumki.agent.ha.Situations.standby;
 import static java.time.Duration.ofSeconds;
 
+import io.kumki.dcs.cluster.Lsn;
 import io.kumki.dcs.cluster.Tags;
 import java.util.Map;
+import java.util.Optional;
 import java.util.stream.Stream;
 import org.junit.jupiter.params.provider.Arguments;
 
@@ -14,6 +16,7 @@ import org.junit.jupiter.params.provider.Arguments;
 final class VoteRows {
 
     private static final PeerAnswer CONFIRMING = peer(1000).withConfirmsCommits(true);
+    private static final PeerAnswer STOPPED = new PeerAnswer.NoPosition("stopped", "demoted");
 
     private VoteRows() {}
 
@@ -23,6 +26,13 @@ final class VoteRows {
 
     private static Situations voted() {
         return voter().vacant().voted();
+    }
+
+    private static Situations votedAfterWalGrew(int vacantSeconds) {
+        Memory.Vacancy vacancy =
+                new Memory.Vacancy(
+                        Situations.NOW - ofSeconds(vacantSeconds).toNanos(), new Lsn(900));
+        return voted().memory(m -> m.withVacancy(Optional.of(vacancy))).heard("n3", peer(1000));
     }
 
     private static Situations cutOff() {
@@ -42,9 +52,30 @@ final class VoteRows {
                         "election.wins"),
                 row(
                         "the voter confirms, but the former primary is stopped",
-                        voter().vacant()
+                        voter().vacant().heard("n3", CONFIRMING).heard("n1", STOPPED),
+                        "election.wins"),
+                row(
+                        "the voter confirms, and the stopped former leader has lost etcd",
+                        voted().without("n1").heard("n3", CONFIRMING).heard("n1", STOPPED),
+                        "election.lacks-votes"),
+                row(
+                        "the voter confirms, and the stopped former leader is still in maintenance mode",
+                        voted().change(
+                                        "n1",
+                                        _ ->
+                                                Published.member(
+                                                        Situations.leader().paused().get(),
+                                                        Optional.empty()))
                                 .heard("n3", CONFIRMING)
-                                .heard("n1", new PeerAnswer.NoPosition("stopped", "demoted")),
+                                .heard("n1", STOPPED),
+                        "election.lacks-votes"),
+                row(
+                        "a voter that reconnects, and WAL arrived without a leader",
+                        votedAfterWalGrew(1),
+                        "election.wal-still-flows"),
+                row(
+                        "a voter that has waited for the primary that sent WAL",
+                        votedAfterWalGrew(8),
                         "election.wins"),
                 row(
                         "the voter confirms, and the former primary left sessions behind",
