@@ -2,6 +2,7 @@ package io.kumki.agent.changes;
 
 import io.kumki.agent.ha.Action;
 import io.kumki.agent.ha.Decision;
+import io.kumki.agent.ha.Published;
 import io.kumki.agent.ha.Situation;
 import io.kumki.dcs.LeaderChangeStore;
 import io.kumki.dcs.WriteOutcome;
@@ -33,6 +34,11 @@ public final class LeaderChangeRecorder {
     private Optional<Takeover> takeover = Optional.empty();
     private Optional<String> stopReason = Optional.empty();
 
+    /** The term before the current one, until the current holder is seen as more than a standby. */
+    private Optional<EndedTerm> previous = Optional.empty();
+
+    private record EndedTerm(Leadership.Held term, boolean leaseRanOut) {}
+
     public LeaderChangeRecorder(LeaderChangeStore store) {
         this.store = store;
     }
@@ -58,13 +64,17 @@ public final class LeaderChangeRecorder {
                         Optional.of(new Takeover(s, term, leaseRanOut.orElse(false)))
                                 .filter(Takeover::changesLeader);
             } else if (action instanceof Action.ReleaseLeadership(Optional<Lsn> lastLsn)) {
+                // a failed promotion must not replace the resignation of the last primary
+                boolean neverPromoted = takeover.isPresent() && Published.role(s).equals("replica");
                 takeover = Optional.empty();
-                resign(
-                        s,
-                        s.endingAsked()
-                                ? "its agent was stopped"
-                                : stopReason.orElse(decision.reason()),
-                        lastLsn);
+                if (!neverPromoted) {
+                    resign(
+                            s,
+                            s.endingAsked()
+                                    ? "its agent was stopped"
+                                    : stopReason.orElse(decision.reason()),
+                            lastLsn);
+                }
             }
         }
         if (s.iHoldKey() && (s.server().primary() || s.settings().standbyCluster().isPresent())) {
@@ -75,17 +85,53 @@ public final class LeaderChangeRecorder {
 
     private void followTerm(Situation s) {
         if (s.cluster().leadership() instanceof Leadership.Held held) {
+            if (term.filter(
+                            known ->
+                                    known.createRevision() == held.createRevision()
+                                            && known.holder().equals(held.holder()))
+                    .isEmpty()) {
+                endTerm(s);
+                previous = term.map(ended -> new EndedTerm(ended, leaseRanOut.orElse(false)));
+            }
             term = Optional.of(held);
             leaseRanOut = Optional.empty();
+            previous = previous.filter(_ -> holderIsStandby(s, held));
             takeover = takeover.filter(_ -> s.iHoldKey());
-        } else if (s.vacant() && leaseRanOut.isEmpty()) {
+        } else if (s.vacant()) {
+            endTerm(s);
+        } else {
+            previous = Optional.empty(); // the holder may be promoted unseen
+        }
+    }
+
+    /**
+     * A holder that remained a standby never led, so the term before it explains the next change.
+     */
+    private void endTerm(Situation s) {
+        if (term.isEmpty() || leaseRanOut.isPresent()) {
+            return;
+        }
+        Leadership.Held ended = term.get();
+        if (previous.isPresent() && holderIsStandby(s, ended)) {
+            term = previous.map(EndedTerm::term);
+            leaseRanOut = previous.map(EndedTerm::leaseRanOut);
+        } else {
             leaseRanOut =
-                    term.map(ended ->
+                    Optional.of(
                             s.cluster()
                                     .member(ended.holder())
                                     .filter(member -> member.leaseId() == ended.leaseId())
                                     .isEmpty());
         }
+        previous = Optional.empty();
+    }
+
+    private static boolean holderIsStandby(Situation s, Leadership.Held held) {
+        Optional<String> role =
+                held.holder().equals(s.me())
+                        ? Optional.of(Published.role(s))
+                        : s.cluster().member(held.holder()).map(member -> member.status().role());
+        return role.equals(Optional.of("replica"));
     }
 
     private void resign(Situation s, String reason, Optional<Lsn> lastLsn) {

@@ -81,6 +81,32 @@ class LeaderChangeRecorderTest {
     }
 
     @Test
+    void aFailedPromotionDoesNotHideTheCause() {
+        decide(recorder, standby());
+        decide(recorder, lost().held("n3"));
+        assertThat(wins(lost())).containsExactly(EXPIRED + UNSURE);
+    }
+
+    @Test
+    void aFailedPromotionKeepsTheResignation() {
+        resigns();
+        decide(recorder, standby());
+        decide(recorder, standby().vacant(), new Action.AcquireLeadership());
+        decide(recorder, standby().held("n2"), new Action.ReleaseLeadership(Optional.empty()));
+        assertThat(wins(standby().vacant()))
+                .containsExactly("n1 stepped down (its disk is full); nothing was lost");
+    }
+
+    @Test
+    void aHolderThatVanishedMayHaveBeenPromoted() {
+        resigns();
+        decide(recorder, standby());
+        decide(recorder, standby().held("n3"));
+        assertThat(wins(standby().without("n3").vacant()))
+                .containsExactly("the lease of n3 ran out (ttl 30 s); " + UNSURE);
+    }
+
+    @Test
     void aLostAnswerMakesNoSecondEntry() {
         store.outcome = new WriteOutcome.Unknown("timeout");
 
@@ -119,6 +145,10 @@ class LeaderChangeRecorderTest {
 
     private List<String> takesOver(Situations election) {
         decide(recorder, standby());
+        return wins(election);
+    }
+
+    private List<String> wins(Situations election) {
         decide(recorder, election, new Action.AcquireLeadership());
         decide(recorder, standby().held("n2"));
         decide(recorder, leader().named("n2").held("n2"));
