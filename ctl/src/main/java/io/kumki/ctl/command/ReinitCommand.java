@@ -2,6 +2,7 @@ package io.kumki.ctl.command;
 
 import io.kumki.ctl.console.CtlException;
 import io.kumki.ctl.console.Progress;
+import io.kumki.ctl.explain.EventFeed;
 import io.kumki.ctl.members.Report;
 import io.kumki.ctl.members.RoleFilter;
 import io.kumki.ctl.rest.ApiAnswer;
@@ -14,6 +15,7 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.stream.Collectors;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -74,7 +76,9 @@ final class ReinitCommand extends ClusterCommand {
             }
             if (wait) {
                 try (Progress progress = console().progress("Waiting")) {
-                    awaitEnd(started, progress);
+                    if (!awaitEnd(started, progress)) {
+                        exitCode = FAILED;
+                    }
                 }
             }
             return exitCode;
@@ -136,9 +140,11 @@ final class ReinitCommand extends ClusterCommand {
         return answer.status() < 400;
     }
 
-    private void awaitEnd(List<Member> started, Progress progress) {
+    /** Returns false if a copy failed. */
+    private boolean awaitEnd(List<Member> started, Progress progress) {
         List<Member> waiting = new ArrayList<>(started);
         int announced = 0;
+        boolean succeeded = true;
         while (!waiting.isEmpty()) {
             if (waiting.size() != announced) {
                 print("Waiting for reinitialize to complete on: " + Selection.list(waiting));
@@ -153,10 +159,41 @@ final class ReinitCommand extends ClusterCommand {
             for (Report report : reports) {
                 report.failure().ifPresent(failure -> LOG.warn("{}", failure));
                 if (report.failure().isEmpty() && !report.state().equals(AT_WORK)) {
-                    print("Reinitialize is completed on: " + report.name());
+                    Optional<String> failure = failureOfCopy(report);
+                    print(
+                            failure.map(why ->
+                                            "Failed: reinitialize for member "
+                                                    + report.name()
+                                                    + ", "
+                                                    + why)
+                                    .orElse("Reinitialize is completed on: " + report.name()));
+                    succeeded &= failure.isEmpty();
                     waiting.remove(report.member());
                 }
             }
+        }
+        return succeeded;
+    }
+
+    /** The state doesn't show a refused copy, but Kumki's events do. Patroni has none. */
+    private Optional<String> failureOfCopy(Report report) {
+        if (!report.status().has("kumki")) {
+            return Optional.empty();
+        }
+        try {
+            return EventFeed.recent(session().api(), report.member()).reversed().stream()
+                    .filter(event -> event.type().equals("operation-end"))
+                    .filter(event -> event.text("operation").equals("reinitialize"))
+                    .findFirst()
+                    .map(event -> event.text("outcome"))
+                    .filter(outcome -> !outcome.startsWith("done"))
+                    .map(outcome -> outcome.replaceFirst("^failed: ", ""));
+        } catch (ApiUnreachableException e) {
+            LOG.warn(
+                    "can't check whether the copy on {} succeeded: {}",
+                    report.name(),
+                    e.getMessage());
+            return Optional.empty();
         }
     }
 }

@@ -141,12 +141,22 @@ public record Rehearsal(ClusterView view, List<Report> reports) {
                         .filter(voter ->
                                 sync.names(voter.member().name())
                                         && unfit(voter).isEmpty()
+                                        && acceptsVote(standby, voter)
                                         && positionBytes(voter) <= positionBytes(standby))
                         .count();
         boolean formerLeader = sync.leader().equals(Optional.of(standby.member().name()));
         return votes > sync.syncQuorum() || formerLeader
                 ? Optional.empty()
                 : Optional.of("too few quorum standbys could confirm that it has every commit");
+    }
+
+    /**
+     * Kumki ignores a voter that may have more WAL than it reports. Patroni never rules that out.
+     */
+    private static boolean acceptsVote(Report candidate, Report voter) {
+        return voter.equals(candidate)
+                || !candidate.status().has("kumki")
+                || voter.status().path("xlog").path("received_since_start").asBoolean();
     }
 
     /** WAL beyond the point where the cluster left a member's timeline doesn't count. */

@@ -60,7 +60,7 @@ class CheckCommandsTest {
     private void standby(int member, long lagBytes, String more) {
         reports(
                 member,
-                "'replication_state': 'streaming', 'xlog': {'replayed_location': "
+                "'replication_state': 'streaming', 'xlog': {'received_since_start': true, 'replayed_location': "
                         + (END - lagBytes)
                         + "}"
                         + more);
@@ -121,6 +121,36 @@ class CheckCommandsTest {
         apis.get(2).close();
         assertThat(run("rehearse").out())
                 .contains("too few quorum standbys", "no member would take over");
+    }
+
+    @Test
+    void a_voter_that_may_have_more_wal_than_it_reports_has_no_vote() {
+        views.config(Map.of("synchronous_mode", "quorum"))
+                .sync("postgresql0", "postgresql1", "postgresql2")
+                .syncQuorum(1);
+        reports(2, "'xlog': {'received_location': " + (END - 8) + "}");
+        assertThat(run("rehearse").out())
+                .contains("too few quorum standbys", "no member would take over");
+    }
+
+    @Test
+    void reinit_reports_how_the_copy_ended() {
+        apis.get(1).answers("POST /reinitialize", 200, "reinitialize started");
+        String command = "reinit batman postgresql1 --force --wait";
+        event(
+                1,
+                "operation-end",
+                "01",
+                "'operation': 'reinitialize', 'outcome': 'failed: no room'");
+        Result refused = run(command);
+        assertThat(refused.out())
+                .endsWith("Failed: reinitialize for member postgresql1, no room\n");
+        assertThat(refused.exitCode()).isEqualTo(1);
+
+        event(1, "operation-end", "02", "'operation': 'reinitialize', 'outcome': 'done: copied'");
+        Result copied = run(command);
+        assertThat(copied.out()).endsWith("Reinitialize is completed on: postgresql1\n");
+        assertThat(copied.exitCode()).isZero();
     }
 
     @Test
