@@ -140,4 +140,9 @@ public record PostgresConfig(
 
     /** Whether own connections go through a unix socket, for the superuser and for replication. */
     public record Sockets(boolean superuser, boolean replication, Optional<String> krbsrvname) {}
+
+    /** The command that gives this member a new base backup, for messages. */
+    public String reinitCommand() {
+        return "kumkictl reinit " + clusterName() + " " + memberName();
+    }
 }

@@ -44,4 +44,15 @@ public sealed interface Divergence {
                     : this;
         }
     }
+
+    /** The result as a sentence, for the log and for events. */
+    default String text() {
+        return switch (this) {
+            case None(String reason) -> "the local WAL hasn't diverged (" + reason + ")";
+            case Stranded(String reason) ->
+                    "the WAL that this member needs is gone (" + reason + ")";
+            case Diverged(String reason, _) -> "the local WAL has diverged (" + reason + ")";
+            case Unknown(String reason, _, _) -> "the WAL couldn't be compared (" + reason + ")";
+        };
+    }
 }

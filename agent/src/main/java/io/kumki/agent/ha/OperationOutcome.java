@@ -23,7 +23,7 @@ public sealed interface OperationOutcome {
             case Cancelled() -> "cancelled";
             case Postponed(String reason) -> "postponed: " + reason;
             case StillStarting() -> "still starting";
-            case Assessed(Divergence divergence) -> divergence.toString();
+            case Assessed(Divergence divergence) -> "done: " + divergence.text();
         };
     }
 }

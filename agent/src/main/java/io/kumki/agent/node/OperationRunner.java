@@ -200,8 +200,8 @@ final class OperationRunner {
                 + switch (outcome) {
                     case OperationOutcome.Done(String detail) ->
                             " finished in " + time + (detail.isEmpty() ? "" : ": " + detail);
-                    case OperationOutcome.Assessed _ ->
-                            " finished in " + time + ": " + outcome.text();
+                    case OperationOutcome.Assessed(var divergence) ->
+                            " finished in " + time + ": " + divergence.text();
                     case OperationOutcome.Failed(String reason) ->
                             " failed after " + time + ": " + reason;
                     case OperationOutcome.Cancelled() -> " was cancelled after " + time;

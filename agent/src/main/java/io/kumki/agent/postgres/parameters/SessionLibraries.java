@@ -52,7 +52,8 @@ public final class SessionLibraries {
         List<String> warnings = new ArrayList<>();
         PARAMETERS.forEach((name, below) -> {
             List<String> found = new ArrayList<>();
-            for (String library : libraries(parameters.getOrDefault(name, ""))) {
+            List<String> configured = libraries(parameters.getOrDefault(name, ""));
+            for (String library : configured) {
                 if (places(library, below, libdir.get(), parameters)
                         .anyMatch(Files::isRegularFile)) {
                     found.add(library);
@@ -62,7 +63,7 @@ public final class SessionLibraries {
                                     .formatted(name, library, libdir.get()));
                 }
             }
-            if (warnings.stream().anyMatch(warning -> warning.contains(" " + name + ":"))) {
+            if (found.size() < configured.size()) {
                 kept.put(name, String.join(",", found));
             }
         });

@@ -226,7 +226,9 @@ public final class ServerStarter {
                                     + work.name().toLowerCase(Locale.ROOT)
                                     + " was interrupted in "
                                     + dataDir
-                                    + ": this data is never started; make a new base backup (\"kumkictl reinit\")");
+                                    + ": this data is never started; make a new base backup (\""
+                                    + installation.config().reinitCommand()
+                                    + "\")");
         } catch (IOException e) {
             return Optional.of(dataDir + " can't be read: " + e);
         }

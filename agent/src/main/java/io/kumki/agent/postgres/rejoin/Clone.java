@@ -253,6 +253,7 @@ public final class Clone {
                 method,
                 source.map(Upstream::toString).orElse("none"),
                 places,
-                sizes.map(held -> OptionalLong.of(held.total())).orElse(OptionalLong.empty()));
+                sizes.map(held -> OptionalLong.of(held.total())).orElse(OptionalLong.empty()),
+                current.reinitCommand());
     }
 }

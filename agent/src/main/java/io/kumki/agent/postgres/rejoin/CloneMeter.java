@@ -68,22 +68,25 @@ final class CloneMeter {
      * Begins to measure.
      *
      * @param places the data directory and the tablespaces
+     * @param reinit the command that reinitializes this member
      */
-    Running measure(String method, String source, List<Path> places, OptionalLong total) {
+    Running measure(
+            String method, String source, List<Path> places, OptionalLong total, String reinit) {
         progress.set(Optional.of(new CloneProgress(method, source, 0, total, 0)));
         return new Running(
                 Thread.ofVirtual()
                         .name("clone-meter")
                         .start(() -> {
                             try {
-                                look(method, source, places, total);
+                                look(method, source, places, total, reinit);
                             } catch (InterruptedException e) {
                                 Thread.currentThread().interrupt();
                             }
                         }));
     }
 
-    private void look(String method, String source, List<Path> places, OptionalLong total)
+    private void look(
+            String method, String source, List<Path> places, OptionalLong total, String reinit)
             throws InterruptedException {
         Deadline began = Deadline.in(PAUSE);
         Deadline line = Deadline.in(BETWEEN_LINES);
@@ -104,7 +107,8 @@ final class CloneMeter {
                 told = true;
                 with(LOG.atWarn(), now)
                         .log(
-                                "the copy has stopped growing; check what its replica method does, or cancel it with kumkictl reinit --force");
+                                "the copy has stopped growing; check what its replica method does, or cancel it with \"{} --force\"",
+                                reinit);
             }
             if (line.passed()) {
                 line = Deadline.in(BETWEEN_LINES);

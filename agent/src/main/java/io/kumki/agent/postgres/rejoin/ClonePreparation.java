@@ -81,11 +81,7 @@ final class ClonePreparation {
                             + dataDir
                             + (purpose.requested()
                                     ? ", or repeat the command when the other standby has its data again"
-                                    : ", or order it with \"kumkictl reinit "
-                                            + config.clusterName()
-                                            + " "
-                                            + config.memberName()
-                                            + "\""));
+                                    : ", or order it with \"" + config.reinitCommand() + "\""));
         }
         return new Prepared(source, sizes, purpose, WorkPlace.of(dataDir), room.beside());
     }

@@ -196,7 +196,9 @@ public final class Rewind {
             if (away.isPresent() && dry.ending() == ProgramRun.Ending.EXITED) {
                 return new OperationResult.Postponed(away.get());
             }
-            return failed(dry, leader, "; nothing was changed");
+            return dry.ending() == ProgramRun.Ending.CANCELLED
+                    ? new OperationResult.Cancelled()
+                    : failed(dry, leader, "; nothing was changed");
         }
         if (dry.output().contains(SAME_TIMELINE)) {
             return new OperationResult.Failed(
@@ -221,10 +223,8 @@ public final class Rewind {
     }
 
     private static OperationResult failed(ProgramRun run, Upstream leader, String consequence) {
-        return run.ending() == ProgramRun.Ending.CANCELLED && consequence.contains("nothing")
-                ? new OperationResult.Cancelled()
-                : new OperationResult.Failed(
-                        "pg_rewind from " + leader + ": " + run.summary() + consequence);
+        return new OperationResult.Failed(
+                "pg_rewind from " + leader + ": " + run.summary() + consequence);
     }
 
     private static String lastLine(ProgramRun run) {
