@@ -38,7 +38,7 @@ authorities=/usr/local/share/ca-certificates
 [ ! -d "$authorities" ] || find "$authorities" -maxdepth 1 -name '*.crt' -exec cp -t "$root$authorities" {} +
 chroot "$root" update-ca-certificates >"$root.log" 2>&1 || fail "the authorities can't be taken over: $(tail -n 5 "$root.log")"
 rm -f "$root.log"
-# As the registry's image has it: security updates and what was mended since the release.
+# As the registry's image has it: security updates and fixes since the release.
 printf 'deb %s main\n' "$mirror $suite" "$mirror $suite-updates" "$security $suite-security" >"$root/etc/apt/sources.list"
 # A mirror that stands still for a while is no reason to stop.
 echo 'Acquire::Check-Valid-Until "false";' >"$root/etc/apt/apt.conf.d/99valid-until"

@@ -182,7 +182,7 @@ final class AgentConfiguration implements ConfigurationSource {
             dynamic = values;
         } catch (RefusedConfigException e) {
             LOG.atError().addKeyValue("error", e.getMessage()).log("configuration refused");
-            dynamic = mended(values);
+            dynamic = withLastAcceptedValues(values);
             fresh = accepted(node, dynamic);
         }
         self = null;
@@ -244,15 +244,16 @@ final class AgentConfiguration implements ConfigurationSource {
      * A refused configuration keeps the previous times and server settings. Its other keys still
      * apply, so {@code pause} always works.
      */
-    private Map<String, @Nullable Object> mended(Map<String, ? extends @Nullable Object> refused) {
-        Map<String, @Nullable Object> mended = new LinkedHashMap<>(refused);
+    private Map<String, @Nullable Object> withLastAcceptedValues(
+            Map<String, ? extends @Nullable Object> refused) {
+        Map<String, @Nullable Object> usable = new LinkedHashMap<>(refused);
         for (String key : EffectiveConfig.REFUSABLE) {
-            mended.remove(key);
+            usable.remove(key);
             if (effective.dynamic().get(key) != null) {
-                mended.put(key, effective.dynamic().get(key));
+                usable.put(key, effective.dynamic().get(key));
             }
         }
-        return mended;
+        return usable;
     }
 
     private static EffectiveConfig accepted(

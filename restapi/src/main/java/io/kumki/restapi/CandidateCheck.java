@@ -41,7 +41,7 @@ final class CandidateCheck {
         List<MemberName> members =
                 change.candidateName()
                         .map(candidate -> named(candidate, action, cluster, settings))
-                        .orElseGet(() -> anybody(action, cluster, settings));
+                        .orElseGet(() -> allCandidates(action, cluster, settings));
         return control.askCandidates(members)
                 .map(answers -> {
                     if (answers.stream().allMatch(one -> one.refusal().isPresent())) {
@@ -64,7 +64,7 @@ final class CandidateCheck {
         return List.of(candidate);
     }
 
-    private static List<MemberName> anybody(
+    private static List<MemberName> allCandidates(
             String action, ClusterView cluster, ClusterSettings settings) {
         Optional<MemberName> leader = cluster.leader();
         boolean onlySync = settings.synchronousMode() == SynchronousMode.ON;

@@ -63,7 +63,7 @@ public final class Following {
      * upstream, unless its data was copied since. That upstream may have other WAL under the same
      * timeline number.
      */
-    static StandbyTarget nobody(Situation s) {
+    static StandbyTarget noUpstream(Situation s) {
         boolean copied =
                 s.memory().rejoin().rewound()
                         || s.server()

@@ -60,13 +60,13 @@ final class RejoinRules {
         if (repaired) { // maybe for a leader that isn't one any more
             return start(
                     s,
-                    fitsLeader ? target : Following.nobody(s),
+                    fitsLeader ? target : Following.noUpstream(s),
                     "its data directory was rewound or copied");
         }
         if (ordinary) {
             return startsWhatFits(
                     s,
-                    fitsLeader ? target : Following.nobody(s),
+                    fitsLeader ? target : Following.noUpstream(s),
                     "it was a standby" + Comparison.uncompared(s));
         }
         Optional<Upstream> leader = Following.reference(s);

@@ -133,7 +133,7 @@ public record Timelines(int newest, boolean ownBelonged, long term, boolean told
      */
     static Operation.StartStandby startAlone(Situation s) {
         boolean looks = s.memory().rejoin().failedStarts() % 2 == 1;
-        return start(s, Following.nobody(s), looks ? 0 : s.memory().timelines().newest);
+        return start(s, Following.noUpstream(s), looks ? 0 : s.memory().timelines().newest);
     }
 
     /**

@@ -75,7 +75,7 @@ public final class NameCheck {
                         .compose(client::request)
                         .compose(HttpClientRequest::send)
                         .map(_ -> Optional.of("answers"));
-        return Within.limit(answer, limit, clock, () -> new IllegalStateException("nobody answers"))
+        return Within.limit(answer, limit, clock, () -> new IllegalStateException("no answer"))
                 .otherwise(failure ->
                         spokeTls.get() || isTls(failure)
                                 ? Optional.of("speaks TLS, and then: " + failure.getMessage())

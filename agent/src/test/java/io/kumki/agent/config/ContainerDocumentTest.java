@@ -20,7 +20,7 @@ import org.junit.jupiter.api.Test;
 /**
  * {@code docs/container.md} names every variable and every port. Its table of variables is made
  * from {@link EnvironmentVariables}: {@code mvn -pl agent -am test -Dtest=ContainerDocumentTest
- * -Dsurefire.failIfNoSpecifiedTests=false -Dkumki.write-variables=true} writes it anew.
+ * -Dsurefire.failIfNoSpecifiedTests=false -Dkumki.write-variables=true} regenerates it.
  */
 class ContainerDocumentTest {
 

@@ -243,7 +243,7 @@ final class BootstrapRows {
                         leader().data(unreadable),
                         "leader.holds-lock"),
                 row(
-                        "a mute server is stopped before the lead goes",
+                        "a mute server is stopped before leadership goes",
                         leader().data(EMPTY).mute(Postmaster.RUNNING),
                         "data.stops-server-without-directory"));
     }

@@ -35,7 +35,7 @@ final class DownLeaderRows {
                         silentFor(301).heard("n2", peer(1000)),
                         "server.stops-to-hand-over"),
                 row(
-                        "silent for too long, and nobody can take over",
+                        "silent for too long, and no member can take over",
                         silentFor(301).heardNobody(),
                         "leader.needs-person"),
                 row(

@@ -33,7 +33,7 @@ final class ElectionRows {
         return Stream.of(
                 row("mute", race().mute(Postmaster.RUNNING), "election.server-silent"),
                 row("asks", race(), "election.asks-everybody"),
-                row("nobody answers", race().heardNobody(), "election.wins"),
+                row("no member answers", race().heardNobody(), "election.wins"),
                 row("equal", race().heard("n3", peer(1000)), "election.wins"),
                 row("other ahead", race().heard("n3", peer(1001)), "election.other-is-ahead"),
                 row(
@@ -58,7 +58,7 @@ final class ElectionRows {
                                 .heard("n3", peerWithReady(Tags.NONE, "more")),
                         "election.wins"),
                 row(
-                        "other has a slot ready that nobody configured",
+                        "other has a slot ready that no member configured",
                         race().logicalSlot("feed", false)
                                 .heard("n3", peerWithReady(Tags.NONE, "odd")),
                         "election.wins"),
@@ -282,7 +282,7 @@ final class ElectionRows {
                         StandbyClusterRows.of(race()).heard("n3", peer(false, 900, 3, Tags.NONE)),
                         "election.wins"),
                 row(
-                        "the own log left the cluster's line: only the part before counts",
+                        "the local log left the cluster's line: only the part before counts",
                         race().history(clusterOnTimeline(3))
                                 .heard("n3", peer(false, 901, 3, Tags.NONE)),
                         "election.other-is-ahead"),
@@ -293,7 +293,7 @@ final class ElectionRows {
                                 .heard("n3", peer(1000)),
                         "election.lacks-last-record"),
                 row(
-                        "asked for by a switchover, lacks the last record, and nobody comes",
+                        "asked for by a switchover, lacks the last record, and no member comes",
                         race().request("n1", "n2", "")
                                 .vacantFor(ofSeconds(30))
                                 .answers(standbyAnswer(999, false))

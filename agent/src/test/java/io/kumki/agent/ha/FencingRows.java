@@ -56,7 +56,7 @@ final class FencingRows {
                         "fence.lease-ran-out"),
                 row("another leads", leader().held("n2"), "fence.another-leads"),
                 row(
-                        "another leads, and the own promotion runs",
+                        "another leads, and the local promotion runs",
                         standby().doing(new Operation.Promote()),
                         "fence.another-leads"),
                 row(
@@ -64,7 +64,7 @@ final class FencingRows {
                         leader().held("n2").mute(Postmaster.STARTING),
                         "fence.another-leads"),
                 row(
-                        "crash recovery in single-user mode serves nobody",
+                        "crash recovery in single-user mode serves no member",
                         leader().held("n2")
                                 .mute(Postmaster.STARTING)
                                 .doing(new Operation.SingleUserRecovery()),
@@ -94,7 +94,7 @@ final class FencingRows {
                         leader().silent().set("failsafe_mode", true).failsafe("n2"),
                         "leader.waits-for-etcd"),
                 row(
-                        "failsafe: nobody agreed up to the margin",
+                        "failsafe: no member agreed up to the margin",
                         leader().silent()
                                 .set("failsafe_mode", true)
                                 .failsafe("n1", "n2")
@@ -224,7 +224,7 @@ final class FencingRows {
                         leader().namesakeLeads().noLease(),
                         "fence.namesake-leads"),
                 row(
-                        "the own lead was taken by another agent of this name",
+                        "its leadership was taken by another agent of this name",
                         leader().namesakeLeads(),
                         "fence.namesake-leads"),
                 row(

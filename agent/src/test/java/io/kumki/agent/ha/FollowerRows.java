@@ -41,7 +41,7 @@ final class FollowerRows {
                 row("streams", standby(), "follower.streams"),
                 row("mute", standby().mute(Postmaster.RUNNING), "follower.server-silent"),
                 row(
-                        "other upstream, and whose log the own one is hasn't been seen",
+                        "other upstream, and whose log the local one is hasn't been seen",
                         standby().followsAnother(),
                         "rejoin.compares-logs"),
                 row(
@@ -81,7 +81,7 @@ final class FollowerRows {
                                 .verdict(new Divergence.Unknown("no pg_hba entry", 1, true)),
                         "follower.changes-upstream"),
                 row(
-                        "nobody has seen whose log it is, and no comparison comes to an end",
+                        "no member has seen whose log it is, and no comparison comes to an end",
                         standby()
                                 .followsAnother()
                                 .verdict(new Divergence.Unknown("timed out", 12, false)),
@@ -98,7 +98,7 @@ final class FollowerRows {
                         standby().followsAnother().wrote("n1", 2),
                         "follower.changes-upstream"),
                 row(
-                        "told to follow nobody before this agent began",
+                        "told to follow no member before this agent began",
                         standby().followsAnother().alone(),
                         "rejoin.compares-logs"),
                 row(
@@ -157,9 +157,9 @@ final class FollowerRows {
         Situations stalled = standby().answers(STALLED);
         return Stream.of(
                 row("stopped standby", stoppedStandby(), "rejoin.starts-standby"),
-                row("it follows nobody", stoppedStandby().alone(), "rejoin.compares-logs"),
+                row("it follows no member", stoppedStandby().alone(), "rejoin.compares-logs"),
                 row(
-                        "it follows nobody, but its log fits",
+                        "it follows no member, but its log fits",
                         stoppedStandby().alone().verdict(FITS),
                         "rejoin.starts-standby"),
                 row(
@@ -198,7 +198,7 @@ final class FollowerRows {
                                 .verdict(DIVERGED),
                         "rejoin.rewinds"),
                 row(
-                        "can't be started, and nobody is let look",
+                        "can't be started, and no member is let look",
                         stoppedStandby()
                                 .rejoining(r -> r.withStart(1, OptionalLong.empty()))
                                 .verdict(new Divergence.Unknown("no pg_hba entry", 1, true)),

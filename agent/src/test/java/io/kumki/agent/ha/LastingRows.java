@@ -129,30 +129,30 @@ final class LastingRows {
     private static Stream<Arguments> needsOperator() {
         return Stream.of(
                 row(
-                        "nobody leads for a minute, and this member may",
+                        "no member leads for a minute, and this member may",
                         lastingRace().heardNobody(),
                         "election.wins"),
                 row(
-                        "nobody leads for a minute, in pause",
+                        "no member leads for a minute, in pause",
                         lastingRace().paused(),
                         "election.paused"),
                 row(
-                        "nobody leads for a minute, another is ahead",
+                        "no member leads for a minute, another is ahead",
                         lastingRace().heard("n3", peer(1001)),
                         "election.needs-person"),
                 row(
-                        "nobody leads for a minute, not synchronous",
+                        "no member leads for a minute, not synchronous",
                         lastingRace().set("synchronous_mode", true).sync(0, "n1", "n3"),
                         "election.needs-person"),
                 row(
-                        "nobody leads for less than two ttl, not synchronous",
+                        "no member leads for less than two ttl, not synchronous",
                         lastingRace()
                                 .set("ttl", 31)
                                 .set("synchronous_mode", true)
                                 .sync(0, "n1", "n3"),
                         "election.not-synchronous"),
                 row(
-                        "nobody leads for a minute, and there is nothing to lead with",
+                        "no member leads for a minute, and there is nothing to lead with",
                         lastingRace().without(new DataDirectory.Empty()),
                         "election.needs-person"),
                 row(

@@ -138,17 +138,17 @@ final class LeaderRows {
                                 .sync(1, "n1", "n2", "n3")
                                 .heard("n2", peer(1000)),
                         "switchover.stops-primary"),
-                row("nobody streams yet", unconnected(), "switchover.waits-for-stream"),
+                row("no member streams yet", unconnected(), "switchover.waits-for-stream"),
                 row(
-                        "nobody streams, in time",
+                        "no member streams, in time",
                         unconnected().memory(m -> requestedFor(m, ofSeconds(10))),
                         "switchover.waits-for-stream"),
                 row(
-                        "nobody streams for too long",
+                        "no member streams for too long",
                         unconnected().memory(m -> requestedFor(m, ofMillis(10_001))),
                         "switchover.refused"),
                 row(
-                        "nobody can",
+                        "no member can",
                         leader().request("n1", "", "").heardNobody(),
                         "switchover.refused"),
                 row(
@@ -237,13 +237,13 @@ final class LeaderRows {
                                 .heard("n2", peer(999)),
                         "switchover.waits-for-last-record"),
                 row(
-                        "nobody in time",
+                        "no member in time",
                         stoppedLeader()
                                 .steppingDown(Optional.of(ofMillis(5001)), Optional.empty())
                                 .heard("n2", peer(999)),
                         "switchover.takes-lead-back"),
                 row(
-                        "somebody has all",
+                        "a member has all",
                         stoppedLeader()
                                 .steppingDown(Optional.of(ofSeconds(1)), Optional.empty())
                                 .heard("n2", peer(1000)),

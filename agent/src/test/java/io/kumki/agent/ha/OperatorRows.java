@@ -132,7 +132,7 @@ final class OperatorRows {
                         synchronous("n3", "n2").command(RESTART),
                         "restart.restarts"),
                 row(
-                        "nobody leads",
+                        "no member leads",
                         synchronous("n1", "n2").vacant().command(RESTART),
                         "restart.restarts"),
                 row(
@@ -179,7 +179,7 @@ final class OperatorRows {
                 row("stopped holder", stoppedLeader().command(END), "shutdown.gives-up-lead"),
                 row("stopped", stoppedStandby().command(END), "shutdown.ends"),
                 row(
-                        "stopping, and somebody has all",
+                        "stopping, and a member has all",
                         leader().command(END)
                                 .doing(
                                         new Operation.StepDown(Optional.empty()),

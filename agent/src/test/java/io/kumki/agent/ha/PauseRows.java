@@ -270,7 +270,7 @@ final class PauseRows {
                                 .memory(m -> m.withTimelines(new Timelines(2, true, 5, true))),
                         "rejoin.rewinds"),
                 row(
-                        "diverged, newer than the leader, may be copied anew",
+                        "diverged, newer than the leader, may be copied again",
                         waited(diverged(3)).rejoin(false, true, true),
                         "rejoin.keeps-newer-timeline"));
     }

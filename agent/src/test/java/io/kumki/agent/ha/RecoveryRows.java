@@ -68,7 +68,7 @@ final class RecoveryRows {
                         stoppedLeader().crashedFor(ofSeconds(301)).heard("n2", peer(1000)),
                         "recovery.hands-over"),
                 row(
-                        "limit over, nobody can",
+                        "limit over, no member can",
                         stoppedLeader().crashedFor(ofSeconds(301)).heardNobody(),
                         "recovery.restarts-crashed-primary"),
                 row(
@@ -180,7 +180,7 @@ final class RecoveryRows {
                         stoppedLeader().walRoom(1 << 20).heard("n2", better),
                         "recovery.hands-over"),
                 row(
-                        "no room, nobody else: one start is tried",
+                        "no room, no member else: one start is tried",
                         stoppedLeader().walRoom(1 << 20).heardNobody(),
                         "recovery.restarts-crashed-primary"),
                 row(
@@ -236,7 +236,7 @@ final class RecoveryRows {
                         leader().crashes(3, ofSeconds(1)).heard("n2", better),
                         "crashes.stops-primary"),
                 row(
-                        "nobody better: goes on",
+                        "no member better: goes on",
                         leader().crashes(3, ofSeconds(1)).heard("n2", asBad),
                         "leader.holds-lock"),
                 row(

@@ -73,7 +73,7 @@ final class RollbackRows {
                         "election.set-back-marks"),
                 row("asks everybody", race(), "election.set-back-asks"),
                 row(
-                        "nobody has more",
+                        "no member has more",
                         race().heard("n1", peer(1000)).heard("n3", peer(1000)),
                         "election.wins"),
                 row(
@@ -128,7 +128,7 @@ final class RollbackRows {
                         unaware().without("n1").without("n3"),
                         "election.set-back-waits"),
                 row(
-                        "a new agent that knows nobody",
+                        "a new agent that knows no member",
                         unaware().marked(99, "n2").without("n1").without("n3"),
                         "election.wins"),
                 row(
@@ -162,7 +162,7 @@ final class RollbackRows {
                                 .heard("n3", peer(1000)),
                         "election.set-back-lease"),
                 row(
-                        "commits never waited, nobody leads",
+                        "commits never waited, no member leads",
                         asynchronous(ofSeconds(1)).heard("n1", peer(900)).heard("n3", peer(1000)),
                         "election.wins"),
                 row(
@@ -204,7 +204,7 @@ final class RollbackRows {
                         leader().stopped(ClusterState.IN_PRODUCTION, false).newAgent(),
                         "recovery.asks-who-led"),
                 row(
-                        "a new agent, nobody answers",
+                        "a new agent, no member answers",
                         leader().stopped(ClusterState.IN_PRODUCTION, false)
                                 .newAgent()
                                 .heardNobody(),

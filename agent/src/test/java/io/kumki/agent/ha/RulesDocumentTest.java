@@ -21,7 +21,7 @@ import org.junit.jupiter.params.provider.Arguments;
 /**
  * {@code docs/rules.md} is made by running the rows of {@link RulesTest}: when each rule decides,
  * what it says and does. After a change, {@code mvn -pl agent -am test -Dtest=RulesDocumentTest
- * -Dsurefire.failIfNoSpecifiedTests=false -Dkumki.write-rules=true} writes it anew.
+ * -Dsurefire.failIfNoSpecifiedTests=false -Dkumki.write-rules=true} regenerates it.
  */
 @Timeout(30)
 class RulesDocumentTest {

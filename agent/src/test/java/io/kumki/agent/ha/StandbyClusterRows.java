@@ -153,7 +153,7 @@ final class StandbyClusterRows {
                                 .stalledFor(ofSeconds(31)),
                         "rejoin.compares-logs"),
                 row(
-                        "the remote failed over, and the own log went beyond",
+                        "the remote failed over, and the local log went beyond",
                         compared(stalled(7), DIVERGED),
                         "rejoin.rewinds"),
                 row(
@@ -176,7 +176,7 @@ final class StandbyClusterRows {
                         leads().request("n1", "n2", "").heard("n2", peer(999)),
                         "switchover.waits-for-stream"),
                 row(
-                        "switchover, nobody can",
+                        "switchover, no member can",
                         leads().request("n1", "n2", "").heardNobody(),
                         "switchover.refused"),
                 row(
@@ -286,15 +286,15 @@ final class StandbyClusterRows {
                         compared(moved(), DIVERGED),
                         "rejoin.keeps-data"),
                 row(
-                        "no data, and nobody leads the standby cluster",
+                        "no data, and no member leads the standby cluster",
                         unled(10_001).without(new DataDirectory.Empty()),
                         "data.clones-remote"),
                 row(
-                        "no data, and nobody leads the standby cluster for a moment",
+                        "no data, and no member leads the standby cluster for a moment",
                         unled(10_000).without(new DataDirectory.Empty()),
                         "data.waits-for-leader"),
                 row(
-                        "a fresh copy is asked for, and nobody leads the standby cluster",
+                        "a fresh copy is asked for, and no member leads the standby cluster",
                         unled(10_001)
                                 .command(new OperatorCommand.Reinitialize(false, false))
                                 .copying("n2"),
@@ -397,21 +397,21 @@ final class StandbyClusterRows {
                         of(standby()).vacant().tagged(Map.of("nofailover", true)),
                         "election.tagged-nofailover"),
                 row(
-                        "nobody leads a standby cluster, and this member may not",
+                        "no member leads a standby cluster, and this member may not",
                         unled(10_001),
                         "election.follows-remote"),
-                row("nobody leads it for a moment", unled(10_000), "election.tagged-nofailover"),
+                row("no member leads it for a moment", unled(10_000), "election.tagged-nofailover"),
                 row(
-                        "nobody leads it, in pause",
+                        "no member leads it, in pause",
                         unled(10_001).paused(),
                         "election.tagged-nofailover"),
                 row(
-                        "nobody leads it, tried a moment ago",
+                        "no member leads it, tried a moment ago",
                         unled(10_001)
                                 .rejoining(r -> r.withRetryAt(OptionalLong.of(Situations.NOW + 1))),
                         "election.tagged-nofailover"),
                 row(
-                        "nobody leads it, and this member can",
+                        "no member leads it, and this member can",
                         of(standby())
                                 .vacant()
                                 .vacantFor(ofMillis(10_001))

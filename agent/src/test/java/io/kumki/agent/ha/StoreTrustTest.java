@@ -91,7 +91,7 @@ class StoreTrustTest {
                 argumentSet("the sync key was deleted", standby(), seen(90, 60), false),
                 argumentSet("the leader key is older", standby(), seen(view(90, 0, 6, 1)), true),
                 argumentSet("the configuration is older", standby(), seen(view(90, 0, 5, 2)), true),
-                argumentSet("nobody leads", standby().vacant(), seen(view(90, 0, 6, 1)), false),
+                argumentSet("no member leads", standby().vacant(), seen(view(90, 0, 6, 1)), false),
                 argumentSet("in doubt, the sync key is old", sync(90), doubted(95, 1), true),
                 argumentSet("in doubt, a leader wrote it", sync(96), doubted(95, 1), false),
                 argumentSet("in doubt, it is only marked", marked(), doubted(95, 99), true),

@@ -34,7 +34,7 @@ class StrictGateTest {
                 argumentSet("asked for", strict(leader()).command(RESTART), true),
                 argumentSet("in pause", strict(leader()).paused().command(RESTART), true),
                 argumentSet(
-                        "in pause, nobody leads",
+                        "in pause, no member leads",
                         strict(leader()).vacant().paused().command(RESTART),
                         false),
                 argumentSet("a standby", strict(standby()).command(RESTART), false),
@@ -56,7 +56,7 @@ class StrictGateTest {
                 argumentSet("confirmed", held("n2", true).sync(0, "n1", "n2"), true),
                 argumentSet("not confirmed yet", held("n2", false).sync(0, "n1", "n2"), false),
                 argumentSet(
-                        "the key names somebody who isn't waited for",
+                        "the key names a member who isn't waited for",
                         held("n2", true).sync(0, "n1", "n3"),
                         false),
                 argumentSet("the key is another's", held("n2", true).sync(0, "n2", "n3"), false),

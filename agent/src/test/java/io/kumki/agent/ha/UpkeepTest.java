@@ -26,7 +26,7 @@ class UpkeepTest {
         Answer.Standby paused = standing(150_020, true);
         return Stream.of(
                 argumentSet("paused by a primary that grew", standby().answers(paused), true),
-                argumentSet("nobody leads", standby().answers(paused).vacant(), true),
+                argumentSet("no member leads", standby().answers(paused).vacant(), true),
                 argumentSet("maintenance mode", standby().answers(paused).paused(), false),
                 argumentSet("etcd silent", standby().answers(paused).silent(), false),
                 argumentSet(

@@ -40,7 +40,7 @@ final class ServerTrust {
 
     /** Trusts every server, as libpq does without a root certificate. */
     static TrustManager[] unverified() {
-        return new TrustManager[] {new Anybody()};
+        return new TrustManager[] {new AnyServer()};
     }
 
     /**
@@ -98,7 +98,7 @@ final class ServerTrust {
         }
     }
 
-    private static final class Anybody extends X509ExtendedTrustManager {
+    private static final class AnyServer extends X509ExtendedTrustManager {
 
         private static final X509Certificate[] NOBODY = {};
 

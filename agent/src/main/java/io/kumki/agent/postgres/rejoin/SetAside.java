@@ -54,7 +54,7 @@ public final class SetAside {
                         dataDir
                                 + " can't be set aside, and it isn't emptied, since it may hold another"
                                 + " cluster than the one whose creation was interrupted: empty it yourself if"
-                                + " nobody needs it ("
+                                + " it isn't needed ("
                                 + e
                                 + ")",
                         e);

@@ -98,7 +98,7 @@ class SetAsideTest {
             assertThatThrownBy(() -> SetAside.orRemove(dataDir, unproven))
                     .isInstanceOf(IOException.class)
                     .hasMessageContaining("isn't emptied")
-                    .hasMessageContaining("empty it yourself if nobody needs it");
+                    .hasMessageContaining("empty it yourself if it isn't needed");
             assertThat(WorkPlace.systemIdentifier(dataDir)).isPresent();
         }
 
