@@ -31,6 +31,7 @@ final class TestNode {
     static final String PASSWORD = "test-Passw0rd";
     private static final HttpClient HTTP =
             HttpClient.newBuilder().connectTimeout(Duration.ofSeconds(2)).build();
+    private static final List<String> JAVA = AgentJvm.prepare();
     private static final ObjectMapper JSON = new ObjectMapper();
 
     final String name;
@@ -93,20 +94,11 @@ final class TestNode {
     }
 
     void start() {
-        List<String> command = new ArrayList<>();
-        command.add(Path.of(System.getProperty("java.home"), "bin", "java").toString());
+        List<String> command = new ArrayList<>(JAVA);
         command.addAll(
                 List.of(
-                        "-XX:+UseSerialGC",
-                        "-Xmx48m",
-                        "-XX:TieredStopAtLevel=1",
-                        "-XX:+ExitOnOutOfMemoryError",
-                        "--sun-misc-unsafe-memory-access=allow",
-                        "--enable-native-access=ALL-UNNAMED",
                         "-Dkumki.lease-guard=" + LeaseGuardProgram.PATH,
                         "-Dkumki.runtime-directory=" + runtime,
-                        "-cp",
-                        System.getProperty("java.class.path"),
                         "io.kumki.agent.Main",
                         config.toString()));
         start(command);
