@@ -102,7 +102,7 @@ class RestartIT {
     void aScheduledRestartOutlivesItsAgent() throws Exception {
         TestNode standby = standby();
         String started = standby.query(STARTED);
-        Instant at = Instant.now().plusSeconds(25).truncatedTo(ChronoUnit.SECONDS);
+        Instant at = Instant.now().plusSeconds(35).truncatedTo(ChronoUnit.SECONDS);
         String wish = "\"role\":\"replica\",\"timeout\":30,\"schedule\":\"" + at + "\"";
         assertThat(restart(standby, wish).body()).isEqualTo("Restart scheduled");
         JsonNode noted = awaitNoted(standby);
@@ -321,7 +321,8 @@ class RestartIT {
                 return member.path("scheduled_restart");
             }
         }
-        throw new AssertionError(node.name + " is no member");
+        // not an AssertionError, so that waiting continues: a key can expire while its agent starts
+        throw new IllegalStateException(node.name + " isn't a member");
     }
 
     private static void patchRestoreCommand(TestNode node, String value) {
