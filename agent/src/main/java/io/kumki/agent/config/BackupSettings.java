@@ -13,9 +13,15 @@ import java.util.stream.Stream;
  *
  * @param config pgBackRest's own file; empty for its default
  * @param hour of the day in UTC at which backups become due
+ * @param standby the member that takes the backups while it streams from the primary
  */
 public record BackupSettings(
-        String stanza, Optional<Path> config, int hour, Cycle full, Cycle differential) {
+        String stanza,
+        Optional<Path> config,
+        int hour,
+        Cycle full,
+        Cycle differential,
+        Optional<String> standby) {
 
     /**
      * @param days between two backups of this type
@@ -41,7 +47,8 @@ public record BackupSettings(
                         new Cycle(section.integer("full_days", 7), section.integer("keep_full")),
                         new Cycle(
                                 section.integer("differential_days", 1),
-                                section.integer("keep_differential"))));
+                                section.integer("keep_differential")),
+                        section.text("standby")));
     }
 
     /** The program with the options that all its commands take. */

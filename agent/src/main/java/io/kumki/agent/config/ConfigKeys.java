@@ -242,7 +242,7 @@ final class ConfigKeys {
         private void backup() {
             maybe(Form.MAPPING, "", "backup");
             needed("backup.enabled", Form.BOOLEAN, "enabled: true");
-            maybe(Form.NAME, "backup.", "stanza");
+            maybe(Form.NAME, "backup.", "stanza", "standby");
             maybe(Form.PATH, "backup.", "config");
             maybe(Form.yamlInteger(0, 23), "backup.", "hour");
             maybe(

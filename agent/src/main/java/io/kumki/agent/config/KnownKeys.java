@@ -110,7 +110,7 @@ final class KnownKeys {
         put(
                 map,
                 "backup",
-                "enabled stanza config hour full_days differential_days keep_full keep_differential");
+                "enabled stanza standby config hour full_days differential_days keep_full keep_differential");
         put(map, "citus", "group database");
         put(map, "watchdog", "mode device safety_margin driver");
         put(map, "bootstrap", "dcs method initdb post_bootstrap post_init pg_hba users");

@@ -20,7 +20,8 @@ class ScheduleTest {
                     Optional.empty(),
                     1,
                     new BackupSettings.Cycle(7, OptionalLong.empty()),
-                    new BackupSettings.Cycle(1, OptionalLong.empty()));
+                    new BackupSettings.Cycle(1, OptionalLong.empty()),
+                    Optional.empty());
 
     @ParameterizedTest
     @CsvSource(
