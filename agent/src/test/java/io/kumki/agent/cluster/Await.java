@@ -17,6 +17,7 @@ final class Await {
         long deadline = System.nanoTime() + limit.toNanos();
         Exception last = null;
         while (true) {
+            long began = System.nanoTime();
             try {
                 if (condition.reached()) {
                     return;
@@ -31,7 +32,9 @@ final class Await {
                         last);
             }
             try {
-                Thread.sleep(20); // polling pause of the awaiting itself
+                // a costly check, such as a login, must leave most of the CPU to the cluster
+                long tookMs = Duration.ofNanos(System.nanoTime() - began).toMillis();
+                Thread.sleep(Math.clamp(8 * tookMs, 20, 250));
             } catch (InterruptedException e) {
                 Thread.currentThread().interrupt();
                 throw new AssertionError("interrupted while waiting for " + what, e);
