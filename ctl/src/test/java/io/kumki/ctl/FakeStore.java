@@ -16,6 +16,7 @@ import io.kumki.dcs.cluster.FailoverRequest;
 import io.kumki.dcs.cluster.LeaderChanges;
 import io.kumki.dcs.cluster.Member;
 import io.kumki.dcs.cluster.MemberName;
+import io.kumki.dcs.cluster.RestoreState;
 import io.kumki.dcs.cluster.SyncState;
 import io.kumki.dcs.cluster.TimelineHistory;
 import io.vertx.core.Future;
@@ -111,6 +112,16 @@ public final class FakeStore implements OperatorStore {
         }
         view = Views.withFailover(view, request);
         return Future.succeededFuture(new WriteOutcome.Applied(1));
+    }
+
+    @Override
+    public Future<WriteOutcome> putRestore(RestoreState state) {
+        if (state.modRevision() != view.restore().modRevision()) {
+            return Future.succeededFuture(new WriteOutcome.Rejected("changed"));
+        }
+        long revision = state.modRevision() + 1;
+        view = view.withRestore(new RestoreState(state.current(), state.request(), revision));
+        return Future.succeededFuture(new WriteOutcome.Applied(revision));
     }
 
     @Override

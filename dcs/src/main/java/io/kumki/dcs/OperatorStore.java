@@ -1,5 +1,6 @@
 package io.kumki.dcs;
 
+import io.kumki.dcs.cluster.RestoreState;
 import io.vertx.core.Future;
 import java.time.Duration;
 import java.util.List;
@@ -26,4 +27,7 @@ public interface OperatorStore extends ClusterStore, GroupStore, LeaderChangeSto
     Future<List<Scope>> readScopes();
 
     Future<StoreHealth> checkHealth();
+
+    /** Writes the key {@code restore} if it still has the revision that it was read at. */
+    Future<WriteOutcome> putRestore(RestoreState state);
 }

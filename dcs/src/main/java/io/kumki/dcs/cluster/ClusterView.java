@@ -30,6 +30,7 @@ public record ClusterView(
         ClusterStatus status,
         TimelineHistory history,
         Optional<SortedMap<MemberName, String>> failsafe,
+        RestoreState restore,
         long revision) {
 
     private static final Pattern IDENTIFIER = Pattern.compile("[0-9]{10,}");
@@ -37,6 +38,32 @@ public record ClusterView(
     public ClusterView {
         members = Collections.unmodifiableSortedMap(new TreeMap<>(members));
         failsafe = failsafe.map(map -> Collections.unmodifiableSortedMap(new TreeMap<>(map)));
+    }
+
+    /** A cluster that was never restored. */
+    public ClusterView(
+            Optional<String> initialize,
+            Leadership leadership,
+            SortedMap<MemberName, Member> members,
+            Optional<DynamicConfig> config,
+            FailoverRequest failover,
+            SyncState sync,
+            ClusterStatus status,
+            TimelineHistory history,
+            Optional<SortedMap<MemberName, String>> failsafe,
+            long revision) {
+        this(
+                initialize,
+                leadership,
+                members,
+                config,
+                failover,
+                sync,
+                status,
+                history,
+                failsafe,
+                RestoreState.NONE,
+                revision);
     }
 
     /** A store in which this cluster has no key. */
@@ -83,6 +110,21 @@ public record ClusterView(
         return copy(leadership, members, status, Optional.of(other));
     }
 
+    public ClusterView withRestore(RestoreState other) {
+        return new ClusterView(
+                initialize,
+                leadership,
+                members,
+                config,
+                failover,
+                sync,
+                status,
+                history,
+                failsafe,
+                other,
+                revision);
+    }
+
     private ClusterView copy(
             Leadership leads,
             SortedMap<MemberName, Member> all,
@@ -98,6 +140,7 @@ public record ClusterView(
                 positions,
                 history,
                 mayLead,
+                restore,
                 revision);
     }
 

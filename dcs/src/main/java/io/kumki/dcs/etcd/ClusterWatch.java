@@ -221,6 +221,7 @@ final class ClusterWatch implements WatchStream.Receiver {
             case "config" -> Change.CONFIG;
             case "status", "optime/leader" -> Change.STATUS;
             case "failover" -> Change.FAILOVER;
+            case "restore" -> Change.ANY;
             case "sync" -> Change.SYNC;
             case "initialize" -> Change.INITIALIZE;
             default ->

@@ -9,6 +9,7 @@ import io.kumki.dcs.cluster.FailoverRequest;
 import io.kumki.dcs.cluster.LeaderChanges;
 import io.kumki.dcs.cluster.Member;
 import io.kumki.dcs.cluster.MemberName;
+import io.kumki.dcs.cluster.RestoreState;
 import io.kumki.dcs.cluster.SyncState;
 import io.kumki.dcs.cluster.TimelineHistory;
 import io.kumki.dcs.json.ConfigJson;
@@ -17,6 +18,7 @@ import io.kumki.dcs.json.FailsafeJson;
 import io.kumki.dcs.json.HistoryJson;
 import io.kumki.dcs.json.LeaderChangesJson;
 import io.kumki.dcs.json.MemberJson;
+import io.kumki.dcs.json.RestoreJson;
 import io.kumki.dcs.json.StatusJson;
 import io.kumki.dcs.json.SyncJson;
 import io.vertx.core.Future;
@@ -200,6 +202,11 @@ abstract class KeyValueStore implements OperatorStore {
     @Override
     public Future<WriteOutcome> deleteCluster() {
         return perform(Write.deleteAll(path));
+    }
+
+    @Override
+    public Future<WriteOutcome> putRestore(RestoreState state) {
+        return put("restore", RestoreJson.write(state), OptionalLong.of(state.modRevision()));
     }
 
     private Future<WriteOutcome> put(String key, String value, OptionalLong expectedRevision) {

@@ -9,6 +9,7 @@ import io.kumki.dcs.cluster.FailoverRequest;
 import io.kumki.dcs.cluster.Leadership;
 import io.kumki.dcs.cluster.Member;
 import io.kumki.dcs.cluster.MemberName;
+import io.kumki.dcs.cluster.RestoreState;
 import io.kumki.dcs.cluster.SyncState;
 import io.kumki.dcs.cluster.TimelineHistory;
 import io.kumki.dcs.json.FailoverJson;
@@ -16,6 +17,7 @@ import io.kumki.dcs.json.FailsafeJson;
 import io.kumki.dcs.json.HistoryJson;
 import io.kumki.dcs.json.MemberJson;
 import io.kumki.dcs.json.Parsed;
+import io.kumki.dcs.json.RestoreJson;
 import io.kumki.dcs.json.StatusJson;
 import io.kumki.dcs.json.SyncJson;
 import java.util.HashMap;
@@ -125,6 +127,7 @@ final class ViewReader {
                         "failsafe",
                         (text, _) -> FailsafeJson.read(text),
                         Optional.<SortedMap<MemberName, String>>empty()),
+                read(byName, "restore", RestoreJson::read, RestoreState.NONE),
                 revision);
     }
 

@@ -1,0 +1,151 @@
+package io.kumki.dcs.cluster;
+
+import java.time.Instant;
+import java.util.Collections;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+
+/**
+ * The key {@code restore}: which data the cluster runs on, and what an operator has requested.
+ *
+ * <p>Each restore and each undo makes a <i>generation</i> of the data. Generations only grow. Data
+ * that was never restored has generation 0.
+ *
+ * @param current the last restore or undo that took effect
+ * @param request one that hasn't taken effect, so it can be dropped at any moment
+ * @param modRevision the key's revision, 0 if there is no key
+ */
+public record RestoreState(
+        Optional<Generation> current, Optional<Request> request, long modRevision) {
+
+    public static final RestoreState NONE = new RestoreState(Optional.empty(), Optional.empty(), 0);
+
+    /** How far a request has come. */
+    public enum Phase {
+        /** Each member adds its report. The operator then starts the request or drops it. */
+        CHECKING,
+        /** The member prepares the data beside the running cluster. */
+        PREPARING,
+        /** The primary stops, and the member gets the leader key. */
+        STOPPING,
+        FAILED
+    }
+
+    /** How far a generation has come. */
+    public enum Stage {
+        /** Only its member has this data, and it isn't serving the cluster yet. */
+        SWITCHING,
+        /** The cluster runs, and the members keep the replaced data. */
+        KEPT,
+        /** The members delete the replaced data. */
+        CONFIRMED
+    }
+
+    /**
+     * @param number the generation that it will make
+     * @param target the time to restore to; empty for an undo
+     * @param member the member that provides the data
+     * @param reports by member
+     * @param detail the progress, or why it failed
+     */
+    public record Request(
+            long number,
+            Optional<Instant> target,
+            MemberName member,
+            Phase phase,
+            Map<MemberName, Report> reports,
+            String detail) {
+
+        public Request {
+            reports = Collections.unmodifiableMap(new LinkedHashMap<>(reports));
+        }
+
+        public boolean undoes() {
+            return target.isEmpty();
+        }
+
+        public Request at(Phase next, String newDetail) {
+            return new Request(number, target, member, next, reports, newDetail);
+        }
+
+        public Request with(MemberName reporter, Report report) {
+            Map<MemberName, Report> all = new LinkedHashMap<>(reports);
+            all.put(reporter, report);
+            return new Request(number, target, member, phase, all, detail);
+        }
+    }
+
+    /**
+     * @param text for the operator: what the member found, or why it can't take part
+     */
+    public record Report(boolean ok, String text) {}
+
+    /**
+     * The data that a restore replaced, and to which an undo returns.
+     *
+     * @param leader the member that led last, and so has all of its commits
+     */
+    public record Origin(long number, MemberName leader, String systemIdentifier) {}
+
+    /**
+     * @param target the time that was restored; empty after an undo
+     * @param member its first leader
+     * @param timeline its first timeline; 0 while switching
+     * @param detail where the replay ended, or what went wrong
+     */
+    public record Generation(
+            long number,
+            Optional<Instant> target,
+            MemberName member,
+            Origin origin,
+            Stage stage,
+            int timeline,
+            String detail) {
+
+        public boolean undoes() {
+            return target.isEmpty();
+        }
+
+        /** An undo that is stuck can be repeated with the data of another member. */
+        public boolean canBeUndone() {
+            return stage == Stage.SWITCHING || stage == Stage.KEPT && !undoes();
+        }
+
+        public Generation at(Stage next, int firstTimeline, String newDetail) {
+            return new Generation(number, target, member, origin, next, firstTimeline, newDetail);
+        }
+    }
+
+    /** The current generation, unless it belongs to an earlier cluster of the same name. */
+    public Optional<Generation> currentOf(Optional<String> systemIdentifier) {
+        return current.filter(
+                known -> systemIdentifier.equals(Optional.of(known.origin.systemIdentifier)));
+    }
+
+    public Optional<Request> requestIn(Phase... phases) {
+        return request.filter(open -> List.of(phases).contains(open.phase));
+    }
+
+    /** A number above all earlier ones. The clock keeps that true if etcd lost the key. */
+    public long nextNumber(Instant now) {
+        long last =
+                Math.max(
+                        current.map(Generation::number).orElse(0L),
+                        request.map(Request::number).orElse(0L));
+        return Math.max(last + 1, now.toEpochMilli());
+    }
+
+    public RestoreState with(Request other) {
+        return new RestoreState(current, Optional.of(other), modRevision);
+    }
+
+    public RestoreState with(Generation other) {
+        return new RestoreState(Optional.of(other), request, modRevision);
+    }
+
+    public RestoreState withoutRequest() {
+        return new RestoreState(current, Optional.empty(), modRevision);
+    }
+}
