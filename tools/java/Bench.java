@@ -23,7 +23,7 @@ public class Bench {
 
     private final LocalCluster cluster;
 
-    private Bench(LocalCluster cluster) {
+    Bench(LocalCluster cluster) {
         this.cluster = cluster;
     }
 
@@ -39,7 +39,7 @@ public class Bench {
         long begun = System.nanoTime();
         cluster.start();
         print("cold start until all three are healthy", millis(System.nanoTime() - begun) + " ms", "<= 3500 ms");
-        cluster.execute(cluster.leader().orElseThrow(), "CREATE TABLE probe (id bigint)");
+        WriteProbe.createTable(cluster);
         idle();
         RestBench.throughput(cluster);
         rounds("switchover: longest time without an acknowledged write", "median < 1000 ms", this::switchover);
@@ -61,7 +61,7 @@ public class Bench {
                 goal);
     }
 
-    private long switchover() throws Exception {
+    long switchover() throws Exception {
         try (WriteProbe probe = new WriteProbe(cluster)) {
             acknowledged(probe, 100);
             LocalCluster.Node leader = cluster.leader().orElseThrow();
@@ -75,7 +75,7 @@ public class Bench {
         }
     }
 
-    private long postmasterCrash() throws Exception {
+    long postmasterCrash() throws Exception {
         try (WriteProbe probe = new WriteProbe(cluster)) {
             acknowledged(probe, 100);
             LocalCluster.Node leader = cluster.leader().orElseThrow();

@@ -11,10 +11,12 @@ import java.util.regex.Pattern;
 public class RestBench {
 
     /** A query string sends a request through the router. The others are answered below the HTTP layer. */
-    private static final List<String> PATHS = List.of("/primary", "/replica?lag=1GB", "/patroni", "/metrics");
+    static final List<String> PATHS = List.of("/primary", "/replica?lag=1GB", "/patroni", "/metrics");
 
     /** Longer than the interval at which the JVM returns freed memory. */
     private static final int IDLE_SECONDS = 15;
+
+    private static final String RATE = "Requests/sec:\\s+([0-9]+)";
 
     private record Memory(double rss, double pss, double anonymous) {}
 
@@ -59,20 +61,27 @@ public class RestBench {
 
     /** On a busy machine only the CPU time per request is meaningful, so each line shows the load. */
     static void throughput(LocalCluster cluster) throws Exception {
-        LocalCluster.Node leader = cluster.leader().orElseThrow();
-        LocalCluster.Node replica = cluster.nodes.stream().filter(node -> node != leader).findFirst().orElseThrow();
         for (String path : PATHS) {
-            LocalCluster.Node node = path.startsWith("/replica") ? replica : leader;
+            LocalCluster.Node node = nodeFor(cluster, path);
             AgentUsage usage = new AgentUsage(node);
             wrk(node, path, 3);
             double cpu = usage.cpuSeconds();
             String output = wrk(node, path, 5);
             double microsEach = (usage.cpuSeconds() - cpu) * 1e6 / Long.parseLong(find("([0-9]+) requests in", output));
             print("GET %-16s %6s requests/s, p99 %8s, %5.1f us CPU each, load %s%s",
-                    path, find("Requests/sec:\\s+([0-9]+)", output), find("99%\\s+([0-9]\\S+)", output), microsEach,
+                    path, find(RATE, output), find("99%\\s+([0-9]\\S+)", output), microsEach,
                     Files.readString(Path.of("/proc/loadavg")).split(" ")[0],
                     path.equals("/primary") ? "   goal >= 20000/s, p99 < 10 ms" : "");
         }
+    }
+
+    static double requestsPerSecond(LocalCluster cluster, String path) throws Exception {
+        return Double.parseDouble(find(RATE, wrk(nodeFor(cluster, path), path, 2)));
+    }
+
+    private static LocalCluster.Node nodeFor(LocalCluster cluster, String path) {
+        LocalCluster.Node leader = cluster.leader().orElseThrow();
+        return path.startsWith("/replica") ? cluster.nodes.stream().filter(node -> node != leader).findFirst().orElseThrow() : leader;
     }
 
     private static String wrk(LocalCluster.Node node, String path, int seconds) throws Exception {

@@ -25,6 +25,10 @@ final class WriteProbe implements AutoCloseable {
         }
     }
 
+    static void createTable(LocalCluster cluster) throws SQLException {
+        cluster.execute(cluster.leader().orElseThrow(), "CREATE TABLE probe (id bigint)");
+    }
+
     private void write(LocalCluster.Node node) {
         while (running) {
             try (Connection connection = cluster.connect(node);
