@@ -11,10 +11,15 @@ import java.util.concurrent.Future;
 
 /**
  * {@code --seeds N --from N} runs many seeds, {@code --seed N} one with its trace; {@code --mode M}
- * chooses one of {@link Simulation.Mode}. Exits with 1 when one fails, and prints the command that
- * replays it.
+ * chooses one of {@link Simulation.Mode}, or {@code all}. Exits with 1 when one fails, and prints
+ * the command that replays it.
  */
 public final class SimulationMain {
+
+    /**
+     * The modes take turns after this many seeds, so an interrupted run has covered all of them.
+     */
+    private static final long BATCH = 500;
 
     private SimulationMain() {}
 
@@ -22,10 +27,13 @@ public final class SimulationMain {
         long seeds = 2_000;
         long from = 1;
         Long single = null;
-        Simulation.Mode mode = Simulation.Mode.PLAIN;
+        List<Simulation.Mode> modes = List.of(Simulation.Mode.PLAIN);
         for (int i = 0; i < args.length; i += 2) {
             if (i + 1 < args.length && args[i].equals("--mode")) {
-                mode = mode(args[i + 1]);
+                modes =
+                        args[i + 1].equalsIgnoreCase("all")
+                                ? List.of(Simulation.Mode.values())
+                                : List.of(mode(args[i + 1]));
                 continue;
             }
             if (i + 1 >= args.length || !args[i + 1].matches("-?[0-9]{1,18}")) {
@@ -39,7 +47,10 @@ public final class SimulationMain {
                 default -> usage("unknown option \"" + args[i] + "\"");
             }
         }
-        System.exit(single == null ? many(from, seeds, mode) : one(single, mode));
+        if (single != null && modes.size() > 1) {
+            usage("--seed needs a single mode");
+        }
+        System.exit(single == null ? many(from, seeds, modes) : one(single, modes.getFirst()));
     }
 
     private static Simulation.Mode mode(String name) {
@@ -48,14 +59,14 @@ public final class SimulationMain {
                 return mode;
             }
         }
-        usage("\"" + name + "\" is no mode");
+        usage("\"" + name + "\" isn't a mode");
         throw new IllegalStateException();
     }
 
     private static void usage(String problem) {
         System.err.println(
                 problem
-                        + "; known are --seeds N, --from N, --seed N, --mode "
+                        + "; known are --seeds N, --from N, --seed N, --mode all or one of "
                         + Arrays.toString(Simulation.Mode.values()).toLowerCase(Locale.ROOT));
         System.exit(2);
     }
@@ -67,15 +78,26 @@ public final class SimulationMain {
         return result.violation().isPresent() ? 1 : 0;
     }
 
-    private static int many(long from, long seeds, Simulation.Mode mode)
+    private static int many(long from, long seeds, List<Simulation.Mode> modes)
             throws InterruptedException, ExecutionException {
         long begun = System.nanoTime();
-        List<Simulation.Result> failed = runAll(from, seeds, mode);
-        failed.forEach(result -> report(result, mode));
-        System.out.printf(
-                "%d seeds from %d: %d failed, %.1f s%n",
-                seeds, from, failed.size(), (System.nanoTime() - begun) / 1e9);
-        return failed.isEmpty() ? 0 : 1;
+        int failures = 0;
+        for (long done = 0; done < seeds; done += BATCH) {
+            long batch = Math.min(BATCH, seeds - done);
+            for (Simulation.Mode mode : modes) {
+                List<Simulation.Result> failed = runAll(from + done, batch, mode);
+                failed.forEach(result -> report(result, mode));
+                failures += failed.size();
+            }
+            System.out.printf(
+                    "%d seeds from %d%s: %d failed, %.1f s%n",
+                    done + batch,
+                    from,
+                    modes.size() > 1 ? " in each mode" : "",
+                    failures,
+                    (System.nanoTime() - begun) / 1e9);
+        }
+        return failures == 0 ? 0 : 1;
     }
 
     /** The failed ones, in order; on as many threads as there are processors. */
