@@ -2,9 +2,9 @@
 # missing packages with tools/install-deps, so a bare Debian with a JDK 25 is enough.
 SHELL := /bin/bash
 .DEFAULT_GOAL := help
-.PHONY: help build packages package-check test demo bench sim chaos containers backup-check citus-check watchdog-vm systemd-check format clean
+.PHONY: help build packages package-check test demo bench sim chaos containers backup-check citus-check watchdog-vm systemd-check lint format clean
 
-ifneq ($(filter build packages package-check test demo bench sim chaos containers backup-check citus-check watchdog-vm systemd-check format clean,$(MAKECMDGOALS)),)
+ifneq ($(filter build packages package-check test demo bench sim chaos containers backup-check citus-check watchdog-vm systemd-check lint format clean,$(MAKECMDGOALS)),)
 export JAVA_HOME := $(shell . packaging/lib/find-java && find_java jdk)
 ifeq ($(JAVA_HOME),)
 $(error no JDK 25, see above)
@@ -58,7 +58,7 @@ bench: ## failover gaps, REST throughput and memory on this machine
 	tools/make-distribution
 	bench/run $(ARGS)
 
-sim: ## the simulation: SEEDS=2000 FROM=1, or SEED=17 for one with its trace; MODE= one of those in docs/dev/simulation.md
+sim: ## the simulation: SEEDS=2000 FROM=1, or SEED=17 for one with its trace; MODE=all or one of those in docs/dev/simulation.md
 	tools/install-deps build
 	tools/run-simulation $(sim_args)
 
@@ -91,6 +91,9 @@ systemd-check: ## the unit file under a real systemd in namespaces of its own, a
 	tools/install-deps build
 	tools/make-distribution
 	tools/systemd-check
+
+lint: ## the format check and the static analysis of all modules; a part of make test
+	tools/lint
 
 format: ## google-java-format over all sources
 	$(MVN) -q spotless:apply

@@ -62,6 +62,9 @@
     <nullaway.version>0.14.3</nullaway.version>
     <google-java-format.version>2.0.0</google-java-format.version>
 
+    <!-- tools/lint compiles into a directory of its own, so that it can run beside the tests -->
+    <build.output>target</build.output>
+
     <!-- JVM of the tests: as small as the product's, so that memory mistakes show here -->
     <test.jvm.args>-Xmx256m -XX:+UseSerialGC -XX:TieredStopAtLevel=1 --enable-native-access=ALL-UNNAMED --sun-misc-unsafe-memory-access=allow</test.jvm.args>
     <!-- limit of a test method that sets none itself (@Timeout) -->
@@ -287,6 +290,7 @@
   </dependencies>
 
   <build>
+    <directory>${project.basedir}/${build.output}</directory>
     <pluginManagement>
       <plugins>
         <plugin>
@@ -419,8 +423,8 @@
         </plugins>
       </build>
     </profile>
-    <!-- Everything that fails a build for style or safety. -Dquick leaves it out, for a quick turn while
-         working; `make test` and CI never do. -->
+    <!-- Everything that fails a build for style or safety. -Dquick leaves it out;
+         `make test` runs it once, through tools/lint. -->
     <profile>
       <id>strict</id>
       <activation>
