@@ -59,7 +59,7 @@ public record BackupSettings(
     }
 
     /** For {@code archive_command} and {@code restore_command}, which a shell runs. */
-    String walCommand(Path dataDir, String command) {
+    public String walCommand(Path dataDir, String command) {
         return Stream.concat(
                                 program().stream(),
                                 Stream.of("--pg1-path=" + dataDir.toAbsolutePath()))

@@ -20,6 +20,7 @@ import io.kumki.dcs.cluster.TimelineHistory;
 import io.vertx.core.Context;
 import io.vertx.core.Future;
 import io.vertx.core.Vertx;
+import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
@@ -30,6 +31,7 @@ import java.util.concurrent.Executor;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.TimeUnit;
+import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -118,6 +120,11 @@ public final class LocalPostgres implements PostgresServer {
                                                 ? submit(operations::observeWithoutQuery)
                                                 : CompletableFuture.failedFuture(failure),
                                 threads));
+    }
+
+    /** Ends each observation with a blocking call of {@code look} for the data directory. */
+    public void alsoObserve(Consumer<Path> look) {
+        operations.alsoObserve(look);
     }
 
     private static @Nullable Void notLooked(Throwable failure) {

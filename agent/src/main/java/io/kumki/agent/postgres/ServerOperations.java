@@ -39,6 +39,7 @@ import io.kumki.agent.postgres.slots.SlotCopy;
 import io.kumki.agent.postgres.slots.SlotReconciler;
 import io.kumki.agent.postgres.sql.PgConnections;
 import java.io.IOException;
+import java.nio.file.Path;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.sql.Statement;
@@ -47,6 +48,7 @@ import java.time.InstantSource;
 import java.util.List;
 import java.util.Optional;
 import java.util.SortedMap;
+import java.util.function.Consumer;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -83,6 +85,7 @@ final class ServerOperations {
     private final SlotReconciler slots;
     private final Callbacks callbacks;
     private final RejoinOperations rejoin;
+    private volatile Consumer<Path> alsoObserved = _ -> {};
 
     ServerOperations(PostgresConfig config, ServerHooks hooks) {
         installation = new Installation(config);
@@ -143,12 +146,18 @@ final class ServerOperations {
                                     + " could never admit them again: restoring the original pg_hba.conf");
             configuration.admitClients();
         }
+        alsoObserved.accept(installation.dataDir());
         return seen;
     }
 
     LocalServer observeWithoutQuery() {
-        return health.remembered(observer.observeWithoutQuery())
-                .withClientsHeldOff(configuration.clientsHeldOff());
+        LocalServer seen = health.remembered(observer.observeWithoutQuery());
+        alsoObserved.accept(installation.dataDir());
+        return seen.withClientsHeldOff(configuration.clientsHeldOff());
+    }
+
+    void alsoObserve(Consumer<Path> look) {
+        alsoObserved = look;
     }
 
     void clusterIs(String systemIdentifier) {

@@ -22,7 +22,7 @@ import java.util.stream.Stream;
  * @param wal where {@code pg_wal} leads to; empty if it is a directory
  * @param tablespaces the location by the link
  */
-record ClusterLinks(Optional<Path> wal, SortedMap<Path, Path> tablespaces) {
+public record ClusterLinks(Optional<Path> wal, SortedMap<Path, Path> tablespaces) {
 
     /** What PostgreSQL makes in its WAL directory: segments, histories and its own folders. */
     private static final Pattern WAL =
@@ -30,7 +30,7 @@ record ClusterLinks(Optional<Path> wal, SortedMap<Path, Path> tablespaces) {
                     "[0-9A-F]{24}(\\..*)?|[0-9A-F]{8}\\.history(\\..*)?|archive_status|summaries"
                             + "|xlogtemp\\..*|RECOVERY(XLOG|HISTORY)");
 
-    ClusterLinks {
+    public ClusterLinks {
         tablespaces = Collections.unmodifiableSortedMap(new TreeMap<>(tablespaces));
     }
 
@@ -68,7 +68,7 @@ record ClusterLinks(Optional<Path> wal, SortedMap<Path, Path> tablespaces) {
     }
 
     /** The entries of a directory; none if it doesn't exist. */
-    static List<Path> entries(Path directory) throws IOException {
+    public static List<Path> entries(Path directory) throws IOException {
         try (Stream<Path> listed = Files.list(directory)) {
             return new ArrayList<>(listed.sorted().toList());
         } catch (NoSuchFileException e) {
@@ -76,7 +76,7 @@ record ClusterLinks(Optional<Path> wal, SortedMap<Path, Path> tablespaces) {
         }
     }
 
-    static String name(Path path) {
+    public static String name(Path path) {
         return String.valueOf(path.getFileName());
     }
 }

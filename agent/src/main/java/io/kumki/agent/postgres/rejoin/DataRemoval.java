@@ -95,7 +95,7 @@ public final class DataRemoval {
     }
 
     /** Deletes a tree; links are deleted, not followed. */
-    static void deleteTree(Path root) throws IOException {
+    public static void deleteTree(Path root) throws IOException {
         if (!Files.exists(root, LinkOption.NOFOLLOW_LINKS)) {
             return;
         }

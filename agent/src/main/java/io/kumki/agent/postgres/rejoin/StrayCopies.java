@@ -19,16 +19,16 @@ import org.slf4j.LoggerFactory;
  * it can be found in {@code /proc}. {@link DirectoryIdentity} rules out programs of another
  * container that use the same path.
  */
-final class StrayCopies {
+public final class StrayCopies {
 
-    static final String VARIABLE = "KUMKI_CLONE_INTO";
+    public static final String VARIABLE = "KUMKI_CLONE_INTO";
 
     private static final Logger LOG = LoggerFactory.getLogger(StrayCopies.class);
 
     private StrayCopies() {}
 
     /** Kills them; those of other users can't be seen and can't write here either. */
-    static void end(Path dataDir) {
+    public static void end(Path dataDir) {
         byte[] wanted =
                 (VARIABLE + "=" + dataDir.toAbsolutePath()).getBytes(StandardCharsets.UTF_8);
         List<ProcessHandle> strays =

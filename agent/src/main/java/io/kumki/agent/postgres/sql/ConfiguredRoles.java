@@ -64,15 +64,21 @@ public final class ConfiguredRoles {
     /** On a primary: creates these roles or sets their passwords, and lets the rewind role work. */
     public static void repair(PostgresConfig config, List<Credentials> roles) throws SQLException {
         try (Connection connection = open(config)) {
-            RoleSql.silence(connection);
-            for (Credentials role : roles) {
-                RoleSql.ensureKeepingLock(
-                        connection, role, role.equals(config.replication()) ? "REPLICATION" : "");
-            }
-            Credentials rewind = config.rewind();
-            if (!rewind.equals(config.superuser()) && rewind.username().isPresent()) {
-                RoleSql.grantRewind(connection, rewind.username().get());
-            }
+            repair(connection, config, roles);
+        }
+    }
+
+    /** The same through a superuser's connection to any server of this cluster. */
+    public static void repair(Connection connection, PostgresConfig config, List<Credentials> roles)
+            throws SQLException {
+        RoleSql.silence(connection);
+        for (Credentials role : roles) {
+            RoleSql.ensureKeepingLock(
+                    connection, role, role.equals(config.replication()) ? "REPLICATION" : "");
+        }
+        Credentials rewind = config.rewind();
+        if (!rewind.equals(config.superuser()) && rewind.username().isPresent()) {
+            RoleSql.grantRewind(connection, rewind.username().get());
         }
     }
 
