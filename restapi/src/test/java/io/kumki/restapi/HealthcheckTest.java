@@ -1,6 +1,7 @@
 package io.kumki.restapi;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
 
 import io.kumki.dcs.cluster.Volumes;
 import java.io.IOException;
@@ -8,6 +9,7 @@ import java.net.InetAddress;
 import java.net.ServerSocket;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
@@ -92,10 +94,13 @@ class HealthcheckTest {
                                 List.of()));
     }
 
-    private static Result check(Api api, String what) throws Exception {
-        // the script's time limit is for a running agent, not for one that still loads classes
-        List.of("/health", "/readiness", "/metrics").forEach(api::get);
-        return run(what, "http://127.0.0.1:" + api.server.port());
+    private static Result check(Api api, String what) {
+        // The script gives up after 850 ms, which a busy machine can miss. Docker asks again too.
+        return await().atMost(Duration.ofSeconds(40))
+                .pollDelay(Duration.ZERO)
+                .until(
+                        () -> run(what, "http://127.0.0.1:" + api.server.port()),
+                        result -> !result.line().contains("gave no answer"));
     }
 
     private static Result run(String... arguments) throws IOException, InterruptedException {

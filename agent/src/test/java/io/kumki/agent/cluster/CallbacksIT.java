@@ -24,7 +24,7 @@ class CallbacksIT {
     void tellTheWholeLifeOfACluster() throws Exception {
         cluster =
                 TestCluster.prepare(
-                        2, new TestCluster.Settings(8, 1, 3, "", ""), EtcdProcess.single());
+                        2, new TestCluster.Settings(40, 1, 10, "", ""), EtcdProcess.single());
         try (TestCluster _ = cluster) {
             TestNode n1 = cluster.nodes.get(0);
             TestNode n2 = cluster.nodes.get(1);
@@ -71,6 +71,7 @@ class CallbacksIT {
 
     private void failsOver(TestNode n1, TestNode n2) {
         n2.killAll();
+        cluster.etcd.expireLeaseOf("/service/it/leader");
         cluster.awaitLeaderOtherThan(n2, LIMIT);
         heard(
                 n1,

@@ -83,7 +83,7 @@ class EtcdFaultsClusterIT {
             goesOnLeading(cluster, leader);
 
             cluster.awaitHealthy();
-            assertThat(writer.longestGapMs()).as("ms without a commit").isLessThan(5_000);
+            writer.assertGapsWithin(Duration.ofSeconds(5));
             writer.stop();
             assertThat(writer.missingOn(cluster.others(leader).getFirst())).isEmpty();
             SyncAgreement.await(cluster, 1);

@@ -41,7 +41,7 @@ class FailsafeIT {
                 assertThat(leader.status("/primary")).as(cluster.describe()).isEqualTo(200);
                 assertThat(leader.status("/liveness")).as("the loop turns").isEqualTo(200);
                 assertThat(leader.postmaster()).contains(postmaster);
-                assertThat(writer.longestGapMs()).isLessThan(2_000);
+                writer.assertGapsWithin(Duration.ofSeconds(2));
                 assertThat(leader.json("/patroni").path("failsafe_mode_is_active").asBoolean())
                         .isTrue();
                 assertThat(other.json("/patroni").path("failsafe_mode_is_active").asBoolean())
@@ -52,9 +52,11 @@ class FailsafeIT {
                 Await.until(
                         "the primary to stop taking writes",
                         Duration.ofSeconds(2L * TTL),
-                        () -> System.nanoTime() - writer.lastAckNanos() > 2_000_000_000L,
+                        () ->
+                                System.nanoTime() - writer.lastAckNanos() > 2_000_000_000L
+                                        && leader.status("/primary") == 503,
                         cluster::describe);
-                assertThat(leader.status("/primary")).isEqualTo(503);
+
                 other.thawAgent();
 
                 cluster.etcd.thaw(0);

@@ -46,7 +46,7 @@ class MigrationIT {
                         writer.acknowledgedRows(), writer.longestGapMs());
                 assertThat(postmasters(cluster)).as(cluster::describe).isEqualTo(servers);
                 assertThat(cluster.leader()).contains(leader);
-                assertThat(writer.longestGapMs()).as(cluster::describe).isLessThanOrEqualTo(1000);
+                writer.assertGapsWithin(Duration.ofSeconds(1));
                 for (TestNode node : cluster.nodes) {
                     Await.until(
                             "all rows on " + node.name,

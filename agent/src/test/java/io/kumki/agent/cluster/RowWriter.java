@@ -1,9 +1,11 @@
 package io.kumki.agent.cluster;
 
+import io.kumki.dcs.TimeLimit;
 import java.sql.Connection;
 import java.sql.ResultSet;
 import java.sql.SQLException;
 import java.sql.Statement;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
@@ -90,6 +92,11 @@ final class RowWriter implements AutoCloseable {
             longest = Math.max(longest, times.get(i) - times.get(i - 1));
         }
         return TimeUnit.NANOSECONDS.toMillis(longest);
+    }
+
+    void assertGapsWithin(Duration limit) {
+        TimeLimit.assertWithin(
+                "the longest wait for a commit", Duration.ofMillis(longestGapMs()), limit);
     }
 
     /** Acknowledged rows that a node doesn't have. */

@@ -78,9 +78,7 @@ final class TestCluster implements AutoCloseable {
 
     TestNode addNode(String name) {
         TestNode node = new TestNode(name, home);
-        if (users.contains(UserSettings.LINKED_DATA)) {
-            node.linkData();
-        }
+        UserSettings.prepare(users, node);
         node.writeConfig(yaml(node));
         nodes.add(node);
         return node;
@@ -164,6 +162,16 @@ final class TestCluster implements AutoCloseable {
     /** One leads, and all others stream from it. */
     void awaitHealthy() {
         Await.until("a healthy cluster", HEALTHY, this::healthy, this::describe);
+        for (TestNode node : nodes) {
+            Await.until(
+                    "the users' settings on " + node.name,
+                    HEALTHY,
+                    () -> {
+                        UserSettings.verify(users, node);
+                        return true;
+                    },
+                    this::describe);
+        }
     }
 
     boolean healthy() {

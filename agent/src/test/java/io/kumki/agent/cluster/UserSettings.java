@@ -1,9 +1,13 @@
 package io.kumki.agent.cluster;
 
+import static org.assertj.core.api.Assertions.assertThat;
+
 import java.io.IOException;
 import java.io.UncheckedIOException;
-import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
 import java.nio.file.Path;
+import java.sql.SQLException;
+import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.EnumSet;
 import java.util.List;
@@ -22,8 +26,12 @@ enum UserSettings {
     SERIALIZABLE("default_transaction_isolation: serializable", "CascadeIT CallbacksIT WatchdogIT"),
     READ_ONLY("default_transaction_read_only: 'on'", "TagsIT CallbacksIT DashboardIT"),
     LOGICAL("wal_level: logical", "TagsIT FailsafeIT"),
-    /** German, where the machine has it; elsewhere as always. */
-    LANGUAGE(german().map(locale -> "lc_messages: " + locale).orElse(""), "CascadeIT"),
+    /** Commits wait until the synchronous standbys have replayed them. */
+    REMOTE_APPLY("synchronous_commit: remote_apply", "FailsafeIT"),
+    /** The server, the agent and PostgreSQL's programs run in a German locale. */
+    LANGUAGE("lc_messages: " + GermanLocale.NAME, "CascadeIT"),
+    /** Tables are in a tablespace, which has another path on each node. */
+    TABLESPACE("", "CascadeIT CallbacksIT"),
     /** The data directory is a link to where the data lie. */
     LINKED_DATA("", "CascadeIT DashboardIT"),
     /** {@code pg_wal} is a link to a directory outside the data directory. */
@@ -65,16 +73,83 @@ enum UserSettings {
         return List.of(tests.split(" ", -1)).contains(test);
     }
 
+    /** Creates the directories and the environment that the settings need. */
+    static void prepare(Set<UserSettings> settings, TestNode node) {
+        if (settings.contains(LINKED_DATA)) {
+            node.linkData();
+        }
+        if (settings.contains(LANGUAGE)) {
+            node.environment(GermanLocale.in(node.dir.getParent()));
+        }
+        if (settings.contains(TABLESPACE)) {
+            try {
+                Path space = Files.createDirectories(node.dir.resolve("space"));
+                Files.writeString(
+                        node.dir.resolve("space.sql"),
+                        """
+                        SET default_transaction_read_only = off;
+                        CREATE TABLESPACE space LOCATION '%s';
+                        CREATE TABLE elsewhere TABLESPACE space AS SELECT 7 AS n;
+                        ALTER DATABASE postgres SET default_tablespace = space;
+                        """
+                                .formatted(space));
+            } catch (IOException e) {
+                throw new UncheckedIOException(e);
+            }
+        }
+    }
+
+    /** Checks that a running server has the settings that could be lost without an error. */
+    static void verify(Set<UserSettings> settings, TestNode node) throws SQLException {
+        if (settings.contains(REMOTE_APPLY)) {
+            assertThat(node.query("SHOW synchronous_commit")).isEqualTo("remote_apply");
+        }
+        if (settings.contains(TABLESPACE)) {
+            assertThat(node.query("SELECT n FROM elsewhere")).isEqualTo("7");
+            assertThat(
+                            node.query(
+                                    "SELECT pg_tablespace_location(oid) FROM pg_tablespace WHERE spcname = 'space'"))
+                    .endsWith("/" + node.name + "/space");
+        }
+        if (settings.contains(LANGUAGE)) {
+            assertThat(node.query("SHOW lc_messages")).isEqualTo(GermanLocale.NAME);
+            if (GermanLocale.translatesPostgres()) {
+                assertThat(node.logText()).contains("Datenbanksystem ist bereit");
+            } else {
+                System.err.println("NOT TESTED: PostgreSQL's German messages aren't installed");
+            }
+        }
+    }
+
     /** Adds the settings that aren't server parameters to a node's configuration. */
     static String applied(Set<UserSettings> settings, String yaml, Path nodeDirectory) {
         String result = yaml;
+        List<String> basebackup = new ArrayList<>();
         if (settings.contains(SEPARATE_WAL)) {
             String option = "waldir: " + nodeDirectory.resolve("wal");
+            result = result.replace("- no-sync", "- no-sync\n    - " + option);
+            basebackup.add(option);
+        }
+        if (settings.contains(TABLESPACE)) {
             result =
-                    result.replace("- no-sync", "- no-sync\n    - " + option)
-                            .replace(
-                                    "  pg_hba:",
-                                    "  basebackup: {checkpoint: fast, " + option + "}\n  pg_hba:");
+                    result.replace(
+                            "  initdb:",
+                            "  post_bootstrap: psql -X -v ON_ERROR_STOP=1 -f "
+                                    + nodeDirectory.resolve("space.sql")
+                                    + "\n  initdb:");
+            for (String source : List.of("n1", "n2", "n3")) {
+                basebackup.add(
+                        "tablespace-mapping: %s/space=%s/space"
+                                .formatted(nodeDirectory.resolveSibling(source), nodeDirectory));
+            }
+        }
+        if (!basebackup.isEmpty()) {
+            result =
+                    result.replace(
+                            "  pg_hba:",
+                            "  basebackup: [checkpoint: fast, "
+                                    + String.join(", ", basebackup)
+                                    + "]\n  pg_hba:");
         }
         if (settings.contains(STRICT_HBA)) {
             result = result.replace("host all all", "host postgres postgres,rewinder");
@@ -88,17 +163,5 @@ enum UserSettings {
                 .map(setting -> setting.parameter)
                 .filter(line -> !line.isEmpty())
                 .collect(Collectors.joining("\n"));
-    }
-
-    private static Optional<String> german() {
-        try {
-            Process locales = new ProcessBuilder("locale", "-a").start();
-            return new String(locales.getInputStream().readAllBytes(), StandardCharsets.UTF_8)
-                    .lines()
-                    .filter(name -> name.equals("de_DE.utf8"))
-                    .findFirst();
-        } catch (IOException e) {
-            throw new UncheckedIOException(e);
-        }
     }
 }

@@ -19,6 +19,7 @@ import io.kumki.agent.postgres.files.PostmasterPid;
 import io.kumki.agent.postgres.programs.Cancellation;
 import io.kumki.agent.postgres.programs.OperationResult;
 import io.kumki.agent.postgres.programs.PgPrograms;
+import io.kumki.dcs.TimeLimit;
 import io.kumki.dcs.cluster.Lsn;
 import io.kumki.dcs.cluster.ParameterChange;
 import java.nio.file.Files;
@@ -99,10 +100,11 @@ class LocalPostgresIT {
 
         long killed = System.nanoTime();
         ProcessHandle.of(pid).orElseThrow().destroyForcibly();
-        Long noticed = changes.poll(5, TimeUnit.SECONDS);
+        Long noticed = changes.poll(30, TimeUnit.SECONDS);
 
         assertThat(noticed).isNotNull();
-        assertThat(Duration.ofNanos(noticed - killed)).isLessThan(Duration.ofMillis(500));
+        TimeLimit.assertWithin(
+                "noticing the crash", Duration.ofNanos(noticed - killed), Duration.ofMillis(500));
         LocalServer dead = pg.observe();
         assertThat(dead.postmaster()).isEqualTo(Postmaster.STOPPED);
         assertThat(dead.control().orElseThrow().state().unclean()).isTrue();
@@ -116,7 +118,7 @@ class LocalPostgresIT {
         expectDone(pg.server.startAsPrimary(LIMIT, new Cancellation()));
         assertThat(pg.observe().primary()).isTrue();
         Duration took = Duration.ofNanos(System.nanoTime() - begun);
-        assertThat(took).isLessThan(Duration.ofSeconds(5));
+        TimeLimit.assertWithin("the start", took, Duration.ofSeconds(5));
     }
 
     /** A session that computes doesn't look for its postmaster before it has committed. */
@@ -187,7 +189,8 @@ class LocalPostgresIT {
                         Optional.of(Duration.ofSeconds(1)),
                         ShutdownListener.NONE));
 
-        assertThat(Duration.ofNanos(System.nanoTime() - begun)).isLessThan(Duration.ofSeconds(4));
+        TimeLimit.assertWithin(
+                "the stop", Duration.ofNanos(System.nanoTime() - begun), Duration.ofSeconds(4));
         assertThat(pg.observe().postmaster()).isEqualTo(Postmaster.STOPPED);
         for (ProcessHandle child : children) {
             child.onExit().get(5, TimeUnit.SECONDS);

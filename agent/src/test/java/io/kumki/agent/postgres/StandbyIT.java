@@ -15,6 +15,7 @@ import io.kumki.agent.postgres.PostgresServer.StopMode;
 import io.kumki.agent.postgres.programs.Cancellation;
 import io.kumki.agent.postgres.programs.OperationResult;
 import io.kumki.agent.postgres.rejoin.UnfinishedMarker;
+import io.kumki.dcs.TimeLimit;
 import io.kumki.dcs.cluster.Lsn;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -111,7 +112,7 @@ class StandbyIT {
                 .isInstanceOfSatisfying(
                         Answer.Primary.class, p -> assertThat(p.timeline()).isEqualTo(2));
         standby.sql("CREATE TABLE public.written (x int)");
-        assertThat(took).isLessThan(Duration.ofSeconds(5));
+        TimeLimit.assertWithin("the promotion", took, Duration.ofSeconds(5));
     }
 
     private static List<LocalServer.Sender> senders(LocalServer server) {

@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import io.kumki.dcs.ClusterStore.Change;
 import io.kumki.dcs.LeaseRenewal;
 import io.kumki.dcs.StoreUnavailableException;
+import io.kumki.dcs.TimeLimit;
 import io.kumki.dcs.WriteOutcome;
 import io.kumki.dcs.etcd.EtcdConfig.Credentials;
 import io.kumki.dcs.etcd.EtcdConfig.Tls;
@@ -20,6 +21,8 @@ import org.awaitility.Awaitility;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.EnumSource;
 
 /** An etcd with users: tokens of two seconds, restarts, changed rights. */
 class EtcdAuthenticationIT {
@@ -29,14 +32,19 @@ class EtcdAuthenticationIT {
     /** Tokens live 2 s, and etcd looks for old ones every second. */
     private static final Duration EXPIRY = Duration.ofMillis(3_500);
 
+    @SuppressWarnings("NullAway.Init") // each test starts the version that it needs
     private EtcdProcess etcd;
+
     private Vertx vertx;
     private final List<EtcdClusterStore> opened = new ArrayList<>();
 
     @BeforeEach
-    void enableAuthentication() {
-        etcd = EtcdProcess.single("--auth-token=simple", "--auth-token-ttl=2", "--bcrypt-cost=4");
+    void start() {
         vertx = StoreTests.vertx();
+    }
+
+    private void startEtcd(EtcdProcess.Version version) {
+        etcd = version.single("--auth-token=simple", "--auth-token-ttl=2", "--bcrypt-cost=4");
         etcd.ctl("user", "add", "root:pa55");
         etcd.ctl("user", "grant-role", "root", "root");
         etcd.ctl("user", "add", "kumki:s3cret");
@@ -50,11 +58,14 @@ class EtcdAuthenticationIT {
     void end() {
         opened.forEach(store -> StoreTests.await(store.close()));
         StoreTests.await(vertx.close());
-        etcd.close();
+        if (etcd != null) {
+            etcd.close();
+        }
     }
 
     @Test
     void expired_tokens_are_renewed_by_reads_writes_keep_alives_and_the_watch() {
+        startEtcd(EtcdProcess.Version.INSTALLED);
         EtcdClusterStore store = open("kumki", "s3cret");
         LeaseRenewal lease = StoreTests.lease(store);
         StoreTests.await(
@@ -82,6 +93,7 @@ class EtcdAuthenticationIT {
 
     @Test
     void a_restarted_etcd_that_forgot_all_tokens_is_used_on() {
+        startEtcd(EtcdProcess.Version.INSTALLED);
         EtcdClusterStore store = open("kumki", "s3cret");
         LeaseRenewal lease = StoreTests.lease(store);
         StoreTests.await(store.read());
@@ -97,6 +109,7 @@ class EtcdAuthenticationIT {
 
     @Test
     void changed_rights_do_not_disturb() {
+        startEtcd(EtcdProcess.Version.INSTALLED);
         EtcdClusterStore store = open("kumki", "s3cret");
         StoreTests.await(store.read());
 
@@ -110,6 +123,7 @@ class EtcdAuthenticationIT {
 
     @Test
     void a_wrong_password_is_told_and_shown_nowhere() {
+        startEtcd(EtcdProcess.Version.INSTALLED);
         EtcdClusterStore store = open("kumki", "wr0ng");
 
         assertThatThrownBy(() -> StoreTests.await(store.read()))
@@ -119,8 +133,10 @@ class EtcdAuthenticationIT {
                 .doesNotContain("wr0ng");
     }
 
-    @Test
-    void a_password_may_be_changed_here_first_or_in_etcd_first() {
+    @ParameterizedTest
+    @EnumSource
+    void a_password_may_be_changed_here_first_or_in_etcd_first(EtcdProcess.Version version) {
+        startEtcd(version);
         EtcdClusterStore store = open("kumki", "s3cret");
         StoreTests.await(store.read());
 
@@ -138,6 +154,7 @@ class EtcdAuthenticationIT {
 
     @Test
     void a_user_without_rights_is_refused_and_not_asked_for_ever() {
+        startEtcd(EtcdProcess.Version.INSTALLED);
         etcd.ctl(ROOT, "role", "revoke-permission", "agent", "--prefix=true", "/service/");
         EtcdClusterStore store = open("kumki", "s3cret");
 
@@ -147,11 +164,12 @@ class EtcdAuthenticationIT {
                 .hasMessageContaining("permission denied");
         assertThat(StoreTests.await(store.beginBootstrap()))
                 .isInstanceOf(WriteOutcome.Rejected.class);
-        assertThat(StoreTests.since(start)).isLessThan(Duration.ofSeconds(5));
+        TimeLimit.assertWithin("two refusals", StoreTests.since(start), Duration.ofSeconds(5));
     }
 
     @Test
     void credentials_for_an_etcd_without_users_are_harmless_until_it_wants_them() {
+        startEtcd(EtcdProcess.Version.INSTALLED);
         etcd.ctl(ROOT, "auth", "disable");
         EtcdClusterStore store = open("kumki", "s3cret");
         StoreTests.await(store.read());
@@ -162,6 +180,7 @@ class EtcdAuthenticationIT {
 
     @Test
     void no_credentials_for_an_etcd_with_users_is_refused() {
+        startEtcd(EtcdProcess.Version.INSTALLED);
         EtcdClusterStore store = StoreTests.open(vertx, "auth", etcd.endpoints());
         opened.add(store);
 

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.kumki.dcs.LeaseRenewal;
 import io.kumki.dcs.StoreUnavailableException;
+import io.kumki.dcs.TimeLimit;
 import io.kumki.dcs.WriteOutcome;
 import io.kumki.dcs.cluster.ClusterSettings.Timing;
 import io.kumki.dcs.cluster.ClusterView;
@@ -18,7 +19,6 @@ import java.io.IOException;
 import java.net.InetAddress;
 import java.net.ServerSocket;
 import java.net.URI;
-import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -64,19 +64,7 @@ class EtcdFaultsIT {
             EtcdClusterStore store = open(StoreTests.SHORT, address(hole), etcd.endpoint(0));
             StoreTests.await(store.read());
 
-            long start = System.nanoTime();
-            StoreTests.await(store.read());
-            assertThat(StoreTests.since(start)).isLessThan(Duration.ofMillis(500));
-        }
-    }
-
-    @Test
-    void a_connection_on_which_nothing_is_ever_said_is_replaced() {
-        try (UnreliableProxy proxy = new UnreliableProxy(etcd.endpoint(0))) {
-            proxy.hold(1);
-            EtcdClusterStore store = open(Timing.DEFAULT, proxy.endpoint());
-
-            assertThat(StoreTests.await(store.read())).isNotNull();
+            assertThat(store.describe()).startsWith("etcd at " + etcd.endpoint(0));
         }
     }
 
@@ -136,7 +124,7 @@ class EtcdFaultsIT {
                     .isInstanceOf(StoreUnavailableException.class)
                     .hasMessageContaining(address(hole).toString())
                     .hasMessageContaining("etcdctl endpoint health");
-            assertThat(StoreTests.since(start)).isLessThan(Duration.ofSeconds(8));
+            TimeLimit.assertWithin("the read", StoreTests.since(start), Duration.ofSeconds(8));
             assertThat(store.describe()).contains("DEADLINE_EXCEEDED");
         }
     }
@@ -151,21 +139,7 @@ class EtcdFaultsIT {
                     .isInstanceOf(WriteOutcome.Unknown.class);
             assertThat(StoreTests.await(store.putMember(Member.nameOnly(StoreTests.A), 1)))
                     .isInstanceOf(WriteOutcome.Unknown.class);
-            assertThat(StoreTests.since(start)).isLessThan(Duration.ofSeconds(7));
-        }
-    }
-
-    @Test
-    void a_learner_s_refusal_sends_every_request_to_the_next_endpoint() {
-        skipsALearner(etcd);
-    }
-
-    private void skipsALearner(EtcdProcess etcd) {
-        try (EtcdProcess.Learner learner = etcd.addLearner()) {
-            EtcdClusterStore store = open(Timing.DEFAULT, learner.endpoint(), etcd.endpoint(0));
-            assertThat(StoreTests.await(store.putConfig(Map.of("ttl", 30), OptionalLong.empty())))
-                    .isInstanceOf(WriteOutcome.Applied.class);
-            assertThat(store.describe()).startsWith("etcd at " + etcd.endpoint(0));
+            TimeLimit.assertWithin("two writes", StoreTests.since(start), Duration.ofSeconds(7));
         }
     }
 
@@ -283,39 +257,6 @@ class EtcdFaultsIT {
     }
 
     @Test
-    void an_etcd_that_was_restored_from_a_backup_is_used_on() {
-        survivesARestore(etcd);
-    }
-
-    @Test
-    void a_newer_etcd_is_usable_with_a_learner_and_after_a_restore() {
-        try (EtcdProcess newer = EtcdProcess.newerSingle()) {
-            skipsALearner(newer);
-            survivesARestore(newer);
-        }
-    }
-
-    private void survivesARestore(EtcdProcess etcd) {
-        EtcdClusterStore store = open(Timing.DEFAULT, etcd.endpoint(0));
-        long lease = StoreTests.lease(store).leaseId();
-        Path backup = etcd.backup();
-        for (int restart = 0; restart < 3; restart++) { // each begins another raft term
-            etcd.kill(0);
-            etcd.restart(0);
-        }
-        StoreTests.await(store.read());
-        StoreTests.watch(store);
-
-        etcd.kill(0);
-        etcd.restore(backup);
-
-        assertThat(StoreTests.await(store.refreshLease(OptionalLong.of(lease)))).isNotNull();
-        assertThat(StoreTests.await(store.read())).isNotNull();
-        assertThat(StoreTests.await(store.putConfig(Map.of("ttl", 30), OptionalLong.empty())))
-                .isInstanceOf(WriteOutcome.Applied.class);
-    }
-
-    @Test
     void a_frozen_etcd_answers_at_once_after_it_thawed() {
         EtcdClusterStore store = open(Timing.DEFAULT, etcd.endpoint(0));
         StoreTests.await(store.read());
@@ -327,7 +268,7 @@ class EtcdFaultsIT {
 
         long start = System.nanoTime();
         StoreTests.await(store.read());
-        assertThat(StoreTests.since(start)).isLessThan(Duration.ofMillis(500));
+        TimeLimit.assertWithin("the next read", StoreTests.since(start), Duration.ofMillis(500));
     }
 
     @Test

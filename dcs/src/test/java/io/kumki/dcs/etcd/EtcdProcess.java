@@ -73,29 +73,44 @@ public final class EtcdProcess implements AutoCloseable {
         }
     }
 
+    /** The versions of etcd that the tests have. */
+    public enum Version {
+        /** The system's; 3.4 on Debian 12. */
+        INSTALLED,
+        /** 3.5 or newer. A test that asks for it is skipped if it is missing. */
+        FETCHED;
+
+        private Path programs() {
+            if (this == INSTALLED) {
+                return DEFAULT;
+            }
+            assumeTrue(
+                    Files.isExecutable(NEWER.resolve("etcd")),
+                    "NOT TESTED: there is no newer etcd in "
+                            + NEWER
+                            + "; get it with tools/fetch-etcd-new");
+            return NEWER;
+        }
+
+        /** Starts one etcd; returns when it answers. */
+        public EtcdProcess single(String... options) {
+            return new EtcdProcess(programs(), 1, "http", List.of(options));
+        }
+
+        /** Starts one etcd whose clients need TLS; the options name its files. */
+        public EtcdProcess singleWithTls(String... options) {
+            return new EtcdProcess(programs(), 1, "https", List.of(options));
+        }
+    }
+
     /** Starts one etcd; returns when it answers. */
     public static EtcdProcess single(String... options) {
         return new EtcdProcess(DEFAULT, 1, "http", List.of(options));
     }
 
-    /** The same with the newest version at hand; skips the test that asks if there is none. */
-    public static EtcdProcess newerSingle(String... options) {
-        assumeTrue(
-                Files.isExecutable(NEWER.resolve("etcd")),
-                "NOT TESTED: there is no newer etcd in "
-                        + NEWER
-                        + "; get it with tools/fetch-etcd-new");
-        return new EtcdProcess(NEWER, 1, "http", List.of(options));
-    }
-
     /** Starts an etcd cluster of three; returns when it has a leader. */
     public static EtcdProcess three(String... options) {
         return new EtcdProcess(DEFAULT, 3, "http", List.of(options));
-    }
-
-    /** Starts one etcd whose clients need TLS; the options name its files. */
-    public static EtcdProcess singleWithTls(String... options) {
-        return new EtcdProcess(DEFAULT, 1, "https", List.of(options));
     }
 
     /** The client URLs of all members. */
@@ -150,6 +165,7 @@ public final class EtcdProcess implements AutoCloseable {
         private final int port = FreePort.next();
         private final String id;
         private final Process process;
+        private boolean promoted;
 
         private Learner() {
             String peer = "http://127.0.0.1:" + FreePort.next();
@@ -175,7 +191,10 @@ public final class EtcdProcess implements AutoCloseable {
                                     "--initial-cluster",
                                     "m0=http://127.0.0.1:" + ports.get(1) + ",learner=" + peer,
                                     "--initial-cluster-state",
-                                    "existing"));
+                                    "existing",
+                                    // otherwise a removal waits until the members have been
+                                    // connected for 5 s
+                                    "--strict-reconfig-check=false"));
             await().atMost(START_LIMIT)
                     .ignoreExceptionsInstanceOf(UncheckedIOException.class)
                     .until(() ->
@@ -186,11 +205,39 @@ public final class EtcdProcess implements AutoCloseable {
             return URI.create("http://127.0.0.1:" + port);
         }
 
+        /** Makes it a voter. etcd refuses that until it has caught up. */
+        public void promote() {
+            await().atMost(START_LIMIT)
+                    .ignoreExceptionsInstanceOf(IllegalStateException.class)
+                    .until(() -> ctl("member", "promote", id).contains("promoted"));
+            promoted = true;
+        }
+
+        /** Takes over from the first member, which is removed and ended. */
+        public void replaceFirstMember() {
+            String first =
+                    ctl("member", "list").replaceFirst("(?s).*?([0-9a-f]+), started, m0,.*", "$1");
+            if (metric(0, "etcd_server_is_leader") == 1) {
+                ctl("move-leader", id);
+            }
+            run(List.of("etcdctl", "--endpoints=" + endpoint(), "member", "remove", first));
+            kill(0);
+        }
+
         @Override
         public void close() {
-            process.destroyForcibly();
-            ctl("member", "remove", id);
+            process.destroyForcibly().onExit().join();
+            if (!promoted) {
+                ctl("member", "remove", id);
+            }
         }
+    }
+
+    /** Ends the lease of a key now, so that a test can use a long ttl without waiting for it. */
+    public void expireLeaseOf(String key) {
+        String lease =
+                ctl("get", key, "-w", "fields").replaceFirst("(?s).*\"Lease\" : (\\d+).*", "$1");
+        ctl("lease", "revoke", Long.toHexString(Long.parseLong(lease)));
     }
 
     /** Saves a backup ({@code etcdctl snapshot save}) of a single etcd. */

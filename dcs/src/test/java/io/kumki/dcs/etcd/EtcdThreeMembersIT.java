@@ -7,6 +7,7 @@ import io.kumki.dcs.ClusterStore;
 import io.kumki.dcs.ClusterStore.Change;
 import io.kumki.dcs.LeaseRenewal;
 import io.kumki.dcs.StoreUnavailableException;
+import io.kumki.dcs.TimeLimit;
 import io.kumki.dcs.WriteOutcome;
 import io.kumki.dcs.cluster.ClusterSettings.Timing;
 import io.kumki.dcs.etcd.EtcdConfig.Tls;
@@ -55,8 +56,8 @@ class EtcdThreeMembersIT {
         etcd.thaw(follower);
 
         assertThat(turns.failures).isEmpty();
-        assertThat(turns.longest).isLessThan(Duration.ofSeconds(2));
-        assertThat(turns.slow).as("turns of more than 300 ms").isLessThanOrEqualTo(2);
+        TimeLimit.assertWithin("the longest turn", turns.longest(1), Duration.ofSeconds(2));
+        TimeLimit.assertWithin("the third longest turn", turns.longest(3), Duration.ofMillis(300));
         assertThat(changes).as("the watch moved").contains(Change.ANY);
     }
 
@@ -71,7 +72,7 @@ class EtcdThreeMembersIT {
         Turns turns = turnsFor(Duration.ofSeconds(8));
 
         assertThat(turns.failures).isEmpty();
-        assertThat(turns.longest).isLessThan(Duration.ofSeconds(7));
+        TimeLimit.assertWithin("the longest turn", turns.longest(1), Duration.ofSeconds(7));
     }
 
     @Test
@@ -84,7 +85,7 @@ class EtcdThreeMembersIT {
         long start = System.nanoTime();
         assertThatThrownBy(() -> StoreTests.await(store.read()))
                 .isInstanceOf(StoreUnavailableException.class);
-        assertThat(StoreTests.since(start)).isLessThan(Duration.ofSeconds(4));
+        TimeLimit.assertWithin("the read", StoreTests.since(start), Duration.ofSeconds(4));
 
         etcd.relaunch((leader + 1) % 3);
         Awaitility.await()
@@ -143,8 +144,11 @@ class EtcdThreeMembersIT {
 
     private static final class Turns {
         private final List<String> failures = new ArrayList<>();
-        private Duration longest = Duration.ZERO;
-        private int slow;
+        private final List<Duration> times = new ArrayList<>();
+
+        Duration longest(int rank) {
+            return times.stream().sorted().toList().get(times.size() - rank);
+        }
 
         void turn(ClusterStore store, long leaseId) {
             long start = System.nanoTime();
@@ -160,9 +164,7 @@ class EtcdThreeMembersIT {
             } catch (StoreUnavailableException e) {
                 failures.add(e.getMessage());
             }
-            Duration took = StoreTests.since(start);
-            longest = took.compareTo(longest) > 0 ? took : longest;
-            slow += took.toMillis() > 300 ? 1 : 0;
+            times.add(StoreTests.since(start));
         }
     }
 }

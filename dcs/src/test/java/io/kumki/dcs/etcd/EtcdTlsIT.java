@@ -4,6 +4,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.kumki.dcs.StoreUnavailableException;
+import io.kumki.dcs.cluster.ClusterSettings;
+import io.kumki.dcs.cluster.ClusterView;
 import io.kumki.dcs.etcd.EtcdConfig.Tls;
 import io.vertx.core.Vertx;
 import java.io.IOException;
@@ -18,6 +20,7 @@ import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.EnumSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** An etcd that wants client certificates. */
@@ -43,13 +46,16 @@ class EtcdTlsIT {
                 directory.resolve("both.pem"),
                 Files.readString(directory.resolve("client.crt"))
                         + Files.readString(directory.resolve("client.key")));
-        etcd =
-                EtcdProcess.singleWithTls(
-                        "--cert-file=" + file("server.crt"),
-                        "--key-file=" + file("server.key"),
-                        "--client-cert-auth",
-                        "--trusted-ca-file=" + file("ca.crt"));
+        etcd = serve(EtcdProcess.Version.INSTALLED, "server");
         vertx = StoreTests.vertx();
+    }
+
+    private static EtcdProcess serve(EtcdProcess.Version version, String certificate) {
+        return version.singleWithTls(
+                "--cert-file=" + file(certificate + ".crt"),
+                "--key-file=" + file(certificate + ".key"),
+                "--client-cert-auth",
+                "--trusted-ca-file=" + file("ca.crt"));
     }
 
     @AfterAll
@@ -94,22 +100,31 @@ class EtcdTlsIT {
 
     @Test
     void a_server_that_another_authority_signed_is_refused() {
-        assertThatThrownBy(() -> read(tls("other.crt", "client.crt", "client.key")))
+        assertThatThrownBy(
+                        () -> read(tls("other.crt", "client.crt", "client.key"), StoreTests.SHORT))
                 .isInstanceOf(StoreUnavailableException.class)
                 .hasMessageContaining("UNAVAILABLE");
     }
 
-    @Test
-    void renewed_certificates_count_from_the_next_connection_on() throws IOException {
-        Files.copy(directory.resolve("ca.crt"), directory.resolve("trusted.crt"));
-        EtcdClusterStore store = open(tls("trusted.crt", "client.crt", "client.key"));
-        try {
+    @ParameterizedTest
+    @EnumSource
+    void renewed_certificates_count_from_the_next_connection_on(EtcdProcess.Version version)
+            throws IOException {
+        Files.copy(
+                directory.resolve("ca.crt"),
+                directory.resolve("trusted.crt"),
+                StandardCopyOption.REPLACE_EXISTING);
+        certificate("renewed", "ca", List.of("-newkey", "rsa:2048"));
+        EtcdProcess renewing = serve(version, "renewed");
+        EtcdClusterStore store = open(renewing, tls("trusted.crt", "client.crt", "client.key"));
+        try (renewing) {
             StoreTests.await(store.read());
 
-            certificate("server", "other", List.of("-newkey", "rsa:2048"));
+            certificate("renewed", "other", List.of("-newkey", "rsa:2048"));
             Files.writeString(directory.resolve("trusted.crt"), "half a certificate");
-            etcd.kill(0);
-            etcd.restart(0);
+            renewing.kill(0);
+            renewing.restart(0);
+            store.configure(StoreTests.SHORT);
             assertThatThrownBy(() -> StoreTests.await(store.read()))
                     .isInstanceOf(StoreUnavailableException.class);
 
@@ -117,10 +132,10 @@ class EtcdTlsIT {
                     directory.resolve("other.crt"),
                     directory.resolve("trusted.crt"),
                     StandardCopyOption.REPLACE_EXISTING);
+            store.configure(ClusterSettings.Timing.DEFAULT);
             assertThat(StoreTests.await(store.read())).isNotNull();
         } finally {
             StoreTests.await(store.close());
-            certificate("server", "ca", List.of("-newkey", "rsa:2048"));
         }
     }
 
@@ -137,8 +152,13 @@ class EtcdTlsIT {
                 .hasMessageContaining("no usable private key");
     }
 
-    private static io.kumki.dcs.cluster.ClusterView read(Tls tls) {
-        EtcdClusterStore store = open(tls);
+    private static ClusterView read(Tls tls) {
+        return read(tls, ClusterSettings.Timing.DEFAULT);
+    }
+
+    private static ClusterView read(Tls tls, ClusterSettings.Timing timing) {
+        EtcdClusterStore store = open(etcd, tls);
+        store.configure(timing);
         try {
             return StoreTests.await(store.read());
         } finally {
@@ -146,13 +166,10 @@ class EtcdTlsIT {
         }
     }
 
-    private static EtcdClusterStore open(Tls tls) {
-        List<URI> endpoints = etcd.endpoints();
-        EtcdClusterStore store =
-                StoreTests.open(
-                        vertx, "tls", new EtcdConfig(endpoints, Optional.empty(), tls, true));
-        store.configure(StoreTests.SHORT);
-        return store;
+    private static EtcdClusterStore open(EtcdProcess server, Tls tls) {
+        List<URI> endpoints = server.endpoints();
+        return StoreTests.open(
+                vertx, "tls", new EtcdConfig(endpoints, Optional.empty(), tls, true));
     }
 
     private static Tls tls(String caCert, String cert, String key) {

@@ -57,7 +57,7 @@ class EtcdWatchIT {
 
     @Test
     void a_newer_etcd_gives_an_idle_watch_a_sign_of_life() {
-        try (EtcdProcess newer = EtcdProcess.newerSingle()) {
+        try (EtcdProcess newer = EtcdProcess.Version.FETCHED.single()) {
             EtcdClusterStore store = open(newer.endpoint(0));
             StoreTests.await(store.read());
             StoreTests.watch(store);
