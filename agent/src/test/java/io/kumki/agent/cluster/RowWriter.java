@@ -22,6 +22,8 @@ import java.util.concurrent.atomic.AtomicLong;
 final class RowWriter implements AutoCloseable {
 
     private static final long PAUSE_MS = 10;
+    private static final long RECONNECT_MS = 40;
+    private static final String READ_ONLY = "25006";
 
     private final AtomicLong next;
     private final Set<Long> acknowledged = new ConcurrentSkipListSet<>();
@@ -46,10 +48,7 @@ final class RowWriter implements AutoCloseable {
             try (Connection connection = node.connect();
                     Statement statement = connection.createStatement()) {
                 while (running) {
-                    long row = next.incrementAndGet();
-                    statement.execute("INSERT INTO rows VALUES (" + row + ")");
-                    ackNanos.add(System.nanoTime());
-                    acknowledged.add(row);
+                    insert(statement);
                     TimeUnit.MILLISECONDS.sleep(PAUSE_MS);
                 }
             } catch (SQLException refused) {
@@ -61,9 +60,23 @@ final class RowWriter implements AutoCloseable {
         }
     }
 
+    /** The session outlasts a standby's refusal, because a login every 10 ms takes a whole core. */
+    private void insert(Statement statement) throws SQLException {
+        long row = next.incrementAndGet();
+        try {
+            statement.execute("INSERT INTO rows VALUES (" + row + ")");
+            ackNanos.add(System.nanoTime());
+            acknowledged.add(row);
+        } catch (SQLException failure) {
+            if (!READ_ONLY.equals(failure.getSQLState())) {
+                throw failure;
+            }
+        }
+    }
+
     private static void pause() {
         try {
-            TimeUnit.MILLISECONDS.sleep(PAUSE_MS);
+            TimeUnit.MILLISECONDS.sleep(RECONNECT_MS);
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
         }

@@ -22,6 +22,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.locks.LockSupport;
 import java.util.stream.Stream;
 import javax.net.ssl.SSLContext;
 
@@ -244,7 +245,7 @@ final class TestNode {
         postmaster().ifPresent(pid -> signal("QUIT", pid));
         long deadline = System.nanoTime() + TimeUnit.SECONDS.toNanos(5);
         while (postmaster().isPresent() && System.nanoTime() - deadline < 0) {
-            Thread.onSpinWait();
+            LockSupport.parkNanos(TimeUnit.MILLISECONDS.toNanos(10));
         }
         postmaster().ifPresent(pid -> signal("KILL", pid));
     }
