@@ -55,7 +55,6 @@ import io.vertx.core.net.ClientSSLOptions;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
-import java.time.InstantSource;
 import java.util.Optional;
 import java.util.function.IntConsumer;
 import org.jspecify.annotations.Nullable;
@@ -144,9 +143,7 @@ public final class Agent {
         keepCrashes();
         keepLeases();
         citus.ifPresent(loop::accompany);
-        this.backups =
-                new Backups(
-                        () -> this.node.backup(), configuration::postgres, InstantSource.system());
+        this.backups = new Backups(() -> this.node.backup(), configuration::postgres, clock);
         loop.accompany(backups::afterTurn);
         image.ifPresent(duties -> loop.accompany(duties::afterTurn));
         loop.accompany(_ -> manager.turned(loop.snapshot(), ending));
@@ -389,7 +386,7 @@ public final class Agent {
                                 server::walPosition,
                                 citus,
                                 backups::status),
-                        new AgentControl(loop, parts, this::reload, citus))
+                        new AgentControl(loop, parts, this::reload, citus, Optional.of(backups)))
                 .onSuccess(opened -> {
                     if (ending) {
                         opened.close();

@@ -18,6 +18,7 @@ import io.kumki.dcs.cluster.FailoverRequest;
 import io.kumki.dcs.cluster.Member;
 import io.kumki.dcs.cluster.MemberName;
 import io.kumki.dcs.cluster.ScheduledRestart;
+import io.kumki.restapi.BackupControl;
 import io.kumki.restapi.CitusEvent;
 import io.kumki.restapi.Lease;
 import io.kumki.restapi.NodeControl;
@@ -47,11 +48,17 @@ final class AgentControl implements NodeControl {
     private final PostgresServer server;
     private final Runnable reload;
     private final Optional<CitusNode> citus;
+    private final Optional<BackupControl> backups;
 
     /**
      * @param reload reads the local configuration again
      */
-    AgentControl(HaLoop loop, LoopParts parts, Runnable reload, Optional<CitusNode> citus) {
+    AgentControl(
+            HaLoop loop,
+            LoopParts parts,
+            Runnable reload,
+            Optional<CitusNode> citus,
+            Optional<BackupControl> backups) {
         this.loop = loop;
         this.store = parts.store();
         this.peers = parts.peers();
@@ -60,6 +67,12 @@ final class AgentControl implements NodeControl {
         this.server = parts.server();
         this.reload = reload;
         this.citus = citus;
+        this.backups = backups;
+    }
+
+    @Override
+    public Optional<BackupControl> backups() {
+        return backups;
     }
 
     @Override

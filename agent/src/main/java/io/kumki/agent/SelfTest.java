@@ -140,7 +140,8 @@ final class SelfTest {
                                     server::walPosition,
                                     Optional.empty(),
                                     Optional::empty),
-                            new AgentControl(loop, parts, () -> {}, Optional.empty()))
+                            new AgentControl(
+                                    loop, parts, () -> {}, Optional.empty(), Optional.empty()))
                     .compose(rest -> {
                         loop.start();
                         return askAll(vertx, rest.port());

@@ -1,31 +1,44 @@
 package io.kumki.restapi;
 
+import java.time.Duration;
 import java.time.Instant;
 import java.util.LinkedHashMap;
 import java.util.Map;
 import java.util.Optional;
+import java.util.OptionalInt;
 
 /**
- * The state of scheduled backups, on the member that takes them.
+ * The state of the backups, on the leader and on the chosen standby.
  *
+ * @param time when this state was observed
  * @param lastSuccess when the newest backup in the repository ended
- * @param runningSince when the running backup began
+ * @param running the backup that this member is taking
  * @param error of the last attempt
  */
 public record BackupStatus(
-        Optional<Instant> lastSuccess, Optional<Instant> runningSince, Optional<String> error) {
+        Instant time,
+        Optional<Instant> lastSuccess,
+        Optional<Running> running,
+        Optional<String> error) {
 
-    /** Before the repository has been read. */
-    public static final BackupStatus UNKNOWN =
-            new BackupStatus(Optional.empty(), Optional.empty(), Optional.empty());
+    /**
+     * @param percent of the bytes to copy, once pgBackRest reports it
+     */
+    public record Running(Instant since, OptionalInt percent) {}
 
     /**
      * Without the error's text: it may quote the repository's settings, and reading needs no login.
      */
     Map<String, Object> toDocument() {
         Map<String, Object> document = new LinkedHashMap<>();
-        lastSuccess.ifPresent(time -> document.put("last_success", time.toString()));
-        runningSince.ifPresent(time -> document.put("running_since", time.toString()));
+        lastSuccess.ifPresent(ended -> {
+            document.put("last_success", ended.toString());
+            document.put("age_seconds", Math.max(0, Duration.between(ended, time).toSeconds()));
+        });
+        running.ifPresent(backup -> {
+            document.put("running_since", backup.since().toString());
+            backup.percent().ifPresent(percent -> document.put("percent", percent));
+        });
         document.put("failing", error.isPresent());
         return document;
     }

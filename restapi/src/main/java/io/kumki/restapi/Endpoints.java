@@ -56,6 +56,13 @@ final class Endpoints {
         table.put("POST restart", Endpoint.unsafe(Body.OPTIONAL, restart::post));
         table.put("DELETE restart", Endpoint.unsafe(Body.NONE, restart::delete));
 
+        BackupHandler backup = new BackupHandler(control);
+        table.put("GET backup", Endpoint.unsafe(Body.NONE, backup::overview).uncounted());
+        table.put("POST backup", Endpoint.unsafe(Body.OPTIONAL, backup::run));
+        // these limit themselves, so that a repository that hangs can't block a failover
+        table.put("GET backups", Endpoint.unsafe(Body.NONE, backup::list).uncounted());
+        table.put("POST checkbackup", Endpoint.unsafe(Body.NONE, backup::check).uncounted());
+
         NodeHandler node = new NodeHandler(view, control);
         table.put("POST reinitialize", Endpoint.unsafe(Body.OPTIONAL, node::reinitialize));
         table.put("POST reload", Endpoint.unsafe(Body.NONE, node::reload).uncounted());

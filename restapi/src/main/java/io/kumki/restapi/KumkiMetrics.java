@@ -150,7 +150,7 @@ final class KumkiMetrics {
         meters.gauge(
                 "kumki_backup_running",
                 "1 while a backup runs",
-                backup.runningSince().isPresent() ? 1 : 0);
+                backup.running().isPresent() ? 1 : 0);
         meters.gauge(
                 "kumki_backup_failing",
                 "1 if the last attempt failed",

@@ -86,6 +86,11 @@ public interface NodeControl {
         return Future.succeededFuture();
     }
 
+    /** Empty on a node that has no support for backups. */
+    default Optional<BackupControl> backups() {
+        return Optional.empty();
+    }
+
     /** The failsafe key as last read. */
     Optional<SortedMap<MemberName, String>> failsafeMembers();
 

@@ -966,6 +966,75 @@ paths:
             text/html:
               schema: {type: string}
         default: {$ref: '#/components/responses/Refused'}
+  /backup:
+    get:
+      tags: [control]
+      summary: The state of the backups and of the last request
+      security: [{basic: []}, {}]
+      responses:
+        '200':
+          description: from memory
+          content:
+            application/json:
+              schema: {$ref: '#/components/schemas/BackupOverview'}
+        '401': {$ref: '#/components/responses/Unauthorized'}
+        '403': {$ref: '#/components/responses/Forbidden'}
+        '409': {$ref: '#/components/responses/BackupError'}
+        default: {$ref: '#/components/responses/Refused'}
+    post:
+      tags: [control]
+      summary: Take a backup on this member
+      security: [{basic: []}, {}]
+      requestBody:
+        required: false
+        content:
+          application/json:
+            schema: {type: object, properties: {type: {type: string, enum: [full, diff, incr], default: diff}}}
+      responses:
+        '202':
+          description: accepted; GET /backup shows progress and result
+          content:
+            application/json:
+              schema: {type: object, required: [id], properties: {id: {type: string}}}
+        '400': {$ref: '#/components/responses/BadBody'}
+        '401': {$ref: '#/components/responses/Unauthorized'}
+        '403': {$ref: '#/components/responses/Forbidden'}
+        '408': {$ref: '#/components/responses/SlowBody'}
+        '409': {$ref: '#/components/responses/BackupError'}
+        '411': {$ref: '#/components/responses/NoLength'}
+        '413': {$ref: '#/components/responses/LargeBody'}
+        default: {$ref: '#/components/responses/Refused'}
+  /backups:
+    get:
+      tags: [control]
+      summary: The complete backups in the repository
+      security: [{basic: []}, {}]
+      responses:
+        '200':
+          description: the oldest first
+          content:
+            application/json:
+              schema: {type: array, items: {$ref: '#/components/schemas/Backup'}}
+        '401': {$ref: '#/components/responses/Unauthorized'}
+        '403': {$ref: '#/components/responses/Forbidden'}
+        '409': {$ref: '#/components/responses/BackupError'}
+        '502': {$ref: '#/components/responses/BackupError'}
+        default: {$ref: '#/components/responses/Refused'}
+  /checkbackup:
+    post:
+      tags: [control]
+      summary: Test what this member needs for backups
+      security: [{basic: []}, {}]
+      responses:
+        '200':
+          description: the findings, good and bad
+          content:
+            application/json:
+              schema: {type: array, items: {type: object, required: [ok, text], properties: {ok: {type: boolean}, text: {type: string}}}}
+        '401': {$ref: '#/components/responses/Unauthorized'}
+        '403': {$ref: '#/components/responses/Forbidden'}
+        '409': {$ref: '#/components/responses/BackupError'}
+        default: {$ref: '#/components/responses/Refused'}
   /reload:
     post:
       tags: [control]
@@ -1233,6 +1302,11 @@ components:
       content:
         text/html:
           schema: {type: string}
+    BackupError:
+      description: 409 if this member can't do that now, 502 if pgBackRest failed
+      content:
+        application/json:
+          schema: {type: object, required: [error], properties: {error: {type: string}}}
     BadBody:
       description: "the body cannot be used; the text says what is wrong"
       content:
@@ -1349,16 +1423,45 @@ components:
         trouble: {type: string}
         foreign_timeline: {type: string}
         citus: {$ref: '#/components/schemas/Citus'}
-        backup:
-          type: object
-          description: only on the member that takes the scheduled backups
-          required: [failing]
-          properties:
-            last_success: {type: string}
-            running_since: {type: string}
-            failing: {type: boolean}
+        backup: {$ref: '#/components/schemas/BackupStatus'}
         archiver_stuck: {type: string, description: the WAL segment that the primary's archiver is stuck on}
         multiple_primaries: {type: array, items: {type: string}}
+    BackupStatus:
+      type: object
+      description: the status document has it only on the leader and on the chosen standby
+      required: [failing]
+      properties:
+        last_success: {type: string}
+        age_seconds: {type: integer}
+        running_since: {type: string}
+        percent: {type: integer}
+        failing: {type: boolean}
+    BackupOverview:
+      type: object
+      required: [status]
+      properties:
+        taken_by: {type: string, description: the member that takes the backups}
+        status: {$ref: '#/components/schemas/BackupStatus'}
+        error: {type: string, description: of the last attempt}
+        request:
+          type: object
+          description: the last POST /backup. It is under way until it has a backup or an error
+          required: [id]
+          properties:
+            id: {type: string}
+            backup: {$ref: '#/components/schemas/Backup'}
+            error: {type: string}
+    Backup:
+      type: object
+      required: [label, type, started, ended, database_bytes, stored_bytes, checksum_errors]
+      properties:
+        label: {type: string}
+        type: {type: string, enum: [full, diff, incr]}
+        started: {type: string}
+        ended: {type: string}
+        database_bytes: {type: integer}
+        stored_bytes: {type: integer, description: what this backup added to the repository}
+        checksum_errors: {type: boolean}
     Lease:
       type: object
       description: the time left on the lease by the leader's clock, and the lease's length in seconds

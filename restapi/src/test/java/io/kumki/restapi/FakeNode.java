@@ -38,6 +38,7 @@ final class FakeNode implements NodeView, NodeControl {
 
     volatile Optional<CitusStatus> citus = Optional.empty();
     volatile Optional<BackupStatus> backup = Optional.empty();
+    volatile Optional<BackupControl> backups = Optional.empty();
     volatile Future<Void> citusDone = Future.succeededFuture();
     final LoopTimings timings = new LoopTimings();
 
@@ -134,6 +135,11 @@ final class FakeNode implements NodeView, NodeControl {
     @Override
     public Optional<BackupStatus> backup() {
         return backup;
+    }
+
+    @Override
+    public Optional<BackupControl> backups() {
+        return backups;
     }
 
     @Override

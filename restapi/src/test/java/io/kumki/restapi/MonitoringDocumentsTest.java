@@ -9,6 +9,7 @@ import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.time.Instant;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Deque;
@@ -143,7 +144,13 @@ class MonitoringDocumentsTest {
                                         List.of()));
         FakeNode node = new FakeNode();
         node.snapshot = full;
-        node.backup = Optional.of(BackupStatus.UNKNOWN);
+        node.backup =
+                Optional.of(
+                        new BackupStatus(
+                                Instant.EPOCH,
+                                Optional.empty(),
+                                Optional.empty(),
+                                Optional.empty()));
         node.citus = CitusRoutesTest.coordinator(Set.of(0, 1));
         String text =
                 new RestMeter(node)

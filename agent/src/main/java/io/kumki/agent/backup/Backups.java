@@ -1,144 +1,281 @@
 package io.kumki.agent.backup;
 
-import io.kumki.agent.backup.Schedule.Backup;
+import io.kumki.agent.backup.Attempt.Order;
+import io.kumki.agent.backup.Attempt.Outcome;
 import io.kumki.agent.config.BackupSettings;
 import io.kumki.agent.config.PostgresConfig;
-import io.kumki.agent.ha.LocalServer;
 import io.kumki.agent.ha.Situation;
 import io.kumki.agent.postgres.programs.Cancellation;
+import io.kumki.agent.time.LoopClock;
+import io.kumki.restapi.BackupControl;
 import io.kumki.restapi.BackupStatus;
-import java.io.IOException;
-import java.time.Duration;
+import io.vertx.core.Future;
+import io.vertx.core.Promise;
 import java.time.Instant;
-import java.time.InstantSource;
-import java.util.Collections;
-import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;
-import java.util.OptionalLong;
+import java.util.UUID;
+import java.util.concurrent.Callable;
+import java.util.concurrent.Semaphore;
+import java.util.function.Function;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Takes the scheduled backups while this member is the leader and a primary.
+ * Takes the scheduled and the requested backups while this member has a {@link Duty}.
  *
  * <p>The repository is the only state. A new leader reads it and takes what is due, including a
- * backup that a failover interrupted. pgBackRest lists only complete backups.
+ * backup that a failover interrupted. pgBackRest lists only complete backups. Its lock on the
+ * primary's host keeps the leader and the chosen standby from taking one at the same time.
  */
-public final class Backups {
+public final class Backups implements BackupControl {
 
     private static final Logger LOG = LoggerFactory.getLogger(Backups.class);
 
-    /** Between two reads of the repository, and the longest wait after a failure. */
-    private static final Duration INTERVAL = Duration.ofMinutes(15);
-
-    private static final Duration FIRST_RETRY = Duration.ofSeconds(10);
+    /** Lists and checks at the same time. Each runs a process. */
+    private static final int MAX_QUERIES = 4;
 
     private final Supplier<Optional<BackupSettings>> settings;
     private final Supplier<PostgresConfig> postgres;
-    private final InstantSource clock;
-
-    private volatile boolean responsible;
-    private volatile BackupStatus status = BackupStatus.UNKNOWN;
+    private final LoopClock clock;
+    private final Semaphore queries = new Semaphore(MAX_QUERIES);
+    private volatile Optional<BackupStatus> published = Optional.empty();
 
     // the loop's context only
-    private Optional<BackupSettings> active = Optional.empty();
-    private Cancellation cancellation = new Cancellation();
-    private OptionalLong nextNanos = OptionalLong.empty();
-    private Duration retry = FIRST_RETRY;
-    private @Nullable Thread worker;
+    private final Timetable timetable = new Timetable();
+    private @Nullable Duty duty;
+    private @Nullable Attempt attempt;
+    private Optional<Request> request = Optional.empty();
+    private Optional<Instant> lastSuccess = Optional.empty();
 
     /** The suppliers are called on the loop's context. */
     public Backups(
             Supplier<Optional<BackupSettings>> settings,
             Supplier<PostgresConfig> postgres,
-            InstantSource clock) {
+            LoopClock clock) {
         this.settings = settings;
         this.postgres = postgres;
         this.clock = clock;
     }
 
-    /** Empty unless this member takes the backups. Any thread may call it. */
+    /**
+     * As of the last turn; empty except on the leader and the chosen standby. Any thread may call
+     * it.
+     */
     public Optional<BackupStatus> status() {
-        return responsible ? Optional.of(status) : Optional.empty();
+        return published;
     }
 
     /** Doesn't block. */
     public void afterTurn(Situation s) {
         Optional<BackupSettings> wanted = settings.get();
-        // a slow answer of etcd or of the busy server is no reason to lose hours of work
-        if (wanted.isEmpty()
-                || s.otherLeads()
-                || s.endingAsked()
-                || s.server().postmaster() == LocalServer.Postmaster.STOPPED) {
-            cancellation.cancel();
-            responsible = false;
-            active = Optional.empty();
+        Optional<Duty> now = wanted.flatMap(present -> Duty.of(present, s));
+        if (duty != null) {
+            boolean idleStandby = !duty.leads() && attempt == null;
+            if (wanted.isEmpty() || duty.isOver(s) || (idleStandby && now.isEmpty())) {
+                endDuty();
+            }
+        }
+        if (now.isPresent()) {
+            adopt(now.get());
+            if (attempt == null) {
+                timetable.next(now.get(), s.nowNanos()).ifPresent(order -> begin(now.get(), order));
+            }
+        }
+        published = duty == null ? Optional.empty() : Optional.of(currentStatus());
+    }
+
+    /**
+     * Takes a differential backup as soon as this member can, with retries. On the loop's context.
+     */
+    public void takeDifferentialSoon() {
+        timetable.oweDifferential();
+    }
+
+    private void endDuty() {
+        duty = null;
+        timetable.reset();
+        if (attempt != null) {
+            attempt.cancel();
+        }
+    }
+
+    private void adopt(Duty now) {
+        if (now.equals(duty)) {
             return;
         }
-        if (worker != null) {
-            if (worker.isAlive()) {
-                return;
-            }
-            worker = null;
-            nextNanos = OptionalLong.of(s.nowNanos() + pause().toNanos());
+        if (duty == null || !duty.settings().equals(now.settings())) {
+            timetable.reset();
         }
-        boolean first = !wanted.equals(active);
-        if (s.iHoldKey() && s.server().primary() && (first || s.reached(nextNanos))) {
-            active = wanted;
-            responsible = true;
-            cancellation = new Cancellation();
-            PgBackRest tool = new PgBackRest(wanted.get(), postgres.get(), cancellation);
-            worker = Thread.ofVirtual().name("backup").start(() -> work(tool, first));
+        LOG.atInfo()
+                .addKeyValue("member", now.takenBy())
+                .log(
+                        now.takenBy().equals(now.leader())
+                                ? "the leader takes the backups"
+                                : "the chosen standby takes the backups");
+        duty = now;
+        timetable.hurry();
+    }
+
+    private void begin(Duty current, Order order) {
+        Attempt next = new Attempt(tool(current.settings()), current, clock::wall, lastSuccess);
+        attempt = next;
+        boolean createsStanza = current.leads() && !timetable.stanzaExists();
+        Thread.ofVirtual()
+                .name("backup")
+                .start(() -> {
+                    Outcome outcome = next.run(order, createsStanza);
+                    clock.execute(() -> {
+                        attempt = null;
+                        lastSuccess = next.lastSuccess();
+                        log(outcome);
+                        timetable.ended(order, outcome, clock.nanos());
+                        if (duty == null || !duty.settings().equals(current.settings())) {
+                            timetable.reset();
+                        } else if (!duty.equals(current)) {
+                            timetable.hurry();
+                        }
+                        serveRequest(order, outcome);
+                    });
+                });
+    }
+
+    private static void log(Outcome outcome) {
+        switch (outcome) {
+            case Outcome.Complete(Stored backup) when backup.damaged() ->
+                    LOG.atError()
+                            .addKeyValue("label", backup.label())
+                            .log(
+                                    "the backup is complete, but it has pages with wrong checksums; pgbackrest info --set=LABEL lists the files");
+            case Outcome.Complete(Stored backup) ->
+                    LOG.atInfo()
+                            .addKeyValue("type", backup.type())
+                            .addKeyValue("label", backup.label())
+                            .log("the backup is complete");
+            case Outcome.Failed(String reason) ->
+                    LOG.atError()
+                            .addKeyValue("error", reason)
+                            .log(
+                                    "the backup failed, and a scheduled one will be retried; check the repository and WAL archiving");
+            case Outcome.Cancelled() ->
+                    LOG.atInfo().log(
+                            "the backup was cancelled, because the leader changed or this member no longer takes backups");
+            case Outcome.NothingDue(), Outcome.Elsewhere() -> {}
         }
     }
 
-    private Duration pause() {
-        if (status.error().isEmpty()) {
-            retry = FIRST_RETRY;
-            return INTERVAL;
-        }
-        Duration pause = retry;
-        retry = Collections.min(List.of(retry.multipliedBy(2), INTERVAL));
-        return pause;
+    /** Answers the open request, or begins its backup if it had to wait for another attempt. */
+    private void serveRequest(Order ended, Outcome outcome) {
+        request.filter(Request::open)
+                .ifPresent(open -> {
+                    if (ended instanceof Order.Take) {
+                        request = Optional.of(answered(open, outcome));
+                    } else if (duty == null) {
+                        request = Optional.of(answered(open, new Outcome.Cancelled()));
+                    } else {
+                        begin(duty, new Order.Take(open.type()));
+                    }
+                });
     }
 
-    private void work(PgBackRest tool, boolean first) {
-        try {
-            if (first || status.error().isPresent()) {
-                tool.createStanza();
-            }
-            List<Backup> backups = tool.list();
-            Optional<Schedule.Type> due = Schedule.due(tool.settings(), backups, clock.instant());
-            if (due.isPresent()) {
-                status =
-                        new BackupStatus(
-                                newest(backups), Optional.of(clock.instant()), status.error());
-                LOG.atInfo().addKeyValue("type", due.get()).log("a backup begins");
-                tool.backup(due.get());
-                LOG.atInfo().addKeyValue("type", due.get()).log("the backup is complete");
-                backups = tool.list();
-            }
-            status = new BackupStatus(newest(backups), Optional.empty(), Optional.empty());
-        } catch (IOException | RuntimeException e) {
-            Optional<String> error = Optional.empty();
-            if (tool.cancellation().cancelled()) {
-                LOG.atInfo().log(
-                        "the backup was cancelled, because this member no longer takes backups");
-            } else {
-                error = Optional.of(String.valueOf(e.getMessage()));
-                LOG.atError()
-                        .addKeyValue("error", error.get())
-                        .log(
-                                "the backup failed and will be retried; check the repository and WAL archiving");
-            }
-            status = new BackupStatus(status.lastSuccess(), Optional.empty(), error);
-        }
+    private static Request answered(Request open, Outcome outcome) {
+        return switch (outcome) {
+            case Outcome.Complete(Stored backup) ->
+                    new Request(open.id(), open.type(), Optional.of(backup), Optional.empty());
+            case Outcome.Failed(String reason) -> failed(open, reason);
+            case Outcome.Elsewhere() ->
+                    failed(open, "another backup is running; try again after it has ended");
+            case Outcome.Cancelled() ->
+                    failed(
+                            open,
+                            "the leader changed, or this member no longer takes backups; try again");
+            case Outcome.NothingDue() ->
+                    throw new IllegalStateException("a requested backup is always due");
+        };
     }
 
-    private static Optional<Instant> newest(List<Backup> backups) {
-        return backups.stream().map(Backup::ended).max(Comparator.naturalOrder());
+    private static Request failed(Request open, String reason) {
+        return new Request(open.id(), open.type(), Optional.empty(), Optional.of(reason));
+    }
+
+    private BackupStatus currentStatus() {
+        Optional<String> error = timetable.error();
+        return attempt == null
+                ? new BackupStatus(clock.wall(), lastSuccess, Optional.empty(), error)
+                : new BackupStatus(clock.wall(), attempt.lastSuccess(), attempt.running(), error);
+    }
+
+    @Override
+    public Future<Overview> overview() {
+        return onLoop(_ ->
+                new Overview(
+                        Optional.ofNullable(duty).map(Duty::takenBy), currentStatus(), request));
+    }
+
+    @Override
+    public Future<String> run(BackupType type) {
+        return onLoop(_ -> {
+            if (duty == null) {
+                throw new Refused(
+                        "only the primary, or the member named by backup.standby while it streams, can take a backup");
+            }
+            if (request.filter(Request::open).isPresent()
+                    || currentStatus().running().isPresent()) {
+                throw new Refused("a backup is running; try again after it has ended");
+            }
+            String id = UUID.randomUUID().toString();
+            request = Optional.of(new Request(id, type, Optional.empty(), Optional.empty()));
+            if (attempt == null) {
+                begin(duty, new Order.Take(type));
+            }
+            return id;
+        });
+    }
+
+    @Override
+    public Future<List<Stored>> list() {
+        return onLoop(this::tool).compose(tool -> offLoop(tool::list));
+    }
+
+    @Override
+    public Future<List<Finding>> check() {
+        return onLoop(present ->
+                        new Checkup(tool(present), Optional.ofNullable(duty), currentStatus()))
+                .compose(checkup -> offLoop(checkup::run));
+    }
+
+    private PgBackRest tool(BackupSettings present) {
+        return new PgBackRest(present, postgres.get(), new Cancellation());
+    }
+
+    private <T> Future<T> onLoop(Function<BackupSettings, T> step) {
+        Promise<Optional<BackupSettings>> entered = Promise.promise();
+        Future<T> result =
+                entered.future()
+                        .map(wanted -> step.apply(wanted.orElseThrow(Refused::backupsAreOff)));
+        clock.execute(() -> entered.complete(settings.get()));
+        return result;
+    }
+
+    private <T> Future<T> offLoop(Callable<T> work) {
+        if (!queries.tryAcquire()) {
+            throw new Refused(
+                    "earlier requests are still waiting for the repository; try again later");
+        }
+        Promise<T> result = Promise.promise();
+        Thread.ofVirtual()
+                .name("backup-query")
+                .start(() -> {
+                    try {
+                        result.complete(work.call());
+                    } catch (Exception e) {
+                        result.fail(e);
+                    } finally {
+                        queries.release();
+                    }
+                });
+        return result.future();
     }
 }

@@ -2,7 +2,6 @@ package io.kumki.agent.backup;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
-import io.kumki.agent.backup.Schedule.Backup;
 import io.kumki.agent.config.BackupSettings;
 import io.kumki.agent.config.PostgresConfig;
 import io.kumki.agent.postgres.programs.Cancellation;
@@ -10,6 +9,8 @@ import io.kumki.agent.postgres.programs.ProgramCall;
 import io.kumki.agent.postgres.programs.ProgramRun;
 import io.kumki.agent.postgres.programs.Programs;
 import io.kumki.agent.postgres.sql.PgConnections;
+import io.kumki.restapi.BackupControl.BackupType;
+import io.kumki.restapi.BackupControl.Stored;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -20,15 +21,40 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
+import java.util.OptionalInt;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
 import java.util.stream.Stream;
 
 /** Calls pgBackRest for the local server. Calls block; a failure has pgBackRest's own message. */
-record PgBackRest(BackupSettings settings, PostgresConfig postgres, Cancellation cancellation) {
+public record PgBackRest(
+        BackupSettings settings, PostgresConfig postgres, Cancellation cancellation) {
 
     private static final Duration QUERY_LIMIT = Duration.ofMinutes(5);
     private static final Duration BACKUP_LIMIT = Duration.ofDays(3);
     private static final int KEEP_FULL = 2;
     private static final int KEEP_DIFFERENTIAL = 6;
+    private static final Pattern PERCENT = Pattern.compile("running - (\\d{1,3})\\.\\d+% complete");
+
+    /**
+     * The exit code doesn't show a lock on the primary's host, and is the same for a wrong path.
+     */
+    private static final String LOCK_HINT = "is another pgBackRest process running?";
+
+    /** What the local server is. */
+    enum Source {
+        PRIMARY,
+        STANDBY
+    }
+
+    /** Another process holds the stanza's lock. */
+    static final class Locked extends IOException {
+        private static final long serialVersionUID = 1L;
+
+        Locked(String message) {
+            super(message);
+        }
+    }
 
     /** Does nothing if the stanza exists. Fails if it belongs to another cluster. */
     void createStanza() throws IOException {
@@ -36,9 +62,35 @@ record PgBackRest(BackupSettings settings, PostgresConfig postgres, Cancellation
     }
 
     /** The backups of the stanza's current database: those from before an upgrade don't count. */
-    List<Backup> list() throws IOException {
+    List<Stored> list() throws IOException {
+        return parse(info());
+    }
+
+    /** The stanza's part of {@code pgbackrest info}. Fails if the repository can't be read. */
+    public JsonNode info() throws IOException {
+        JsonNode stanza = new ObjectMapper().readTree(info("json")).path(0);
+        // 2: no backup yet; 4: several repositories differ. An unreadable one isn't an empty one.
+        if (!List.of(0, 2, 4).contains(stanza.at("/status/code").asInt(-1))) {
+            throw new IOException(
+                    "pgbackrest info reports: " + stanza.at("/status/message").asText());
+        }
+        return stanza;
+    }
+
+    /** Of the backup that runs on this host. Older versions report it only as text. */
+    OptionalInt percentCopied() throws IOException {
+        // a cancellation keeps every call's hook, and this call is repeated for hours
+        Matcher found =
+                PERCENT.matcher(
+                        new PgBackRest(settings, postgres, new Cancellation()).info("text"));
+        return found.find()
+                ? OptionalInt.of(Integer.parseInt(found.group(1)))
+                : OptionalInt.empty();
+    }
+
+    private String info(String format) throws IOException {
         // the captured output of a program is limited, and this one grows with every backup
-        Path output = Files.createTempFile("kumki-backups", ".json");
+        Path output = Files.createTempFile("kumki-backups", ".txt");
         try {
             run(
                     "info",
@@ -53,52 +105,62 @@ record PgBackRest(BackupSettings settings, PostgresConfig postgres, Cancellation
                                     List.of(
                                             "--log-level-console=off",
                                             "--log-level-stderr=error",
-                                            "--output=json",
+                                            "--output=" + format,
                                             "info"))
                             .within(QUERY_LIMIT));
-            return parse(new ObjectMapper().readTree(output.toFile()).path(0));
+            return Files.readString(output);
         } finally {
             Files.delete(output);
         }
     }
 
-    private static List<Backup> parse(JsonNode stanza) throws IOException {
-        // 2: no backup yet; 4: several repositories differ. An unreadable one isn't an empty one.
-        if (!List.of(0, 2, 4).contains(stanza.at("/status/code").asInt(-1))) {
-            throw new IOException(
-                    "pgbackrest info reports: " + stanza.at("/status/message").asText());
-        }
+    private static List<Stored> parse(JsonNode stanza) {
         Map<Integer, Integer> current = new HashMap<>();
         stanza.path("db")
                 .forEach(db ->
                         current.merge(
                                 db.path("repo-key").asInt(), db.path("id").asInt(), Math::max));
-        List<Backup> backups = new ArrayList<>();
+        List<Stored> backups = new ArrayList<>();
         for (JsonNode backup : stanza.path("backup")) {
             if (backup.at("/database/id").asInt()
                     == current.getOrDefault(backup.at("/database/repo-key").asInt(), 0)) {
-                backups.add(
-                        new Backup(
-                                Schedule.Type.valueOf(
-                                        backup.path("type").asText().toUpperCase(Locale.ROOT)),
-                                Instant.ofEpochSecond(backup.at("/timestamp/start").asLong()),
-                                Instant.ofEpochSecond(backup.at("/timestamp/stop").asLong())));
+                backups.add(stored(backup));
             }
         }
         return backups;
     }
 
+    private static Stored stored(JsonNode backup) {
+        return new Stored(
+                backup.path("label").asText(),
+                BackupType.valueOf(backup.path("type").asText().toUpperCase(Locale.ROOT)),
+                Instant.ofEpochSecond(backup.at("/timestamp/start").asLong()),
+                Instant.ofEpochSecond(backup.at("/timestamp/stop").asLong()),
+                backup.at("/info/size").asLong(),
+                backup.at("/info/repository/delta").asLong(),
+                backup.path("error").asBoolean());
+    }
+
+    /** Switches the primary's WAL segment, and waits until it is in the repository. */
+    void check(Source source) throws IOException {
+        run("check", on(source).plus(List.of("check")));
+    }
+
+    /** The variable takes y and n in all versions, unlike the option. */
+    private ProgramCall on(Source source) {
+        return settings.standby().isEmpty()
+                ? call(server())
+                : call(server())
+                        .with("PGBACKREST_BACKUP_STANDBY", source == Source.STANDBY ? "y" : "n");
+    }
+
     /** pgBackRest expires old backups only after the new one is complete. */
-    void backup(Schedule.Type type) throws IOException {
+    void backup(BackupType type, Source source) throws IOException {
         run(
                 "backup",
-                call(server())
+                on(source)
                         .plus(retention())
-                        .plus(
-                                List.of(
-                                        "--start-fast",
-                                        "--type=" + type.name().toLowerCase(Locale.ROOT),
-                                        "backup"))
+                        .plus(List.of("--start-fast", "--type=" + type, "backup"))
                         .within(BACKUP_LIMIT));
     }
 
@@ -151,7 +213,13 @@ record PgBackRest(BackupSettings settings, PostgresConfig postgres, Cancellation
     private String run(String command, ProgramCall call) throws IOException {
         ProgramRun run = Programs.run(call.cancelledBy(cancellation));
         if (!run.succeeded()) {
-            throw new IOException("pgbackrest " + command + " failed: " + run.summary());
+            String message = "pgbackrest " + command + " failed: " + run.summary();
+            if (run.output().contains("unable to find primary cluster")
+                    && "y".equals(call.environment().get("PGBACKREST_BACKUP_STANDBY"))) {
+                message +=
+                        " On a standby, pgBackRest's configuration must list the other members as pg2-host, pg3-host and so on";
+            }
+            throw run.output().contains(LOCK_HINT) ? new Locked(message) : new IOException(message);
         }
         return run.stdout();
     }

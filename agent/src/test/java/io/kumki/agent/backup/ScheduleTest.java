@@ -3,6 +3,7 @@ package io.kumki.agent.backup;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.kumki.agent.config.BackupSettings;
+import io.kumki.restapi.BackupControl;
 import java.time.Instant;
 import java.util.List;
 import java.util.Optional;
@@ -14,7 +15,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 
 class ScheduleTest {
 
-    private static final BackupSettings DEFAULTS =
+    static final BackupSettings DEFAULTS =
             new BackupSettings(
                     "s",
                     Optional.empty(),
@@ -37,16 +38,21 @@ class ScheduleTest {
                     FULL 01T01:14,DIFF 07T01:00 | 08T01:00 | FULL
                     FULL 01T01:14,DIFF 20T02:00 | 20T03:00 | FULL
                     """)
-    void theRepositoryDecidesWhatIsDue(String present, String now, Schedule.@Nullable Type due) {
-        List<Schedule.Backup> backups =
+    void theRepositoryDecidesWhatIsDue(
+            String present, String now, BackupControl.@Nullable BackupType due) {
+        List<BackupControl.Stored> backups =
                 Stream.of(present.split(",", -1))
                         .filter(text -> !text.isEmpty())
                         .map(text -> text.split(" ", -1))
                         .map(words ->
-                                new Schedule.Backup(
-                                        Schedule.Type.valueOf(words[0]),
+                                new BackupControl.Stored(
+                                        "label",
+                                        BackupControl.BackupType.valueOf(words[0]),
                                         at(words[1]),
-                                        at(words[1])))
+                                        at(words[1]),
+                                        0,
+                                        0,
+                                        false))
                         .toList();
         assertThat(Schedule.due(DEFAULTS, backups, at(now))).isEqualTo(Optional.ofNullable(due));
     }

@@ -2,32 +2,36 @@ package io.kumki.agent.cluster;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import com.fasterxml.jackson.databind.JsonNode;
+import io.kumki.agent.postgres.TestKeys;
+import io.kumki.dcs.FreePort;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.nio.file.StandardOpenOption;
+import java.sql.SQLException;
 import java.time.Duration;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.condition.EnabledIfSystemProperty;
 
-/** Scheduled backups with the real pgBackRest. */
-@EnabledIfSystemProperty(
-        named = "kumki.backup-check",
-        matches = "true",
-        disabledReason = "slow: make backup-check runs it")
+/** Backups with the real pgBackRest. */
 class BackupIT {
 
     private static final Duration LIMIT = Duration.ofSeconds(120);
 
     @Test
+    @EnabledIfSystemProperty(
+            named = "kumki.backup-check",
+            matches = "true",
+            disabledReason = "slow: make backup-check runs it")
     void theNextLeaderRepeatsAnInterruptedBackupAndItRestores() throws Exception {
-        try (TestCluster cluster = TestCluster.prepare(2, TestCluster.Settings.USUAL);
-                TestCluster restored = TestCluster.prepare(1, TestCluster.Settings.USUAL)) {
+        try (TestCluster cluster = TestCluster.prepare(2, TestCluster.Settings.USUAL)) {
             TestNode first = cluster.nodes.getFirst();
             TestNode second = cluster.nodes.getLast();
             // This backup can't end: it waits for WAL that never reaches the repository.
-            start(cluster, first, "\n    archive_command: 'true pgbackrest'");
+            start(cluster, first, "\n    archive_command: 'true pgbackrest'", "");
             cluster.awaitLeader(LIMIT);
-            Path config = start(cluster, second, "");
+            Path config = start(cluster, second, "", "");
             first.execute("CREATE TABLE public.kept AS SELECT 7 AS n");
             cluster.awaitHealthy();
             Await.until(
@@ -39,14 +43,168 @@ class BackupIT {
 
             assertThat(first.stop()).isZero();
 
-            Await.until(
-                    "a complete backup",
-                    LIMIT,
-                    () -> second.json("/patroni").path("backup").has("last_success"),
-                    second::logTail);
+            awaitIdleWithBackup(second);
             assertThat(first.logText()).doesNotContain("the backup is complete");
             assertThat(Files.readString(cluster.home().resolve("shop-backup.log")))
                     .contains("--repo1-retention-full=2", "--repo1-retention-diff=6");
+            assertRestores(config);
+        }
+    }
+
+    @Test
+    void kumkictlTakesListsAndChecksBackups() throws Exception {
+        try (TestCluster cluster = TestCluster.prepare(1, TestCluster.Settings.USUAL)) {
+            TestNode node = cluster.nodes.getFirst();
+            InProcessCtl kumkictl = new InProcessCtl(node);
+            start(cluster, node, "", "");
+            awaitIdleWithBackup(node);
+
+            assertThat(kumkictl.exits(0, "backup run"))
+                    .containsPattern("The diff backup \\S+D is complete");
+            assertThat(kumkictl.exits(0, "backup")).containsSubsequence("| full |", "| diff |");
+            assertThat(kumkictl.exits(0, "backup check")).contains("WAL reaches the repository");
+
+            Files.move(cluster.home().resolve("repo/backup"), cluster.home().resolve("moved"));
+            assertThat(kumkictl.exits(1, "backup run")).contains("missing stanza");
+            assertThat(kumkictl.exits(1, "backup list")).contains("missing stanza");
+            assertThat(kumkictl.exits(1, "backup check")).contains("the last attempt failed");
+        }
+    }
+
+    @Test
+    @EnabledIfSystemProperty(
+            named = "kumki.backup-check",
+            matches = "true",
+            disabledReason = "slow: make backup-check runs it")
+    void theChosenStandbyTakesTheBackupsUntilItStops() throws Exception {
+        try (TestCluster cluster = TestCluster.prepare(2, TestCluster.Settings.USUAL)) {
+            TestNode leader = cluster.nodes.getFirst();
+            TestNode standby = cluster.nodes.getLast();
+            InProcessCtl kumkictl = new InProcessCtl(leader);
+            connectWithTls(cluster, standby, leader);
+            Path config = start(cluster, leader, "", ", standby: " + standby.name);
+            Process server =
+                    new ProcessBuilder("pgbackrest", "--config=" + config, "server")
+                            .redirectErrorStream(true)
+                            .redirectOutput(cluster.home().resolve("server.log").toFile())
+                            .start();
+            try {
+                awaitIdleWithBackup(leader);
+                leader.execute("CREATE TABLE public.kept AS SELECT 7 AS n");
+                // without the leader's first backup, a scheduled one is due for the standby
+                Files.move(cluster.home().resolve("repo"), cluster.home().resolve("first"));
+                assertThat(
+                                new ProcessBuilder(
+                                                "pgbackrest",
+                                                "--config=" + config,
+                                                "--stanza=shop",
+                                                "--pg1-path=" + leader.data(),
+                                                "--no-online",
+                                                "stanza-create")
+                                        .start()
+                                        .waitFor())
+                        .isZero();
+                start(cluster, standby, "", ", standby: " + standby.name);
+
+                awaitIdleWithBackup(standby);
+                assertThat(standby.logText()).contains("the backup is complete");
+                assertThat(kumkictl.exits(0, "backup run")).contains("on " + standby.name);
+                assertThat(Files.readString(cluster.home().resolve("repo/backup/shop/backup.info")))
+                        .contains("\"option-backup-standby\":true")
+                        .doesNotContain("\"option-backup-standby\":false");
+                assertThat(kumkictl.exits(0, "backup check")).contains("reaches the primary");
+                assertRestores(config);
+
+                // this backup waits for its last WAL, and holds the lock on the leader's host
+                leader.execute(
+                        "ALTER SYSTEM SET archive_command = $$sleep 2; ! ls pg_wal/archive_status/*.backup.ready && "
+                                + leader.query("SHOW archive_command")
+                                + "$$");
+                leader.query("SELECT pg_reload_conf()");
+                kumkictl.exits(0, "backup run --no-wait");
+                Await.until(
+                        "progress",
+                        LIMIT,
+                        () -> standby.json("/patroni").at("/backup/percent").asInt() > 0,
+                        standby::logTail);
+                assertThat(kumkictl.exits(0, "backup list"))
+                        .contains("has been running on " + standby.name);
+                assertThat(kumkictl.exits(1, "backup run")).contains("a backup is running");
+                assertThat(kumkictl.exits(1, "backup run --on-leader"))
+                        .contains("another backup is running");
+                leader.execute("ALTER SYSTEM RESET archive_command");
+                leader.query("SELECT pg_reload_conf()");
+
+                assertThat(standby.stop()).isZero();
+                Await.until(
+                        "the leader to take the backups",
+                        LIMIT,
+                        () -> leader.json("/backup").path("taken_by").asText().equals(leader.name),
+                        leader::logTail);
+                assertThat(kumkictl.exits(0, "backup run")).contains("on " + leader.name);
+                assertThat(kumkictl.exits(1, "backup check")).contains("isn't a streaming standby");
+            } finally {
+                server.descendants().forEach(ProcessHandle::destroyForcibly);
+                server.destroyForcibly();
+            }
+        }
+    }
+
+    private static void connectWithTls(TestCluster cluster, TestNode standby, TestNode leader)
+            throws IOException {
+        Path keys = cluster.home().resolve("keys");
+        new TestKeys(keys).certificate("node", "localhost", "-newkey", "rsa:2048");
+        int port = FreePort.next();
+        Files.writeString(
+                config(cluster, leader),
+                """
+                [global:server]
+                tls-server-address=127.0.0.1
+                tls-server-port=%2$d
+                tls-server-ca-file=%1$s/ca.crt
+                tls-server-cert-file=%1$s/node.crt
+                tls-server-key-file=%1$s/node.key
+                tls-server-auth=localhost=shop
+                """
+                        .formatted(keys, port));
+        Files.writeString(
+                config(cluster, standby),
+                """
+                [shop]
+                pg2-host=localhost
+                pg2-host-type=tls
+                pg2-host-port=%2$d
+                pg2-host-ca-file=%1$s/ca.crt
+                pg2-host-cert-file=%1$s/node.crt
+                pg2-host-key-file=%1$s/node.key
+                pg2-host-config=%3$s
+                pg2-path=%4$s
+                pg2-port=%5$d
+                pg2-socket-path=%6$s
+                pg2-user=postgres
+                """
+                        .formatted(
+                                keys,
+                                port,
+                                config(cluster, leader),
+                                leader.data(),
+                                leader.pgPort,
+                                cluster.home()));
+    }
+
+    private static void awaitIdleWithBackup(TestNode node) {
+        Await.until(
+                "a complete backup",
+                LIMIT,
+                () -> {
+                    JsonNode backup = node.json("/patroni").path("backup");
+                    return backup.has("age_seconds") && !backup.has("running_since");
+                },
+                node::logTail);
+    }
+
+    private static void assertRestores(Path config) throws SQLException {
+        try (TestCluster restored = TestCluster.prepare(1, TestCluster.Settings.USUAL)) {
             TestNode copy = restored.nodes.getFirst();
             copy.writeConfig(
                     restored.yaml(copy)
@@ -67,12 +225,16 @@ class BackupIT {
         }
     }
 
+    private static Path config(TestCluster cluster, TestNode node) {
+        return cluster.home().resolve("pgbackrest" + node.pgPort + ".conf");
+    }
+
     /** Returns pgBackRest's configuration file. */
-    private static Path start(TestCluster cluster, TestNode node, String parameters)
+    private static Path start(TestCluster cluster, TestNode node, String parameters, String backup)
             throws IOException {
         Path config =
                 Files.writeString(
-                        cluster.home().resolve("pgbackrest" + node.pgPort + ".conf"),
+                        config(cluster, node),
                         """
                         [global]
                         repo1-path=%1$s/repo
@@ -83,7 +245,9 @@ class BackupIT {
                         compress-type=lz4
                         archive-timeout=300
                         """
-                                .formatted(cluster.home(), node.pgPort));
+                                .formatted(cluster.home(), node.pgPort),
+                        StandardOpenOption.CREATE,
+                        StandardOpenOption.APPEND);
         node.writeConfig(
                 cluster.yaml(node)
                                 .replace(
@@ -92,6 +256,7 @@ class BackupIT {
                                 .replace("  pg_hba:\n", "  pg_hba:\n    - local all all trust\n")
                         + "\nbackup: {enabled: true, stanza: shop, config: "
                         + config
+                        + backup
                         + "}\n");
         node.start();
         return config;

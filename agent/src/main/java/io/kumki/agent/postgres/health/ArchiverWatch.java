@@ -28,11 +28,15 @@ final class ArchiverWatch {
     /** The directory has one file for each waiting segment, and can be large. */
     private static final Duration INTERVAL = Duration.ofSeconds(10);
 
+    /** The volume fills up in the meantime, so one message would be too easy to miss. */
+    private static final Duration REMINDER = Duration.ofMinutes(10);
+
     private static final Pattern READY = Pattern.compile("([0-9A-F]{24})\\.ready");
 
     private record Seen(Optional<String> oldest, long firstNanos, long lastNanos) {}
 
     private volatile @Nullable Seen seen;
+    private volatile long warnedNanos;
 
     /** Blocks while it lists the directory. */
     void look(Path walDirectory, long nowNanos) {
@@ -49,14 +53,15 @@ final class ArchiverWatch {
                                 ? before.firstNanos()
                                 : nowNanos,
                         nowNanos);
-        if (wasStuck.isEmpty()) {
-            stuckOn()
-                    .ifPresent(segment ->
-                            LOG.atWarn()
-                                    .addKeyValue("segment", segment)
-                                    .log(
-                                            "the archiver is stuck, so WAL piles up; check archive_command and PostgreSQL's log"));
-        } else if (stuckOn().isEmpty()) {
+        Optional<String> stuck = stuckOn();
+        if (stuck.isPresent()
+                && (wasStuck.isEmpty() || nowNanos - warnedNanos >= REMINDER.toNanos())) {
+            warnedNanos = nowNanos;
+            LOG.atWarn()
+                    .addKeyValue("segment", stuck.get())
+                    .log(
+                            "the archiver is stuck, so WAL piles up; check archive_command and PostgreSQL's log");
+        } else if (wasStuck.isPresent() && stuck.isEmpty()) {
             LOG.atInfo().log("the archiver works again");
         }
     }

@@ -1,0 +1,157 @@
+package io.kumki.agent.backup;
+
+import io.kumki.restapi.BackupControl.BackupType;
+import io.kumki.restapi.BackupControl.Stored;
+import io.kumki.restapi.BackupStatus;
+import java.io.IOException;
+import java.time.Instant;
+import java.time.InstantSource;
+import java.util.List;
+import java.util.Optional;
+import java.util.OptionalInt;
+import java.util.concurrent.CountDownLatch;
+import java.util.concurrent.TimeUnit;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/** Reads the repository once, and takes at most one backup. Any thread may read its progress. */
+final class Attempt {
+
+    private static final Logger LOG = LoggerFactory.getLogger(Attempt.class);
+
+    /** Each question about progress reads the repository, so the pauses grow up to this. */
+    private static final int LONGEST_PAUSE_SECONDS = 30;
+
+    /** What to do after reading the repository. */
+    sealed interface Order {
+        record TakeWhatIsDue() implements Order {}
+
+        record OnlyWatch() implements Order {}
+
+        record AfterRestore() implements Order {}
+
+        /** For a request of an operator. */
+        record Take(BackupType type) implements Order {}
+    }
+
+    sealed interface Outcome {
+        record NothingDue() implements Outcome {}
+
+        /** Another member or process takes the backup. */
+        record Elsewhere() implements Outcome {}
+
+        record Complete(Stored backup) implements Outcome {}
+
+        record Failed(String error) implements Outcome {}
+
+        record Cancelled() implements Outcome {}
+    }
+
+    private final PgBackRest tool;
+    private final Duty duty;
+    private final InstantSource clock;
+    private volatile Optional<Instant> lastSuccess;
+    private volatile Optional<Instant> runningSince = Optional.empty();
+    private volatile OptionalInt percent = OptionalInt.empty();
+
+    /**
+     * @param lastSuccess reported until the repository has been read
+     */
+    Attempt(PgBackRest tool, Duty duty, InstantSource clock, Optional<Instant> lastSuccess) {
+        this.tool = tool;
+        this.duty = duty;
+        this.clock = clock;
+        this.lastSuccess = lastSuccess;
+    }
+
+    Optional<Instant> lastSuccess() {
+        return lastSuccess;
+    }
+
+    Optional<BackupStatus.Running> running() {
+        return runningSince.map(since -> new BackupStatus.Running(since, percent));
+    }
+
+    void cancel() {
+        tool.cancellation().cancel();
+    }
+
+    /** Blocks. */
+    Outcome run(Order order, boolean createsStanza) {
+        try {
+            if (createsStanza && !createStanza()) {
+                read();
+                return new Outcome.Elsewhere();
+            }
+            Optional<BackupType> due = Schedule.due(duty.settings(), read(), clock.instant());
+            return switch (order) {
+                case Order.Take(BackupType type) -> take(type);
+                case Order.AfterRestore() -> take(BackupType.DIFF);
+                case Order.TakeWhatIsDue() ->
+                        due.isPresent() ? take(due.get()) : new Outcome.NothingDue();
+                case Order.OnlyWatch() ->
+                        due.isPresent() ? new Outcome.Elsewhere() : new Outcome.NothingDue();
+            };
+        } catch (IOException | RuntimeException e) {
+            return tool.cancellation().cancelled()
+                    ? new Outcome.Cancelled()
+                    : new Outcome.Failed(String.valueOf(e.getMessage()));
+        }
+    }
+
+    private boolean createStanza() throws IOException {
+        try {
+            tool.createStanza();
+            return true;
+        } catch (PgBackRest.Locked _) {
+            return false;
+        }
+    }
+
+    private List<Stored> read() throws IOException {
+        List<Stored> backups = tool.list();
+        lastSuccess = Schedule.newest(backups).map(Stored::ended);
+        return backups;
+    }
+
+    private Outcome take(BackupType type) throws IOException {
+        LOG.atInfo().addKeyValue("type", type).log("a backup begins");
+        runningSince = Optional.of(clock.instant());
+        CountDownLatch ended = new CountDownLatch(1);
+        Thread.ofVirtual().name("backup-progress").start(() -> followProgress(ended));
+        try {
+            tool.backup(type, duty.source());
+        } catch (PgBackRest.Locked _) {
+            LOG.atInfo().log("the backup didn't begin, because another one is running");
+            return new Outcome.Elsewhere();
+        } finally {
+            ended.countDown();
+        }
+        return new Outcome.Complete(
+                Schedule.newest(read())
+                        .orElseThrow(() ->
+                                new IOException("pgbackrest info doesn't list the new backup")));
+    }
+
+    private void followProgress(CountDownLatch ended) {
+        try {
+            for (int round = 0;
+                    !ended.await(Math.min(1 + round / 5, LONGEST_PAUSE_SECONDS), TimeUnit.SECONDS);
+                    round++) {
+                askForProgress();
+            }
+        } catch (InterruptedException _) {
+            Thread.currentThread().interrupt();
+        }
+    }
+
+    private void askForProgress() {
+        try {
+            tool.percentCopied().ifPresent(copied -> percent = OptionalInt.of(copied));
+        } catch (IOException e) {
+            LOG.atDebug()
+                    .addKeyValue("error", e.getMessage())
+                    .log("the backup's progress is unknown");
+        }
+    }
+}

@@ -1,0 +1,85 @@
+package io.kumki.agent.backup;
+
+import io.kumki.restapi.BackupControl.Finding;
+import io.kumki.restapi.BackupControl.Stored;
+import io.kumki.restapi.BackupStatus;
+import java.io.IOException;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+
+/**
+ * What {@code kumkictl backup check} tests on one member.
+ *
+ * @param duty empty on a member that only needs to reach the repository
+ */
+record Checkup(PgBackRest tool, Optional<Duty> duty, BackupStatus status) {
+
+    /** A backup may be due for this long, because a large one takes hours. */
+    private static final Duration GRACE = Duration.ofDays(1);
+
+    /** Blocks. */
+    List<Finding> run() {
+        List<Finding> findings = new ArrayList<>();
+        status.error()
+                .ifPresent(error ->
+                        findings.add(new Finding(false, "the last attempt failed: " + error)));
+        try {
+            List<Stored> backups = tool.list();
+            findings.add(new Finding(true, "the repository can be read"));
+            if (duty.isPresent()) {
+                if (duty.get().leads()) {
+                    findings.add(newest(backups));
+                    missingStandby(duty.get()).ifPresent(findings::add);
+                }
+                tool.check(duty.get().source());
+                findings.add(
+                        new Finding(
+                                true,
+                                duty.get().leads()
+                                        ? "WAL reaches the repository"
+                                        : "pgBackRest reaches the primary"));
+            }
+        } catch (IOException e) {
+            findings.add(new Finding(false, String.valueOf(e.getMessage())));
+        }
+        return findings;
+    }
+
+    private Finding newest(List<Stored> backups) {
+        Optional<Stored> newest = Schedule.newest(backups);
+        if (newest.isEmpty()) {
+            return new Finding(false, "there is no complete backup yet");
+        }
+        String text = "the newest backup ended at " + newest.get().ended();
+        if (newest.get().damaged()) {
+            return new Finding(
+                    false,
+                    text
+                            + " and has pages with wrong checksums; see pgbackrest info --set="
+                            + newest.get().label());
+        }
+        return Schedule.due(tool.settings(), backups, status.time().minus(GRACE))
+                .map(type ->
+                        new Finding(
+                                false,
+                                text
+                                        + ", and a "
+                                        + type
+                                        + " backup has been due for over a day; see the agent's log"))
+                .orElse(new Finding(true, text));
+    }
+
+    private static Optional<Finding> missingStandby(Duty duty) {
+        return duty.settings()
+                .standby()
+                .filter(name -> !name.equals(duty.takenBy().value()))
+                .map(name ->
+                        new Finding(
+                                false,
+                                "backup.standby is "
+                                        + name
+                                        + ", which isn't a streaming standby, so the leader takes the backups"));
+    }
+}
