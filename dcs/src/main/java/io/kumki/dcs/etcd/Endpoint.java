@@ -68,6 +68,15 @@ final class Endpoint {
         answers = false;
     }
 
+    /**
+     * Shortens an attempt that has to connect first, so that a silent connection is replaced in
+     * time.
+     */
+    Duration limit(Duration attempt) {
+        boolean connected = channel != null && channel.getState(false) == ConnectivityState.READY;
+        return connected || attempt.compareTo(LONGEST_CONNECT) < 0 ? attempt : LONGEST_CONNECT;
+    }
+
     /** A channel that is connected, or connects at once. */
     Channel channel() {
         ManagedChannel open = channel;

@@ -243,7 +243,9 @@ final class EtcdCalls {
         }
 
         private Duration tryTime(Endpoint endpoint) {
-            return CallTimes.tryTime(timing, rounds, endpoint.everAnswered(), round.size(), left());
+            return endpoint.limit(
+                    CallTimes.tryTime(
+                            timing, rounds, endpoint.everAnswered(), round.size(), left()));
         }
 
         private void send(Endpoint endpoint, Optional<String> token) {

@@ -27,9 +27,13 @@ final class UnreliableProxy implements AutoCloseable {
     private volatile long delayMillis;
 
     UnreliableProxy(URI target) {
+        this(target, InetAddress.getLoopbackAddress(), 0);
+    }
+
+    UnreliableProxy(URI target, InetAddress address, int port) {
         this.target = new InetSocketAddress(target.getHost(), target.getPort());
         try {
-            this.server = new ServerSocket(0, 50, InetAddress.getLoopbackAddress());
+            this.server = new ServerSocket(port, 50, address);
         } catch (IOException e) {
             throw new UncheckedIOException(e);
         }
@@ -37,7 +41,8 @@ final class UnreliableProxy implements AutoCloseable {
     }
 
     URI endpoint() {
-        return URI.create("http://127.0.0.1:" + server.getLocalPort());
+        return URI.create(
+                "http://" + server.getInetAddress().getHostAddress() + ":" + server.getLocalPort());
     }
 
     /** That many connections from now on are accepted, and nothing is ever said on them. */
