@@ -1,6 +1,7 @@
 package io.kumki.agent;
 
 import io.kumki.agent.citus.CitusNode;
+import io.kumki.agent.host.LogOutput;
 import io.kumki.agent.node.NodePublisher;
 import io.kumki.agent.time.LoopClock;
 import io.kumki.dcs.cluster.Lsn;
@@ -72,6 +73,11 @@ final class AgentView implements NodeView {
     @Override
     public Future<Optional<Lsn>> walPosition() {
         return walPosition.get();
+    }
+
+    @Override
+    public long logRecordsLost() {
+        return LogOutput.recordsLost();
     }
 
     @Override

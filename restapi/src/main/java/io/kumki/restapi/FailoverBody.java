@@ -34,12 +34,12 @@ record FailoverBody(
     }
 
     static FailoverBody parse(Map<String, @Nullable Object> body) {
-        Object at = body.get("scheduled_at");
+
         return new FailoverBody(
                 FailoverHandler.string(body, "leader"),
                 FailoverHandler.string(body, "candidate")
                         .or(() -> FailoverHandler.string(body, "member")),
-                "".equals(at) ? null : at);
+                body.get("scheduled_at"));
     }
 
     /**
@@ -55,7 +55,9 @@ record FailoverBody(
             throw Refusal.text(400, "Switchover could be performed only from a specific leader");
         }
         Optional<String> at = Optional.empty();
-        if (scheduledAt != null) {
+        // An empty time is often an unset variable, so it must not start a switchover now.
+        boolean unscheduledFailover = route == Kind.FAILOVER && "".equals(scheduledAt);
+        if (scheduledAt != null && !unscheduledFailover) {
             if (route == Kind.FAILOVER) {
                 throw Refusal.text(400, "Failover can't be scheduled");
             }

@@ -41,6 +41,11 @@ public interface NodeView {
         return Optional.empty();
     }
 
+    /** How many records the log file couldn't take, as on a full disk. */
+    default long logRecordsLost() {
+        return 0;
+    }
+
     /** The newest decisions first, at most 100. */
     List<DecisionEntry> decisions();
 

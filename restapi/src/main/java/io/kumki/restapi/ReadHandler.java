@@ -47,7 +47,17 @@ final class ReadHandler {
         boolean recentIsEnough = led && call.query().get("fresh").isEmpty();
         return observeServer(recentIsEnough ? RECENT : Duration.ZERO)
                 .map(node -> new Probes(node, view.nowNanos(), view.citus(), view.backup()))
-                .map(probes -> Answer.json(200, body.withLease(probes)));
+                .map(this::statusAnswer);
+    }
+
+    private Answer statusAnswer(Probes probes) {
+        long lost = view.logRecordsLost();
+        if (lost == 0) {
+            return Answer.json(200, body.withLease(probes));
+        }
+        Map<String, @Nullable Object> document = StatusDocument.withLease(probes);
+        document.put("logger_records_lost", lost);
+        return Answer.json(200, document);
     }
 
     /** If the loop hangs, this returns the short form, which keeps this node out of elections. */

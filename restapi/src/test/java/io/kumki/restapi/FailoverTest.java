@@ -48,6 +48,8 @@ class FailoverTest {
                         + " schedule switchover in the past",
                 "/switchover; {'leader': 'n1', 'scheduled_at': 'soon'}; 422; Unable to parse scheduled"
                         + " timestamp. It should be in an unambiguous format, e.g. ISO 8601",
+                "/switchover; {'leader': 'n1', 'scheduled_at': ''}; 422; Unable to parse scheduled"
+                        + " timestamp. It should be in an unambiguous format, e.g. ISO 8601",
                 "/switchover; {'leader': 'n1', 'scheduled_at': []}; 422; Unable to parse scheduled"
                         + " timestamp. It should be in an unambiguous format, e.g. ISO 8601",
                 "/switchover; {'leader': 'n1', 'scheduled_at': '2030-02-30T00:00Z'}; 422; Unable to"

@@ -47,6 +47,13 @@ record Form(
                                     ? unless(isName(value), WRONG_VALUE)
                                     : Optional.of("is not a string"));
 
+    /** As with {@link #NAME}, a blank at its end would make a second cluster. */
+    static final Form NAMESPACE =
+            new Form(
+                    "a text (in quotes if it looks like a number) without control characters, and blanks at its ends; if a cluster runs under this name, stop all its members before you correct it",
+                    value -> value instanceof String text && looksAsWritten(text),
+                    TEXT.strict());
+
     static final Form MAPPING =
             typed("a mapping (key: value lines)", "a dictionary", Map.class::isInstance);
     static final Form BOOLEAN =
@@ -201,8 +208,13 @@ record Form(
     private static boolean isName(@Nullable Object value) {
         return value instanceof String text
                 && !text.isBlank()
-                && text.equals(text.strip())
                 && text.indexOf('/') < 0
+                && looksAsWritten(text);
+    }
+
+    /** No-break spaces and byte-order marks count as blanks. */
+    private static boolean looksAsWritten(String text) {
+        return !text.matches("(?s)[\\p{Z}\\p{Cf}].*|.*[\\p{Z}\\p{Cf}]")
                 && text.chars().noneMatch(Character::isISOControl);
     }
 

@@ -1,5 +1,6 @@
 package io.kumki.agent.config;
 
+import io.kumki.dcs.cluster.DynamicKeys;
 import io.kumki.dcs.cluster.LenientValues;
 import io.kumki.dcs.cluster.Tags;
 import io.kumki.dcs.config.EtcdSettings;
@@ -69,6 +70,9 @@ public final class NodeConfigReader {
                         "the section " + store + " is ignored: Kumki uses only the section etcd3");
             }
         }
+        warnings.addAll(DynamicKeys.unsupported(tree));
+        DynamicKeys.unsupported(root.section("bootstrap").section("dcs").values())
+                .forEach(warning -> warnings.add("bootstrap.dcs." + warning));
         Section postgresql = root.section("postgresql");
         RestSettings rest = rest(root.section("restapi"));
         return new NodeConfig(

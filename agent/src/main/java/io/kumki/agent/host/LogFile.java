@@ -10,6 +10,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
 import java.nio.file.StandardOpenOption;
+import java.util.concurrent.atomic.AtomicLong;
 import java.util.logging.ErrorManager;
 import java.util.logging.Handler;
 import java.util.logging.Level;
@@ -28,6 +29,7 @@ final class LogFile extends Handler {
     private OutputStream out;
     private long size;
     private long diverted;
+    private final AtomicLong lost = new AtomicLong();
 
     /**
      * @throws IOException if the file can't be opened; the message names it
@@ -80,6 +82,7 @@ final class LogFile extends Handler {
             }
             write(line);
         } catch (IOException e) {
+            lost.incrementAndGet();
             if (diverted++ == 0) {
                 fallback.writeBytes(
                         warning(
@@ -90,6 +93,11 @@ final class LogFile extends Handler {
             }
             fallback.writeBytes(line);
         }
+    }
+
+    /** How many records are missing from the file. Doesn't wait for a write that hangs. */
+    long lost() {
+        return lost.get();
     }
 
     private void write(byte[] line) throws IOException {

@@ -61,6 +61,16 @@ public final class LogOutput {
         settings.loggers().forEach((name, value) -> keep(name, level(value)));
     }
 
+    /** How many records the log file couldn't take since {@link #configure}. On any thread. */
+    public static long recordsLost() {
+        for (Handler handler : Logger.getLogger("").getHandlers()) {
+            if (handler instanceof LogFile file) {
+                return file.lost();
+            }
+        }
+        return 0;
+    }
+
     private static void keep(String name, Level level) {
         Logger logger = Logger.getLogger(name);
         logger.setLevel(level);

@@ -85,6 +85,7 @@ class LogFileTest {
         file.publish(new LogRecord(Level.INFO, "first"));
         file.publish(new LogRecord(Level.INFO, "second"));
         file.close();
+        assertThat(file.lost()).isEqualTo(2);
         assertThat(fallback.toString(StandardCharsets.UTF_8))
                 .containsOnlyOnce("can't write to")
                 .contains("first", "second");

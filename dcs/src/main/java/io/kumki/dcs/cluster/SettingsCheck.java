@@ -77,6 +77,7 @@ public final class SettingsCheck {
         integers();
         switches();
         mappings();
+        findings.addAll(DynamicKeys.unsupported(values));
     }
 
     private void time(String key, long minimum) {
