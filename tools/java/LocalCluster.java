@@ -69,8 +69,12 @@ final class LocalCluster implements AutoCloseable {
 
     /** Starts etcd and three nodes and waits until the cluster is healthy. */
     void start() throws IOException {
+        start(3);
+    }
+
+    void start(int count) throws IOException {
         startEtcd();
-        for (int i = 1; i <= 3; i++) {
+        for (int i = 1; i <= count; i++) {
             nodes.add(startNode("n" + i, 8007 + i, 5431 + i));
         }
         await("a healthy cluster", HEALTHY_LIMIT, this::healthy);
@@ -175,7 +179,7 @@ final class LocalCluster implements AutoCloseable {
     }
 
     /** The newest PostgreSQL that Debian has installed. */
-    private static Path binDir() {
+    static Path binDir() {
         try (Stream<Path> majors = Files.list(Path.of("/usr/lib/postgresql"))) {
             return majors.map(major -> major.resolve("bin"))
                     .filter(bin -> Files.isExecutable(bin.resolve("postgres")))
@@ -305,7 +309,7 @@ final class LocalCluster implements AutoCloseable {
     // ---- tools ---------------------------------------------------------------------------------------------------------
 
     /** In a session of its own: Ctrl-C in the terminal is for the demo, which then ends everything in order. */
-    private Process run(Path log, List<String> command) throws IOException {
+    Process run(Path log, List<String> command) throws IOException {
         List<String> whole = new ArrayList<>(List.of("setsid"));
         whole.addAll(asUser);
         whole.addAll(command);

@@ -4,7 +4,10 @@ import io.kumki.dcs.cluster.MemberName;
 import io.kumki.dcs.cluster.TimelineHistory;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
+import java.util.TreeMap;
+import java.util.stream.Collectors;
 
 /** The history of timelines as a leader publishes it. */
 public final class Histories {
@@ -43,12 +46,18 @@ public final class Histories {
             MemberName self,
             int timeline,
             int max) {
+        Map<Integer, List<TimelineHistory.Entry>> byTimeline =
+                published.entries().stream()
+                        .collect(
+                                Collectors.groupingBy(
+                                        TimelineHistory.Entry::timeline,
+                                        TreeMap::new,
+                                        Collectors.toList()));
         List<TimelineHistory.Entry> merged = new ArrayList<>();
         for (int i = 0; i < local.entries().size(); i++) {
             TimelineHistory.Entry entry = local.entries().get(i);
             Optional<TimelineHistory.Entry> known =
-                    published.entries().stream()
-                            .filter(other -> other.timeline() == entry.timeline())
+                    byTimeline.getOrDefault(entry.timeline(), List.of()).stream()
                             .filter(other -> other.switchLsn().equals(entry.switchLsn()))
                             .filter(other -> other.newLeader().isPresent())
                             .findFirst();

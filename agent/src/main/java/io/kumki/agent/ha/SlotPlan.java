@@ -53,6 +53,7 @@ final class SlotPlan {
                                         + " pg_drop_replication_slot, or list it in ignore_slots"));
             }
         }
+        SortedMap<String, Member> cascading = cascading(s);
         for (String name : wanted) {
             LocalServer.Slot slot = present.get(name);
             boolean replaced =
@@ -60,7 +61,7 @@ final class SlotPlan {
             if (slot == null || replaced && !ignored(s, slot)) {
                 changes.add(new SlotChange.Create(name));
             } else if (!lost(slot) && !dropped.contains(name)) {
-                advance(s, slot).ifPresent(changes::add);
+                advance(s, slot, cascading).ifPresent(changes::add);
             }
         }
         logical.forEach(
@@ -165,7 +166,8 @@ final class SlotPlan {
     }
 
     private static boolean usedElsewhere(Situation s, LocalServer.Slot slot) {
-        return s.otherLeads() && !feeds(s, slot) || leads(s) && ofCascade(s, slot).isPresent();
+        return s.otherLeads() && !feeds(s, slot)
+                || leads(s) && cascading(s).containsKey(slot.name());
     }
 
     private static boolean leads(Situation s) {
@@ -192,7 +194,8 @@ final class SlotPlan {
      * An idle slot follows its member's position, so that it pins no WAL: as the leader sees it,
      * or, where the member streams from another standby, as the member itself publishes it.
      */
-    private static Optional<SlotChange> advance(Situation s, LocalServer.Slot slot) {
+    private static Optional<SlotChange> advance(
+            Situation s, LocalServer.Slot slot, SortedMap<String, Member> cascading) {
         if (slot.active() || slot.logical() || slot.restartLsn().isZero()) {
             return Optional.empty();
         }
@@ -203,7 +206,10 @@ final class SlotPlan {
                             s.leads() ? primary.flushedLsn() : Lsn.ZERO;
                     case null -> Lsn.ZERO;
                 };
-        Lsn target = ofCascade(s, slot).flatMap(member -> member.wal().location()).orElse(Lsn.ZERO);
+        Lsn target =
+                Optional.ofNullable(cascading.get(slot.name()))
+                        .flatMap(member -> member.wal().location())
+                        .orElse(Lsn.ZERO);
         if (!s.leads()) {
             target = target.max(s.cluster().status().slots().getOrDefault(slot.name(), Lsn.ZERO));
         }
@@ -223,12 +229,15 @@ final class SlotPlan {
                 .anyMatch(feeder -> feeder.name().equals(s.me()));
     }
 
-    /** The slot's member, if it streams from another standby. */
-    private static Optional<Member> ofCascade(Situation s, LocalServer.Slot slot) {
-        return s.cluster().members().values().stream()
-                .filter(member -> SlotNames.of(member.name()).equals(slot.name()))
-                .filter(member -> cascades(s, member))
-                .findFirst();
+    /** The members that stream from another standby, by the name of their slot. */
+    private static SortedMap<String, Member> cascading(Situation s) {
+        SortedMap<String, Member> members = new TreeMap<>();
+        for (Member member : s.cluster().members().values()) {
+            if (cascades(s, member)) {
+                members.putIfAbsent(SlotNames.of(member.name()), member);
+            }
+        }
+        return members;
     }
 
     /**
@@ -284,9 +293,10 @@ final class SlotPlan {
         if (seen.isEmpty()) {
             s.cluster().status().retainSlots().forEach(name -> seen.put(name, s.nowNanos()));
         }
+        SortedSet<String> permanent = PermanentSlots.physical(s);
         for (Member member : s.cluster().members().values()) {
             String slot = SlotNames.of(member.name());
-            if (!member.tags().nostream() && !PermanentSlots.physical(s).contains(slot)) {
+            if (!member.tags().nostream() && !permanent.contains(slot)) {
                 seen.put(SlotNames.of(member.name()), s.nowNanos());
             }
         }

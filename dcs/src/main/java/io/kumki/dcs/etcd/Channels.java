@@ -18,8 +18,8 @@ import java.util.concurrent.TimeUnit;
 /** Creates gRPC channels on Vert.x's event loops, so that no second set of threads is needed. */
 final class Channels {
 
-    /** An answer with thousands of members is still far below this. */
-    private static final int MAX_ANSWER_BYTES = 64 << 20;
+    /** Three times a cluster with everything at its limit. More wouldn't fit an agent's heap. */
+    static final int MAX_ANSWER_BYTES = 16 << 20;
 
     /** Short, because a failed attempt is followed by another one. */
     private static final int CONNECT_TIMEOUT_MILLIS = 1_000;

@@ -11,6 +11,7 @@ import io.kumki.dcs.StoreUnavailableException;
 import io.kumki.dcs.WriteOutcome;
 import io.kumki.dcs.cluster.ClusterSettings.Timing;
 import io.kumki.dcs.cluster.ClusterView;
+import io.kumki.dcs.cluster.MemberName;
 import io.kumki.dcs.etcd.EtcdCalls.Repeat;
 import io.vertx.core.Context;
 import io.vertx.core.Future;
@@ -138,6 +139,11 @@ public final class EtcdClusterStore extends KeyValueStore {
     public void refuseTooLargeConfig(Map<String, Object> before) {
         Map<String, Object> copy = new LinkedHashMap<>(before);
         context.runOnContext(_ -> reader.refuseTooLargeConfig(copy));
+    }
+
+    /** Protects an agent's small heap from more members than {@link MemberLimit} allows. */
+    public void limitMembers(MemberName self) {
+        context.runOnContext(_ -> reader.limitMembers(self));
     }
 
     /** Reports unusable TLS files at once, if TLS is used. */

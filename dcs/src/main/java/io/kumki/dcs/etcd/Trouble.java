@@ -47,6 +47,9 @@ record Trouble(Kind kind, String text) {
     /** gRPC's text in etcd for a request above its limit. */
     private static final String TOO_LARGE = "grpc: received message larger than max";
 
+    /** gRPC's text in this process. Only reads get such large answers. */
+    private static final String ANSWER_TOO_LARGE = "gRPC message exceeds maximum size";
+
     boolean leaseNotFound() {
         return kind == Kind.REFUSED && text.contains(LEASE_NOT_FOUND);
     }
@@ -63,6 +66,13 @@ record Trouble(Kind kind, String text) {
      */
     static Trouble of(Status status, boolean sent) {
         String description = status.getDescription() == null ? "" : status.getDescription();
+        if (description.startsWith(ANSWER_TOO_LARGE)) {
+            return new Trouble(
+                    Kind.REFUSED,
+                    "the keys that were asked for have more than "
+                            + (Channels.MAX_ANSWER_BYTES >> 20)
+                            + " MiB; remove other programs' keys from /NAMESPACE/SCOPE/");
+        }
         String cause =
                 status.getCause() == null || status.getCause().getMessage() == null
                         ? ""

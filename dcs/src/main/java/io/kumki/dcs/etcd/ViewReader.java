@@ -59,6 +59,10 @@ final class ViewReader {
     private final ConfigLimit configLimit = new ConfigLimit();
     private final LastRead<Optional<DynamicConfig>> config = new LastRead<>();
     private final LastRead<TimelineHistory> history = new LastRead<>();
+    private final LastRead<ClusterStatus> status = new LastRead<>();
+
+    private final Map<MemberName, LastRead<Member>> members = new HashMap<>();
+    private @Nullable MemberLimit memberLimit;
 
     ViewReader(ClusterPath path) {
         this.prefix = path.prefix();
@@ -69,7 +73,12 @@ final class ViewReader {
         configLimit.refuseTooLarge(before);
     }
 
-    /** The two keys that may be large are read again only when they have changed. */
+    /** From now on, views have at most the members of {@link MemberLimit}. */
+    void limitMembers(MemberName self) {
+        memberLimit = new MemberLimit(self);
+    }
+
+    /** Keys that may be large are parsed again only when they have changed. */
     private static final class LastRead<T> {
         private @Nullable KeyValue key;
         private @Nullable T value;
@@ -87,22 +96,37 @@ final class ViewReader {
 
     ClusterView view(List<KeyValue> keys, long revision) {
         Map<String, KeyValue> byName = new HashMap<>();
-        SortedMap<MemberName, Member> members = new TreeMap<>();
+        SortedMap<MemberName, KeyValue> memberKeys = new TreeMap<>();
         for (KeyValue key : keys) {
             String name = name(key);
             if (name.startsWith(MEMBERS)) {
-                memberName(name)
-                        .ifPresent(member -> members.put(member, member(name, member, key)));
+                memberName(name).ifPresent(member -> memberKeys.put(member, key));
             } else {
                 byName.put(name, key);
             }
+        }
+        Leadership leadership = leadership(byName);
+        FailoverRequest failover =
+                read(byName, "failover", FailoverJson::read, FailoverRequest.NONE);
+        SyncState sync = read(byName, "sync", SyncJson::read, SyncState.NONE);
+        Optional<SortedMap<MemberName, String>> failsafe =
+                read(byName, "failsafe", (text, _) -> FailsafeJson.read(text), Optional.empty());
+        if (memberLimit != null) {
+            memberLimit.apply(
+                    memberKeys,
+                    name ->
+                            leadership.heldBy(name)
+                                    || sync.names(name)
+                                    || failover.candidate().equals(Optional.of(name))
+                                    || failsafe.filter(named -> named.containsKey(name))
+                                            .isPresent());
         }
         return new ClusterView(
                 // an unreadable one is still there: never "no cluster yet"
                 Optional.ofNullable(byName.get("initialize"))
                         .map(key -> text(key).orElseGet(() -> key.getValue().toStringUtf8())),
-                leadership(byName),
-                members,
+                leadership,
+                members(memberKeys),
                 config.of(
                         byName.get("config"),
                         () ->
@@ -111,9 +135,9 @@ final class ViewReader {
                                         "config",
                                         configLimit::read,
                                         Optional.<DynamicConfig>empty())),
-                read(byName, "failover", FailoverJson::read, FailoverRequest.NONE),
-                read(byName, "sync", SyncJson::read, SyncState.NONE),
-                status(byName),
+                failover,
+                sync,
+                status.of(byName.get("status"), () -> status(byName)),
                 history.of(
                         byName.get("history"),
                         () ->
@@ -122,11 +146,7 @@ final class ViewReader {
                                         "history",
                                         (text, _) -> HistoryJson.read(text),
                                         TimelineHistory.UNKNOWN)),
-                read(
-                        byName,
-                        "failsafe",
-                        (text, _) -> FailsafeJson.read(text),
-                        Optional.<SortedMap<MemberName, String>>empty()),
+                failsafe,
                 read(byName, "restore", RestoreJson::read, RestoreState.NONE),
                 revision);
     }
@@ -142,6 +162,17 @@ final class ViewReader {
         return member.isBlank() || member.indexOf('/') >= 0
                 ? Optional.empty()
                 : Optional.of(new MemberName(member));
+    }
+
+    private SortedMap<MemberName, Member> members(SortedMap<MemberName, KeyValue> keys) {
+        members.keySet().retainAll(keys.keySet());
+        SortedMap<MemberName, Member> parsed = new TreeMap<>();
+        keys.forEach((name, key) ->
+                parsed.put(
+                        name,
+                        members.computeIfAbsent(name, _ -> new LastRead<>())
+                                .of(key, () -> member(MEMBERS + name, name, key))));
+        return parsed;
     }
 
     private Member member(String name, MemberName member, KeyValue key) {

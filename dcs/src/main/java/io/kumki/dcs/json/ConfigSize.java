@@ -5,6 +5,7 @@ import com.fasterxml.jackson.core.JsonToken;
 import java.io.IOException;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 
 /**
  * How large a dynamic configuration may be. Each member keeps it in memory several times over, as
@@ -18,6 +19,12 @@ public final class ConfigSize {
 
     /** Texts, numbers, mappings and lists; the names of keys aren't counted. */
     public static final int MAX_VALUES = 40_000;
+
+    /** Each slot also takes memory for its state on the server and for its published position. */
+    private static final int MAX_SLOTS = 10_000;
+
+    private static final Set<String> SLOT_KEYS =
+            Set.of("slots", "permanent_slots", "permanent_replication_slots");
 
     private static final String ALLOWED =
             "members take at most %,d bytes as JSON and %,d values"
@@ -38,10 +45,29 @@ public final class ConfigSize {
         try (JsonParser parser = JsonText.parser(json)) {
             return hasTooManyValues(parser)
                     ? Optional.of("it has more than %,d values; %s".formatted(MAX_VALUES, ALLOWED))
-                    : Optional.empty();
+                    : tooManySlots(json);
         } catch (IOException notJson) {
             return Optional.empty();
         }
+    }
+
+    private static Optional<String> tooManySlots(String json) throws IOException {
+        int slots = 0;
+        try (JsonParser parser = JsonText.parser(json)) {
+            for (JsonToken token = parser.nextToken(); token != null; token = parser.nextToken()) {
+                var section = parser.getParsingContext();
+                if (token == JsonToken.FIELD_NAME
+                        && section.getNestingDepth() == 2
+                        && SLOT_KEYS.contains(
+                                String.valueOf(section.getParent().getCurrentName()))) {
+                    slots++;
+                }
+            }
+        }
+        return slots > MAX_SLOTS
+                ? Optional.of(
+                        "it has %,d slots; members take at most %,d".formatted(slots, MAX_SLOTS))
+                : Optional.empty();
     }
 
     /** Counts up to the limit without keeping any value. */

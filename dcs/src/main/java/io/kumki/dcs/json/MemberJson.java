@@ -105,7 +105,9 @@ public final class MemberJson {
                             addresses(fields),
                             status(fields),
                             progress(fields),
-                            fields.map("tags").map(MemberJson::tags).orElse(Tags.NONE),
+                            fields.map("tags")
+                                    .map(map -> tags(map, fields.problems()))
+                                    .orElse(Tags.NONE),
                             leaseId,
                             fields.map("volumes")
                                     .map(map -> volumes(new Fields(map, fields.problems())))
@@ -178,13 +180,18 @@ public final class MemberJson {
                 : Optional.empty();
     }
 
-    private static Tags tags(Map<?, ?> map) {
+    private static Tags tags(Map<?, ?> map, List<String> problems) {
         SortedMap<String, Object> tags = new TreeMap<>();
         map.forEach((name, value) -> {
             if (value != null) {
                 tags.put(String.valueOf(name), value);
             }
         });
+        TagSize.problem(tags)
+                .ifPresent(problem -> {
+                    problems.add("only its custom tags are ignored: " + problem);
+                    tags.keySet().retainAll(TagSize.BUILT_IN);
+                });
         return new Tags(tags);
     }
 

@@ -257,6 +257,21 @@ class EtcdFaultsIT {
     }
 
     @Test
+    void more_data_than_an_agent_can_hold_is_refused_with_the_remedy() {
+        EtcdClusterStore store = open(Timing.DEFAULT, etcd.endpoint(0));
+        for (int i = 0; i < 17; i++) {
+            StoreTests.await(
+                    store.perform(
+                            Write.putAtRevision(
+                                    store.path, "foreign" + i, "x".repeat(1 << 20), 0)));
+        }
+
+        assertThatThrownBy(() -> StoreTests.await(store.read()))
+                .isInstanceOf(StoreUnavailableException.class)
+                .hasMessageContaining("more than 16 MiB; remove");
+    }
+
+    @Test
     void a_frozen_etcd_answers_at_once_after_it_thawed() {
         EtcdClusterStore store = open(Timing.DEFAULT, etcd.endpoint(0));
         StoreTests.await(store.read());

@@ -1,0 +1,57 @@
+package io.kumki.agent.config;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import io.kumki.dcs.cluster.SettingsCheck;
+import java.util.List;
+import java.util.Map;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+
+/** A value that wouldn't do what it seems to do is refused, or gets a warning. */
+class MisleadingValuesTest {
+    @ParameterizedTest
+    @ValueSource(
+            strings = {"shop ", " shop", "shop\\r", "shop\\u00a0", "\\ufeffshop", "shop\\u200b"})
+    void anInvisibleCharacterMakesNoSecondCluster(String name) {
+        for (String key : List.of("scope", "name", "namespace")) {
+            assertThatThrownBy(() -> Configs.readingWith(key + ": \"" + name + "\""))
+                    .hasMessageContainingAll(key + " = ", "blanks at its ends");
+        }
+    }
+
+    @ParameterizedTest
+    @ValueSource(
+            strings = {"pg_hba_primary", "pg_ident_replica", "parameters_standby_leader", "rewind"})
+    void anUnsupportedKeyGetsAWarningWhereverItIsWritten(String key) throws Exception {
+        String yaml = "postgresql: {" + key + ": [value]}";
+        String warning = "postgresql." + key + " isn't supported";
+        NodeConfig node = Configs.reading(Configs.MINIMAL).config();
+
+        assertThat(
+                        List.of(
+                                Configs.readingWith(yaml).warnings(),
+                                Configs.readingWith("bootstrap: {dcs: {" + yaml + "}}").warnings(),
+                                SettingsCheck.findings(Configs.tree(yaml)),
+                                EffectiveConfig.merge(node, Configs.tree(yaml)).warnings()))
+                .allSatisfy(
+                        warnings -> assertThat(warnings).anyMatch(text -> text.contains(warning)));
+    }
+
+    @Test
+    void aRaceBackoffGetsAWarningUnlessItIsOff() {
+        assertThat(SettingsCheck.findings(Map.of("primary_race_backoff", 0))).isEmpty();
+        assertThat(SettingsCheck.findings(Map.of("primary_race_backoff", 5)))
+                .singleElement()
+                .asString()
+                .contains("isn't supported");
+    }
+
+    @Test
+    void tagsThatOtherMembersWouldIgnoreAreRefused() {
+        assertThatThrownBy(() -> Configs.readingWith("tags: {note: " + "x".repeat(4_093) + "}"))
+                .hasMessageContaining("4096 characters in all, not 1 with 4097");
+    }
+}
