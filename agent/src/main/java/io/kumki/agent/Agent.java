@@ -4,6 +4,7 @@ import io.kumki.agent.backup.Backups;
 import io.kumki.agent.changes.LeaderChangeRecorder;
 import io.kumki.agent.citus.CitusNode;
 import io.kumki.agent.citus.GroupCheck;
+import io.kumki.agent.config.BackupSettings;
 import io.kumki.agent.config.CitusSettings;
 import io.kumki.agent.config.InvalidConfigException;
 import io.kumki.agent.config.LocalConfigLoader;
@@ -12,7 +13,6 @@ import io.kumki.agent.config.NodeConfigReader;
 import io.kumki.agent.config.RefusedConfigException;
 import io.kumki.agent.config.WatchdogSettings;
 import io.kumki.agent.ha.Action;
-import io.kumki.agent.ha.Rules;
 import io.kumki.agent.host.CrashFile;
 import io.kumki.agent.host.DataDirectoryLock;
 import io.kumki.agent.host.HealthcheckFile;
@@ -34,6 +34,7 @@ import io.kumki.agent.postgres.LocalPostgres;
 import io.kumki.agent.postgres.files.VolumeLock;
 import io.kumki.agent.postgres.process.ServerHooks;
 import io.kumki.agent.postgres.rejoin.WorkPlace;
+import io.kumki.agent.restore.Restorer;
 import io.kumki.agent.time.LagMeter;
 import io.kumki.agent.time.LoopClock;
 import io.kumki.agent.time.VertxClock;
@@ -128,6 +129,8 @@ public final class Agent {
                         citus.isPresent() ? citus.get() : ServerHooks.NONE);
         configuration.onPostgresChange(this::applyPostgres);
         this.watchdog = watchdog(node.watchdog());
+        this.backups = new Backups(this::backupSettings, configuration::postgres, clock);
+        Restorer restorer = restorer();
         this.parts =
                 new LoopParts(
                         node.scope(),
@@ -137,16 +140,37 @@ public final class Agent {
                         peers,
                         new Guards(guard(), watchdog),
                         clock,
-                        new LeaderChangeRecorder(store).watching(Rules::decide),
+                        new LeaderChangeRecorder(store).watching(restorer::decide),
                         this::loopEnded);
         this.loop = new HaLoop(parts);
         keepCrashes();
         keepLeases();
         citus.ifPresent(loop::accompany);
-        this.backups = new Backups(() -> this.node.backup(), configuration::postgres, clock);
+        loop.accompany(restorer::afterTurn);
         loop.accompany(backups::afterTurn);
         image.ifPresent(duties -> loop.accompany(duties::afterTurn));
         loop.accompany(_ -> manager.turned(loop.snapshot(), ending));
+    }
+
+    /**
+     * Empty while a restore reads the repository, because a new backup could expire what it needs.
+     */
+    private Optional<BackupSettings> backupSettings() {
+        boolean restoring =
+                loop.lastGoodView().flatMap(view -> view.restore().started()).isPresent();
+        return restoring ? Optional.empty() : node.backup();
+    }
+
+    private Restorer restorer() {
+        Restorer restorer =
+                new Restorer(
+                        () -> node,
+                        configuration::postgres,
+                        store,
+                        () -> clock.execute(loop::wake),
+                        backups::takeDifferentialSoon);
+        server.alsoObserve(restorer::look);
+        return restorer;
     }
 
     private CitusNode citus(CitusSettings settings) {

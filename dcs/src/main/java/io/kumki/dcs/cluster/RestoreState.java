@@ -128,6 +128,11 @@ public record RestoreState(
         return request.filter(open -> List.of(phases).contains(open.phase));
     }
 
+    /** The request that the agents are working on. */
+    public Optional<Request> started() {
+        return requestIn(Phase.PREPARING, Phase.STOPPING);
+    }
+
     /** A number above all earlier ones. The clock keeps that true if etcd lost the key. */
     public long nextNumber(Instant now) {
         long last =

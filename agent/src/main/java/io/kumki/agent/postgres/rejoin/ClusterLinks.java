@@ -61,7 +61,7 @@ public record ClusterLinks(Optional<Path> wal, SortedMap<Path, Path> tablespaces
         return entries(location).stream().filter(entry -> name(entry).startsWith(prefix)).toList();
     }
 
-    static List<Path> walEntries(Path directory) throws IOException {
+    public static List<Path> walEntries(Path directory) throws IOException {
         return entries(directory).stream()
                 .filter(entry -> WAL.matcher(name(entry)).matches())
                 .toList();

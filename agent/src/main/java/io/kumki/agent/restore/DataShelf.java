@@ -1,0 +1,263 @@
+package io.kumki.agent.restore;
+
+import io.kumki.agent.postgres.files.AtomicFiles;
+import io.kumki.agent.postgres.files.ControlFile;
+import io.kumki.agent.postgres.files.PostmasterPid;
+import io.kumki.agent.postgres.rejoin.ClusterLinks;
+import io.kumki.agent.postgres.rejoin.DataRemoval;
+import io.kumki.agent.restore.RestoreFacts.Disk;
+import java.io.IOException;
+import java.nio.file.AtomicMoveNotSupportedException;
+import java.nio.file.FileSystemException;
+import java.nio.file.Files;
+import java.nio.file.LinkOption;
+import java.nio.file.Path;
+import java.nio.file.StandardCopyOption;
+import java.nio.file.attribute.PosixFilePermissions;
+import java.util.List;
+import java.util.Optional;
+import java.util.OptionalLong;
+import java.util.regex.Pattern;
+
+/**
+ * A data directory and the directory {@code NAME.kumki-restore} beside it, which holds prepared and
+ * kept data. Inside the data directory, base backups would copy that data and pg_rewind would
+ * delete it.
+ *
+ * <p>Data moves only by renaming whole directories. Each method can be repeated after a crash.
+ * Calls block.
+ *
+ * @param live the data directory, behind any symbolic link
+ */
+record DataShelf(Path live, Path shelf) {
+
+    static final String SUFFIX = ".kumki-restore";
+    static final String PREPARED = "prepared";
+    static final String KEPT = "generation-";
+
+    /** An empty file. The number is in the name, so that no copy can have half of it. */
+    static final String MARK = "kumki.generation.";
+
+    private static final Pattern MARK_NAME = Pattern.compile(Pattern.quote(MARK) + "\\d{1,18}");
+
+    /** As in Linux. */
+    private static final int MOST_LINKS = 40;
+
+    /** Also works between two renames, when a link to the data directory has no target. */
+    static DataShelf of(Path dataDir) throws IOException {
+        Path live = dataDir.toAbsolutePath().normalize();
+        for (int links = 0; links < MOST_LINKS && Files.isSymbolicLink(live); links++) {
+            live = live.resolveSibling(Files.readSymbolicLink(live));
+        }
+        Path parent = live.resolveSibling(".");
+        if (Files.isDirectory(parent)) {
+            live = parent.toRealPath().resolve(ClusterLinks.name(live));
+        }
+        return new DataShelf(live, live.resolveSibling(live.getFileName() + SUFFIX));
+    }
+
+    Path prepared() {
+        return shelf.resolve(PREPARED);
+    }
+
+    Path kept(long number) {
+        return shelf.resolve(KEPT + number);
+    }
+
+    Disk look() throws IOException {
+        if (!Files.isDirectory(shelf)) {
+            return new Disk(generation(live), List.of(), false, false, Long.MAX_VALUE);
+        }
+        return new Disk(
+                generation(live),
+                names(shelf),
+                Files.notExists(live),
+                names(live.resolve("pg_wal/archive_status")).stream()
+                        .anyMatch(name -> name.endsWith(".history.ready")),
+                Math.min(freeBytes(shelf), freeBytes(live.resolve("pg_wal"))));
+    }
+
+    private static long freeBytes(Path directory) {
+        return Files.isDirectory(directory) ? directory.toFile().getUsableSpace() : Long.MAX_VALUE;
+    }
+
+    private static List<String> names(Path directory) throws IOException {
+        return ClusterLinks.entries(directory).stream().map(ClusterLinks::name).toList();
+    }
+
+    /** Empty if the directory has no control file. */
+    static OptionalLong generation(Path data) throws IOException {
+        if (!ControlFile.exists(data)) {
+            return OptionalLong.empty();
+        }
+        return OptionalLong.of(
+                names(data).stream()
+                        .filter(MARK_NAME.asMatchPredicate())
+                        .mapToLong(name -> Long.parseLong(name.substring(MARK.length())))
+                        .max()
+                        .orElse(0));
+    }
+
+    static boolean is(Path data, long number) throws IOException {
+        return generation(data).equals(OptionalLong.of(number));
+    }
+
+    /** Earlier marks may stay, because the highest one counts. */
+    static void mark(Path data, long number) throws IOException {
+        AtomicFiles.replace(data.resolve(MARK + number), "", AtomicFiles.Access.in(data));
+    }
+
+    /** Fails unless a rename takes all of the data to the shelf. */
+    void mustBeMovable() throws IOException {
+        mustAllowRenames();
+        mustHaveNoTablespace(live);
+        withWal(live, SeparateWal::mustBeMovable);
+        for (Path entry : ClusterLinks.entries(live)) {
+            if (Files.isDirectory(entry, LinkOption.NOFOLLOW_LINKS)
+                    && !Files.getAttribute(entry, "unix:dev")
+                            .equals(Files.getAttribute(live, "unix:dev"))) {
+                throw new IOException(
+                        entry
+                                + " is a mount point, which can't be moved with the old data; restore into a new cluster instead");
+            }
+        }
+    }
+
+    void mustAllowRenames() throws IOException {
+        if (!Files.isDirectory(live)) {
+            return;
+        }
+        // a rename also detects a bind mount of the same file system
+        Path probe = Files.write(live.resolve(".kumki-probe"), new byte[0]);
+        try {
+            Files.delete(
+                    Files.move(
+                            probe,
+                            live.resolveSibling(live.getFileName() + ".kumki-probe"),
+                            StandardCopyOption.ATOMIC_MOVE));
+        } catch (AtomicMoveNotSupportedException e) {
+            throw new IOException(
+                    live
+                            + " is a mount point, so the old data can't be kept beside it; move the data to a directory below the mount point",
+                    e);
+        } catch (FileSystemException e) {
+            throw new IOException(
+                    "the old data can't be kept beside "
+                            + live
+                            + "; let the agent's user write to "
+                            + live.getParent(),
+                    e);
+        } finally {
+            Files.deleteIfExists(probe);
+        }
+    }
+
+    /** The replay of {@code CREATE TABLESPACE} would write into the files of the running server. */
+    static void mustHaveNoTablespace(Path data) throws IOException {
+        for (Path link : ClusterLinks.entries(data.resolve("pg_tblspc"))) {
+            if (Files.isSymbolicLink(link)) {
+                throw new IOException(
+                        "a restore in place doesn't support tablespaces ("
+                                + link
+                                + "); restore into a new cluster instead");
+            }
+        }
+    }
+
+    /** Moves whatever is in the data directory to the shelf, and leaves an empty directory. */
+    void setAside() throws IOException {
+        vacate();
+        create(live);
+    }
+
+    /** Makes {@code data} the data directory. */
+    void install(Path data) throws IOException {
+        mustBeStopped(data);
+        vacate();
+        withWal(data, SeparateWal::install);
+        rename(data, live);
+    }
+
+    /**
+     * The data directory stays missing until the move is complete, which marks an interrupted one.
+     */
+    private void vacate() throws IOException {
+        if (Files.notExists(live)) {
+            for (Path data : ClusterLinks.entries(shelf)) {
+                withWal(data, SeparateWal::setAside);
+            }
+            return;
+        }
+        create(shelf);
+        if (ClusterLinks.entries(live).isEmpty()) {
+            Files.delete(live);
+            return;
+        }
+        mustBeStopped(live);
+        mustBeMovable();
+        OptionalLong number = generation(live);
+        Path place =
+                number.isPresent() ? kept(number.getAsLong()) : shelf.resolve(KEPT + "incomplete");
+        if (Files.exists(place)) {
+            rename(place, Files.createTempDirectory(shelf, place.getFileName() + "."));
+        }
+        withWal(live, SeparateWal::setAside);
+        rename(live, place);
+    }
+
+    /** Work on a separate WAL directory. */
+    @FunctionalInterface
+    interface WalStep {
+        void run(SeparateWal wal) throws IOException;
+    }
+
+    /** Does nothing if the WAL is inside {@code data}. */
+    static void withWal(Path data, WalStep step) throws IOException {
+        Optional<SeparateWal> wal = SeparateWal.of(data);
+        if (wal.isPresent()) {
+            step.run(wal.get());
+        }
+    }
+
+    /** Fails if {@code to} has any content. */
+    void rename(Path from, Path to) throws IOException {
+
+        Files.move(from, to, StandardCopyOption.ATOMIC_MOVE);
+        AtomicFiles.syncDirectory(shelf);
+        AtomicFiles.syncDirectory(shelf.resolveSibling("."));
+    }
+
+    private static void mustBeStopped(Path data) throws IOException {
+        if (PostmasterPid.read(data).flatMap(file -> file.postmaster(data)).isPresent()) {
+            throw new IOException("a server is running in " + data + "; stop it");
+        }
+    }
+
+    static void create(Path directory) throws IOException {
+        Files.createDirectories(
+                directory,
+                PosixFilePermissions.asFileAttribute(PosixFilePermissions.fromString("rwx------")));
+    }
+
+    /** Deletes the directories on the shelf whose names begin with {@code prefix}. */
+    void delete(String prefix) throws IOException {
+        for (Path data : ClusterLinks.entries(shelf)) {
+            if (ClusterLinks.name(data).startsWith(prefix)) {
+                mustBeStopped(data);
+                if (Files.isDirectory(data, LinkOption.NOFOLLOW_LINKS)) {
+                    // no server starts on what an interruption leaves
+                    Files.deleteIfExists(data.resolve("global/pg_control"));
+                    withWal(data, SeparateWal::delete);
+                }
+                DataRemoval.deleteTree(data);
+            }
+        }
+        removeIfEmpty();
+    }
+
+    void removeIfEmpty() throws IOException {
+        if (ClusterLinks.entries(shelf).isEmpty()) {
+            Files.deleteIfExists(shelf);
+        }
+    }
+}

@@ -1,0 +1,142 @@
+package io.kumki.agent.restore;
+
+import io.kumki.agent.ha.LocalServer;
+import io.kumki.agent.ha.Situation;
+import io.kumki.dcs.cluster.RestoreState.Generation;
+import io.kumki.dcs.cluster.RestoreState.Report;
+import io.kumki.dcs.cluster.RestoreState.Stage;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.OptionalLong;
+
+/**
+ * What a restore decides from, besides the loop's situation.
+ *
+ * @param disk empty if it can't be read
+ * @param running the task whose effects the loop's observation may not show yet
+ * @param results the last result of each job of this agent
+ * @param progress what the running task is doing
+ */
+public record RestoreFacts(
+        Optional<Disk> disk, Optional<Task> running, Map<Job, Result> results, String progress) {
+
+    public RestoreFacts {
+        results = Map.copyOf(results);
+    }
+
+    /** Work that runs beside the loop, one at a time. */
+    public enum Job {
+        /** Finds out whether this member can take part. */
+        CHECK,
+        /** Makes the new data ready, without touching the data directory. */
+        PREPARE,
+        /** Puts the new data in place on its first leader. */
+        INSTALL,
+        /** Moves the replaced data out of the way on the other members. */
+        FOLLOW,
+        /** Deletes prepared data that wasn't used. */
+        DISCARD,
+        /** Deletes the kept data. */
+        DELETE;
+
+        boolean movesData() {
+            return this == INSTALL || this == FOLLOW;
+        }
+    }
+
+    /** A job for one generation. */
+    public record Task(Job job, long number) {}
+
+    /** How a task ended, and when on the loop's clock. */
+    public record Result(long number, Report report, long endedNanos) {}
+
+    /**
+     * @param live the generation in the data directory; empty without a control file
+     * @param shelf the names of the directories beside it ({@link DataShelf})
+     * @param missing the data directory was renamed, and no other has taken its place
+     * @param historyPending a timeline history file waits for the archiver
+     * @param freeBytes on the volume of the data or of the WAL, whichever has less
+     */
+    public record Disk(
+            OptionalLong live,
+            List<String> shelf,
+            boolean missing,
+            boolean historyPending,
+            long freeBytes) {
+
+        public Disk {
+            shelf = List.copyOf(shelf);
+        }
+
+        boolean keeps(long number) {
+            return shelf.contains(DataShelf.KEPT + number);
+        }
+
+        boolean keepsAny() {
+            return shelf.stream().anyMatch(name -> name.startsWith(DataShelf.KEPT));
+        }
+    }
+
+    Optional<Report> report(Job job, long number) {
+        return Optional.ofNullable(results.get(job))
+                .filter(result -> result.number == number)
+                .map(Result::report);
+    }
+
+    Optional<String> failure(Job job, long number) {
+        return report(job, number).filter(report -> !report.ok()).map(Report::text);
+    }
+
+    OptionalLong live() {
+        return disk.map(Disk::live).orElse(OptionalLong.empty());
+    }
+
+    boolean has(Generation generation) {
+        return live().equals(OptionalLong.of(generation.number()));
+    }
+
+    /** The generation that binds this member. Newer local data shows that etcd was rolled back. */
+    Optional<Generation> binding(Situation s) {
+        Optional<String> cluster = s.cluster().systemIdentifier();
+        boolean foreign =
+                s.server()
+                        .control()
+                        .filter(control -> !cluster.equals(Optional.of(control.systemIdentifier())))
+                        .isPresent();
+        return s.cluster()
+                .restore()
+                .currentOf(cluster)
+                .filter(current -> !foreign && live().orElse(0) <= current.number());
+    }
+
+    /** Whether the data directory must be exchanged before a server may run or be cloned there. */
+    boolean outdated(Situation s, Generation current) {
+        if (live().isEmpty()) {
+            return current.stage() == Stage.SWITCHING
+                    || disk.filter(known ->
+                                    known.missing
+                                            || reusesKept(current)
+                                                    && known.keeps(current.origin().number()))
+                            .isPresent();
+        }
+        // an older backup has no mark, but it can replay its way onto the new timeline
+        boolean arrived =
+                current.stage() == Stage.CONFIRMED
+                        && s.server()
+                                .control()
+                                .filter(control -> control.timeline() >= current.timeline())
+                                .isPresent();
+        return !has(current) && !arrived;
+    }
+
+    /** Only the former leader's data is sure to contain all that the other members kept. */
+    static boolean reusesKept(Generation current) {
+        return current.undoes() && current.member().equals(current.origin().leader());
+    }
+
+    /** Whether no server runs, and no operation could start one. */
+    static boolean atRest(Situation s) {
+        return s.server().postmaster() == LocalServer.Postmaster.STOPPED && s.ongoing().isEmpty();
+    }
+}

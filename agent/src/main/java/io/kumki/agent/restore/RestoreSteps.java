@@ -1,0 +1,275 @@
+package io.kumki.agent.restore;
+
+import io.kumki.agent.ha.LocalServer;
+import io.kumki.agent.ha.Situation;
+import io.kumki.agent.restore.RestoreFacts.Job;
+import io.kumki.agent.restore.RestoreFacts.Result;
+import io.kumki.agent.restore.RestoreFacts.Task;
+import io.kumki.dcs.cluster.MemberName;
+import io.kumki.dcs.cluster.RestoreState;
+import io.kumki.dcs.cluster.RestoreState.Generation;
+import io.kumki.dcs.cluster.RestoreState.Origin;
+import io.kumki.dcs.cluster.RestoreState.Phase;
+import io.kumki.dcs.cluster.RestoreState.Request;
+import io.kumki.dcs.cluster.RestoreState.Stage;
+import java.time.Duration;
+import java.util.Optional;
+import java.util.stream.Stream;
+
+/** Which task a member runs for a restore, and what it writes to the key {@code restore}. Pure. */
+public final class RestoreSteps {
+
+    /** What must stay free for the primary that runs on the same volume. */
+    static final long RESERVE_BYTES = 512L << 20;
+
+    private static final Duration RETRY = Duration.ofSeconds(10);
+
+    /** Failed starts of the restored data before the restore is undone. */
+    private static final int START_TRIES = 3;
+
+    private RestoreSteps() {}
+
+    /** The task that should run now. */
+    public static Optional<Task> task(Situation s, RestoreFacts facts) {
+        if (s.etcdSilent() || s.endingAsked() || facts.disk().isEmpty()) {
+            return Optional.empty();
+        }
+        return Stream.of(
+                        facts.binding(s).flatMap(current -> forGeneration(s, facts, current)),
+                        discard(s, facts),
+                        s.cluster()
+                                .restore()
+                                .request()
+                                .flatMap(request -> forRequest(s, facts, request)))
+                .flatMap(Optional::stream)
+                .filter(task -> isDue(s, facts, task))
+                .findFirst();
+    }
+
+    private static boolean isDue(Situation s, RestoreFacts facts, Task task) {
+        Result last = facts.results().get(task.job());
+        return last == null
+                || last.number() != task.number()
+                || s.since(last.endedNanos()).compareTo(RETRY) >= 0;
+    }
+
+    private static Optional<Task> forGeneration(
+            Situation s, RestoreFacts facts, Generation current) {
+        if (s.paused() || s.cluster().restore().requestIn(Phase.STOPPING).isPresent()) {
+            return Optional.empty();
+        }
+        if (!facts.outdated(s, current)) {
+            boolean works =
+                    leads(s)
+                            || s.server().answer().orElse(null)
+                                            instanceof LocalServer.Answer.Standby standby
+                                    && standby.timeline() >= current.timeline();
+            return when(
+                    current.stage() == Stage.CONFIRMED
+                            && works
+                            && facts.disk().orElseThrow().keepsAny(),
+                    Job.DELETE,
+                    current.number());
+        }
+        if (current.stage() == Stage.SWITCHING) {
+            return when(
+                    RestoreFacts.atRest(s) && RestoreRules.leadsFirst(s, current),
+                    Job.INSTALL,
+                    current.number());
+        }
+        return when(RestoreFacts.atRest(s) && s.otherLeads(), Job.FOLLOW, current.number());
+    }
+
+    private static Optional<Task> discard(Situation s, RestoreFacts facts) {
+        RestoreState state = s.cluster().restore();
+        boolean needed =
+                state.started().isPresent()
+                        || state.current()
+                                .filter(current -> current.stage() == Stage.SWITCHING)
+                                .isPresent();
+        return when(
+                !needed && facts.disk().orElseThrow().shelf().contains(DataShelf.PREPARED),
+                Job.DISCARD,
+                state.request().map(Request::number).orElse(0L));
+    }
+
+    private static Optional<Task> forRequest(Situation s, RestoreFacts facts, Request request) {
+        long number = request.number();
+        if (!request.undoes() && request.member().equals(s.me()) && s.server().answer().isEmpty()) {
+            return Optional.empty(); // both jobs need the server's timeline
+        }
+        return switch (request.phase()) {
+            case CHECKING ->
+                    when(
+                            !request.reports().containsKey(s.me())
+                                    && facts.report(Job.CHECK, number).isEmpty(),
+                            Job.CHECK,
+                            number);
+            case PREPARING ->
+                    when(
+                            request.member().equals(s.me())
+                                    && failure(s, facts, request).isEmpty()
+                                    && facts.report(Job.PREPARE, number).isEmpty(),
+                            Job.PREPARE,
+                            number);
+            case STOPPING, FAILED -> Optional.empty();
+        };
+    }
+
+    private static Optional<Task> when(boolean due, Job job, long number) {
+        return due ? Optional.of(new Task(job, number)) : Optional.empty();
+    }
+
+    /** Whether a running task is no longer needed, or must make room on the volume. */
+    public static boolean cancels(Situation s, RestoreFacts facts, Task task) {
+        boolean requested =
+                s.cluster()
+                        .restore()
+                        .requestIn(Phase.CHECKING, Phase.PREPARING)
+                        .filter(request ->
+                                request.number() == task.number() && !fillsVolume(facts, request))
+                        .isPresent();
+        return s.endingAsked()
+                || !requested && (task.job() == Job.CHECK || task.job() == Job.PREPARE);
+    }
+
+    private static boolean fillsVolume(RestoreFacts facts, Request request) {
+        return !request.undoes()
+                && request.phase() == Phase.PREPARING
+                && facts.disk().filter(disk -> disk.freeBytes() < RESERVE_BYTES).isPresent();
+    }
+
+    /** The next content of the key, if this member has to change it. */
+    public static Optional<RestoreState> write(Situation s, RestoreFacts facts) {
+        RestoreState state = s.cluster().restore();
+        if (s.etcdSilent()) {
+            return Optional.empty();
+        }
+        return Stream.of(
+                        state.request().flatMap(request -> advance(s, facts, request)),
+                        facts.binding(s)
+                                .filter(current -> current.stage() == Stage.SWITCHING)
+                                .flatMap(current -> finish(s, facts, current)))
+                .flatMap(Optional::stream)
+                .filter(next -> !next.equals(state))
+                .findFirst();
+    }
+
+    private static Optional<RestoreState> advance(
+            Situation s, RestoreFacts facts, Request request) {
+        RestoreState state = s.cluster().restore();
+        if (request.phase() == Phase.FAILED) {
+            return Optional.empty();
+        }
+        if (request.phase() == Phase.CHECKING) {
+            return facts.report(Job.CHECK, request.number())
+                    .map(report -> state.with(request.with(s.me(), report)));
+        }
+        Optional<String> failure = failure(s, facts, request);
+        if (failure.isPresent() || !request.member().equals(s.me())) {
+            return failure.map(why -> state.with(request.at(Phase.FAILED, why)));
+        }
+        if (request.phase() == Phase.PREPARING) {
+            return Optional.of(
+                    state.with(
+                            facts.report(Job.PREPARE, request.number())
+                                    .map(report -> request.at(Phase.STOPPING, report.text()))
+                                    .orElseGet(
+                                            () -> request.at(Phase.PREPARING, facts.progress()))));
+        }
+        return s.iHoldKey() && RestoreFacts.atRest(s) && facts.running().isEmpty()
+                ? origin(s, facts, request)
+                        .map(origin ->
+                                state.withoutRequest()
+                                        .with(
+                                                new Generation(
+                                                        request.number(),
+                                                        request.target(),
+                                                        s.me(),
+                                                        origin,
+                                                        Stage.SWITCHING,
+                                                        0,
+                                                        request.detail())))
+                : Optional.empty();
+    }
+
+    private static Optional<Origin> origin(Situation s, RestoreFacts facts, Request request) {
+        if (request.undoes()) {
+            return s.cluster().restore().current().map(Generation::origin);
+        }
+        return s.cluster()
+                .systemIdentifier()
+                .filter(_ -> facts.live().isPresent())
+                .map(identifier -> new Origin(facts.live().getAsLong(), s.me(), identifier));
+    }
+
+    /** Why a request that was started must be dropped. */
+    private static Optional<String> failure(Situation s, RestoreFacts facts, Request request) {
+        MemberName member = request.member();
+        if (s.paused() || s.settings().standbyCluster().isPresent()) {
+            return Optional.of("the cluster entered maintenance mode or became a standby cluster");
+        }
+        if (request.undoes()
+                && s.cluster().restore().current().filter(Generation::canBeUndone).isEmpty()) {
+            return Optional.of("there is no restore to undo");
+        }
+        // any promotion may take the timeline number of the prepared data
+        boolean demoted = member.equals(s.me()) && s.server().standby();
+        if (!request.undoes() && (demoted || !s.cluster().leadership().heldBy(member))) {
+            return Optional.of(member + " is no longer the leader");
+        }
+        if (!member.equals(s.me())) {
+            return s.cluster().member(member).isEmpty()
+                    ? Optional.of(member + " has left the cluster")
+                    : Optional.empty();
+        }
+        // this also keeps an old request from running again after etcd was rolled back
+        if (facts.report(Job.CHECK, request.number()).isEmpty()
+                || facts.live().orElse(0) >= request.number()) {
+            return Optional.of(
+                    "the agent of " + member + " was restarted, or the request is outdated");
+        }
+        if (fillsVolume(facts, request)) {
+            return Optional.of("the volume of " + member + " is nearly full");
+        }
+        return facts.failure(Job.PREPARE, request.number());
+    }
+
+    private static Optional<RestoreState> finish(
+            Situation s, RestoreFacts facts, Generation current) {
+        RestoreState state = s.cluster().restore();
+        if (facts.has(current) && leads(s)) {
+            // until then, kept data could follow the abandoned timeline in the archive
+            boolean early =
+                    RestoreFacts.reusesKept(current) && facts.disk().orElseThrow().historyPending();
+            return early
+                    ? Optional.empty()
+                    : Optional.of(
+                            state.with(current.at(Stage.KEPT, s.timeline(), current.detail())));
+        }
+        if (!current.member().equals(s.me()) || current.undoes()) {
+            return Optional.empty();
+        }
+        Optional<String> failure =
+                facts.has(current) && s.memory().rejoin().failedStarts() >= START_TRIES
+                        ? Optional.of(
+                                "PostgreSQL doesn't start with the restored data; see the log of "
+                                        + s.me())
+                        : facts.failure(Job.INSTALL, current.number());
+        return failure.map(why ->
+                state.withoutRequest()
+                        .with(
+                                new Generation(
+                                        current.number() + 1,
+                                        Optional.empty(),
+                                        s.me(),
+                                        current.origin(),
+                                        Stage.SWITCHING,
+                                        0,
+                                        why)));
+    }
+
+    private static boolean leads(Situation s) {
+        return s.iHoldKey() && s.server().primary();
+    }
+}

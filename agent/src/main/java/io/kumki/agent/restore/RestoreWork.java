@@ -1,0 +1,294 @@
+package io.kumki.agent.restore;
+
+import io.kumki.agent.backup.PgBackRest;
+import io.kumki.agent.config.BackupSettings;
+import io.kumki.agent.config.DynamicConfigCache;
+import io.kumki.agent.config.NodeConfig;
+import io.kumki.agent.config.PostgresConfig;
+import io.kumki.agent.ha.Situation;
+import io.kumki.agent.postgres.files.AtomicFiles;
+import io.kumki.agent.postgres.files.ControlFile;
+import io.kumki.agent.postgres.files.ForeignText;
+import io.kumki.agent.postgres.programs.Cancellation;
+import io.kumki.agent.postgres.programs.ProgramCall;
+import io.kumki.agent.postgres.programs.ProgramRun;
+import io.kumki.agent.postgres.programs.Programs;
+import io.kumki.agent.postgres.rejoin.ClusterLinks;
+import io.kumki.agent.postgres.rejoin.HistoryFile;
+import io.kumki.agent.postgres.rejoin.StrayCopies;
+import io.kumki.agent.restore.RestoreFacts.Job;
+import io.kumki.dcs.cluster.RestoreState.Generation;
+import io.kumki.dcs.cluster.RestoreState.Request;
+import java.io.IOException;
+import java.nio.channels.FileChannel;
+import java.nio.file.Files;
+import java.nio.file.LinkOption;
+import java.nio.file.Path;
+import java.nio.file.StandardCopyOption;
+import java.sql.SQLException;
+import java.time.Duration;
+import java.time.Instant;
+import java.time.ZoneOffset;
+import java.time.format.DateTimeFormatter;
+import java.util.List;
+import java.util.Locale;
+import java.util.Optional;
+import java.util.function.Consumer;
+import java.util.regex.Pattern;
+
+/**
+ * Carries out the jobs of a restore. Each can be repeated after a crash at any point. Calls block.
+ *
+ * @param s the situation in which the job was started
+ */
+record RestoreWork(
+        Situation s,
+        NodeConfig node,
+        PostgresConfig postgres,
+        Cancellation cancellation,
+        Consumer<String> progress) {
+
+    private static final Duration RESTORE_LIMIT = Duration.ofDays(3);
+    private static final DateTimeFormatter TARGET =
+            DateTimeFormatter.ofPattern("uuuu-MM-dd HH:mm:ss.SSSSSSxxx", Locale.ROOT)
+                    .withZone(ZoneOffset.UTC);
+
+    /** Files at the top of a data directory that belong to its data or its running server. */
+    private static final Pattern NOT_CONFIGURATION =
+            Pattern.compile(
+                    "PG_VERSION|pg_wal|(postmaster|backup_|tablespace_map|current_logfiles|core|\\.).*|.*\\.(signal|log|new)|kumki\\.(generation.*|unfinished)");
+
+    /** Returns a text for the operator. */
+    String perform(Job job) throws IOException, SQLException, InterruptedException {
+        DataShelf shelf = DataShelf.of(postgres.files().dataDir());
+        return switch (job) {
+            case CHECK ->
+                    request().undoes()
+                            ? check(shelf).undo(request())
+                            : check(shelf).restore(request());
+            case PREPARE -> request().undoes() ? prepareUndo(shelf) : prepare(shelf);
+            case INSTALL -> install(shelf);
+            case FOLLOW -> follow(shelf);
+            case DISCARD -> discard(shelf);
+            case DELETE -> {
+                shelf.delete(DataShelf.KEPT);
+                yield "the kept data is deleted";
+            }
+        };
+    }
+
+    private Request request() {
+        return s.cluster().restore().request().orElseThrow();
+    }
+
+    private Generation current() {
+        return s.cluster().restore().current().orElseThrow();
+    }
+
+    private BackupSettings settings() throws IOException {
+        return node.backup()
+                .orElseThrow(() ->
+                        new IOException(
+                                "backups are off on this member; set backup.enabled: true"));
+    }
+
+    private RestoreCheck check(DataShelf shelf) throws IOException {
+        if (node.citus().isPresent()) {
+            throw new IOException(
+                    "a restored Citus group wouldn't be consistent with the other groups");
+        }
+        return new RestoreCheck(
+                s, postgres, shelf, new PgBackRest(settings(), postgres, cancellation));
+    }
+
+    /** The kept data stays untouched while the undo can still be dropped. */
+    private String prepareUndo(DataShelf shelf) throws IOException {
+        check(shelf).undo(request());
+        return "";
+    }
+
+    private String prepare(DataShelf shelf) throws IOException, SQLException, InterruptedException {
+        Instant target = request().target().orElseThrow();
+        BaseBackup backup =
+                BaseBackup.before(target, check(shelf).usableBackups())
+                        .orElseThrow(() -> new IOException("the backup of the plan has expired"));
+        Path data = shelf.prepared();
+        progress.accept("copying backup " + backup.label());
+        discard(shelf);
+        DataShelf.create(data);
+        fetch(backup, data);
+        DataShelf.mustHaveNoTablespace(data);
+        DataShelf.withWal(shelf.live(), wal -> wal.provideFor(data));
+        Files.deleteIfExists(data.resolve("postgresql.auto.conf"));
+        copyHistories(shelf.live(), data);
+
+        progress.accept("replaying WAL");
+        PrivateServer server = new PrivateServer(postgres, data);
+        Optional<String> lastCommit =
+                server.promote(
+                        List.of(
+                                restoreCommand(data),
+                                "recovery_target_timeline=" + s.timeline(),
+                                "recovery_target_time=" + TARGET.format(target)),
+                        cancellation);
+        verify(data, server.control());
+        shelf.mustBeMovable();
+        copyConfiguration(shelf.live(), data);
+        DataShelf.mark(data, request().number());
+        return lastCommit
+                .map(time -> "The last restored transaction ended at " + time + ".")
+                .orElse("");
+    }
+
+    /**
+     * The options keep pgBackRest's own configuration from writing outside {@code data}, or leaving
+     * data out.
+     */
+    private void fetch(BaseBackup backup, Path data) throws IOException {
+        ProgramRun run =
+                Programs.run(
+                        ProgramCall.of(settings().program())
+                                .plus(
+                                        List.of(
+                                                "--pg1-path=" + data,
+                                                "--repo=" + backup.repository(),
+                                                "--set=" + backup.label(),
+                                                "--target-timeline=current",
+                                                "--no-delta",
+                                                "--no-link-all",
+                                                "--reset-link-map",
+                                                "--reset-tablespace-map",
+                                                "--tablespace-map-all=" + data + "-tablespaces",
+                                                "--reset-db-include",
+                                                "--reset-db-exclude",
+                                                "restore"))
+                                .with(StrayCopies.VARIABLE, data.toString())
+                                .within(RESTORE_LIMIT)
+                                .cancelledBy(cancellation));
+        if (!run.succeeded()) {
+            throw new IOException("pgbackrest restore failed: " + run.summary());
+        }
+    }
+
+    /** The queue of asynchronous archiving belongs to the running server. */
+    private String restoreCommand(Path data) throws IOException {
+        return "restore_command="
+                + settings().walCommand(data, "--no-archive-async archive-get %f \"%p\"");
+    }
+
+    private void verify(Path data, ControlFile control) throws IOException {
+        DataShelf.mustHaveNoTablespace(data);
+        if (control.timeline() <= s.timeline()
+                || !s.cluster()
+                        .systemIdentifier()
+                        .equals(Optional.of(control.systemIdentifier()))) {
+            throw new IOException("the restored data isn't on a new timeline of this cluster");
+        }
+        // PostgreSQL 12 also promotes if the WAL ends early, and then records a time in the year
+        // 2000
+        String reason =
+                HistoryFile.read(data, control.timeline(), postgres.memberName(), ZoneOffset.UTC)
+                        .entries()
+                        .getLast()
+                        .reason();
+        if (!reason.matches("(before|after) (?!2000-|1999-).*")) {
+            throw new IOException("the archived WAL ends before the target");
+        }
+    }
+
+    /**
+     * WAL doesn't contain these files, so the backup would bring back old access rules and
+     * certificates.
+     */
+    private static void copyConfiguration(Path from, Path to) throws IOException {
+        for (Path file : ClusterLinks.entries(from)) {
+            Path copy = to.resolve(ClusterLinks.name(file));
+            if (Files.isRegularFile(file)
+                    && !NOT_CONFIGURATION.matcher(ClusterLinks.name(file)).matches()) {
+                copy(file, copy);
+            }
+        }
+    }
+
+    /** A promotion skips these timeline numbers, even if the archive lacks them so far. */
+    private static void copyHistories(Path from, Path to) throws IOException {
+        Path status = Files.createDirectories(to.resolve("pg_wal/archive_status"));
+        for (Path file : ClusterLinks.entries(from.resolve("pg_wal"))) {
+            String name = ClusterLinks.name(file);
+            if (name.endsWith(".history") && Files.notExists(status.resolveSibling(name))) {
+                AtomicFiles.replace(status.resolve(name + ".ready"), "", AtomicFiles.Access.in(to));
+                AtomicFiles.replace(
+                        status.resolveSibling(name),
+                        ForeignText.read(file),
+                        AtomicFiles.Access.in(to));
+            }
+        }
+    }
+
+    private static void copy(Path file, Path copy) throws IOException {
+        Files.copy(file, copy, StandardCopyOption.REPLACE_EXISTING, LinkOption.NOFOLLOW_LINKS);
+        if (!Files.isSymbolicLink(copy)) {
+            try (FileChannel written = FileChannel.open(copy)) {
+                written.force(true);
+            }
+        }
+    }
+
+    private String install(DataShelf shelf) throws IOException, SQLException, InterruptedException {
+        Generation current = current();
+        Path data = current.undoes() ? original(shelf) : shelf.prepared();
+        if (current.undoes() && ControlFile.exists(data) && !DataShelf.is(data, current.number())) {
+            // "latest" must never again mean the abandoned timeline
+            PrivateServer server = new PrivateServer(postgres, data);
+            server.stopLeftover();
+            copyHistories(shelf.live(), data);
+            server.promote(
+                    List.of(restoreCommand(data), "recovery_target_timeline=current"),
+                    cancellation);
+            DataShelf.mark(data, current.number());
+        }
+        if (!DataShelf.is(data, current.number())) {
+            throw new IOException("the data isn't in " + data + ": is its volume mounted?");
+        }
+        return putInPlace(shelf, data);
+    }
+
+    private String follow(DataShelf shelf) throws IOException {
+        if (RestoreFacts.reusesKept(current())) {
+            Path data = original(shelf);
+            if (Files.isDirectory(data)) {
+                DataShelf.mark(data, current().number());
+                return putInPlace(shelf, data);
+            }
+        }
+        shelf.setAside();
+        return "the replaced data is kept in " + shelf.shelf();
+    }
+
+    /**
+     * Where the data from before the restore is. A member that was down still has to move it there.
+     */
+    private Path original(DataShelf shelf) throws IOException {
+        long origin = current().origin().number();
+        if (DataShelf.is(shelf.live(), origin)) {
+            shelf.setAside();
+        }
+        return shelf.kept(origin);
+    }
+
+    private static String putInPlace(DataShelf shelf, Path data) throws IOException {
+        Path dynamic = shelf.live().resolve(DynamicConfigCache.FILE);
+        if (Files.exists(dynamic)) {
+            copy(dynamic, data.resolve(DynamicConfigCache.FILE));
+        }
+        shelf.install(data);
+        return data + " is now the data directory";
+    }
+
+    private String discard(DataShelf shelf) throws IOException {
+        StrayCopies.end(shelf.prepared());
+        new PrivateServer(postgres, shelf.prepared()).stopLeftover();
+        shelf.delete(DataShelf.PREPARED);
+        return "the unused restored data is deleted";
+    }
+}

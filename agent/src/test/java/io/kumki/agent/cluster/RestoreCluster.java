@@ -1,0 +1,137 @@
+package io.kumki.agent.cluster;
+
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.Set;
+import java.util.concurrent.FutureTask;
+
+/** A synchronous cluster with a backup, and with rows 1 and 2 around {@link #between}. */
+final class RestoreCluster implements AutoCloseable {
+
+    static final Duration LIMIT = Duration.ofSeconds(120);
+
+    final TestCluster cluster;
+    final TestNode leader;
+    final InProcessCtl ctl;
+    String between = "";
+    private Set<UserSettings> layout = Set.of();
+
+    RestoreCluster(int nodes, String dcs) {
+        cluster =
+                TestCluster.prepare(
+                        nodes,
+                        new TestCluster.Settings(20, 1, 5, "synchronous_mode: true\n" + dcs, ""));
+        leader = cluster.nodes.getFirst();
+        ctl = new InProcessCtl(leader);
+    }
+
+    /** The data directories are links, and the WAL is outside of them. */
+    void startWithLinks() throws Exception {
+        layout = Set.of(UserSettings.SEPARATE_WAL);
+        cluster.nodes.forEach(TestNode::linkData);
+        start();
+    }
+
+    void start() throws Exception {
+        start(leader);
+        cluster.awaitLeader(LIMIT);
+        for (TestNode node : cluster.others(leader)) {
+            start(node);
+        }
+        cluster.awaitHealthy();
+        await("a backup", () -> leader.json("/patroni").path("backup").has("last_success"));
+        // pgBackRest records the end of a backup in whole seconds
+        leader.execute("SELECT pg_sleep(1); CREATE TABLE public.orders AS SELECT 1 AS n");
+        between = now();
+        leader.execute("INSERT INTO public.orders VALUES (2)");
+    }
+
+    static String now() {
+        return Instant.now().toString();
+    }
+
+    private void start(TestNode node) throws IOException {
+        Path config =
+                Files.writeString(
+                        node.dir.resolve("pgbackrest.conf"),
+                        """
+                        [global]
+                        repo1-path=%1$s/repo
+                        repo1-bundle=y
+                        log-path=%2$s
+                        lock-path=%2$s/lock
+                        compress-type=lz4
+                        """
+                                .formatted(cluster.home(), node.dir));
+        node.writeConfig(
+                UserSettings.applied(layout, cluster.yaml(node), node.dir)
+                                .replace(
+                                        "unix_socket_directories: ''",
+                                        "unix_socket_directories: " + cluster.home())
+                                .replace("  pg_hba:\n", "  pg_hba:\n    - local all all trust\n")
+                        + "\nbackup: {enabled: true, config: "
+                        + config
+                        + "}\n");
+        node.start();
+    }
+
+    /** Runs {@code kumkictl restore --force}, which has no time limit of its own. */
+    String restore(int exitCode, String... options) throws Exception {
+        return output(begin(exitCode, options));
+    }
+
+    FutureTask<String> begin(int exitCode, String... options) {
+        FutureTask<String> command =
+                new FutureTask<>(() -> ctl.exits(exitCode, "restore --force", options));
+        Thread.ofPlatform().daemon().start(command);
+        return command;
+    }
+
+    String output(FutureTask<String> command) throws Exception {
+        try {
+            Await.until(
+                    "the end of kumkictl",
+                    LIMIT.multipliedBy(2),
+                    command::isDone,
+                    cluster::describe);
+            return command.get();
+        } finally {
+            command.cancel(true);
+        }
+    }
+
+    /** Waits until every running member has exactly these rows. */
+    void awaitRows(String rows) {
+        for (TestNode node : cluster.nodes) {
+            await(
+                    "rows " + rows + " on " + node.name,
+                    () ->
+                            !node.agentLives()
+                                    || node.query(
+                                                    "SELECT string_agg(n::text, ',' ORDER BY n) FROM public.orders")
+                                            .equals(rows));
+        }
+    }
+
+    void awaitSynchronous() {
+        await(
+                "a synchronous standby",
+                () -> cluster.states().containsValue("sync_standby streaming"));
+    }
+
+    void await(String what, Await.Condition condition) {
+        Await.until(what, LIMIT, condition, cluster::describe);
+    }
+
+    static Path shelf(TestNode node) throws IOException {
+        return Path.of(node.data().toRealPath() + ".kumki-restore");
+    }
+
+    @Override
+    public void close() {
+        cluster.close();
+    }
+}

@@ -1,0 +1,36 @@
+package io.kumki.agent.cluster;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import org.junit.jupiter.api.Test;
+
+/** {@code kumkictl restore} with the real pgBackRest. {@link RestoreFaultsIT} adds faults. */
+class RestoreIT {
+
+    @Test
+    void aRestoreBringsBackTheFirstRowOnAllMembersAndItsUndoBoth() throws Exception {
+        try (RestoreCluster shop = new RestoreCluster(3, "")) {
+            shop.start();
+
+            assertThat(shop.restore(0, "--to-time", shop.between))
+                    .contains("newest possible time", "The last restored transaction ended at");
+
+            shop.awaitRows("1");
+            shop.awaitSynchronous();
+            shop.leader.execute("INSERT INTO public.orders VALUES (3)");
+            shop.awaitRows("1,3");
+            for (TestNode node : shop.cluster.nodes) {
+                assertThat(RestoreCluster.shelf(node).resolve("generation-0/global/pg_control"))
+                        .exists();
+            }
+
+            assertThat(shop.restore(0, "--undo")).contains("The restore was undone.");
+
+            shop.awaitRows("1,2");
+            shop.awaitSynchronous();
+            shop.leader.execute("INSERT INTO public.orders VALUES (4)");
+            shop.awaitRows("1,2,4");
+            assertThat(shop.leader.json("/patroni").path("timeline").asInt()).isEqualTo(3);
+        }
+    }
+}
