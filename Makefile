@@ -70,7 +70,7 @@ chaos: ## faults for MINUTES=10 on hosts made of network namespaces, as root; SE
 containers: ## image and compose clusters under faults, with a Docker engine that it starts by itself as root; TEST=HaClusterIT
 	tools/install-deps build containers
 	tools/make-distribution
-	tools/run-containers $(TEST)
+	KUMKI_TEST_SLOW=yes tools/run-containers $(TEST)
 
 backup-check: ## scheduled backups with pgBackRest: the leader changes during one, and the result is restored
 	tools/install-deps test

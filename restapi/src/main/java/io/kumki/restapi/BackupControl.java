@@ -84,7 +84,7 @@ public interface BackupControl {
 
         public static Refused backupsAreOff() {
             return new Refused(
-                    "backups are off on this member; set backup.enabled: true, or BACKUP_ENABLED=true in a container");
+                    "backups are off on this member. Unless a restore is in progress, set backup.enabled: true, or BACKUP_ENABLED=true in a container");
         }
     }
 }
