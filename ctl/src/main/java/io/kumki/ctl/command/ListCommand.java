@@ -2,11 +2,14 @@ package io.kumki.ctl.command;
 
 import io.kumki.ctl.members.MemberTable;
 import io.kumki.ctl.members.MemberTable.Style;
+import io.kumki.ctl.members.ReplayTime;
 import io.kumki.ctl.output.OutputFormat;
 import io.kumki.ctl.output.Timestamps;
 import io.kumki.ctl.session.ClusterAccess;
+import io.kumki.ctl.session.Groups;
 import io.kumki.dcs.OperatorStore;
 import java.util.List;
+import java.util.Optional;
 import java.util.OptionalInt;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
@@ -22,6 +25,12 @@ final class ListCommand extends ClusterCommand {
             names = {"-e", "--extended"},
             description = "show all columns")
     private boolean extended;
+
+    @Option(
+            names = "--replay",
+            description =
+                    "ask the standbys for their last replayed commit and their lag in seconds")
+    private boolean replay;
 
     @Option(
             names = {"-t", "--timestamp"},
@@ -72,7 +81,16 @@ final class ListCommand extends ClusterCommand {
             if (timestamp) {
                 print(Timestamps.seconds(session().clock()));
             }
-            print(MemberTable.format(cluster, cluster.readGroups(), Style.of(format), extended));
+            Groups groups = cluster.readGroups();
+            print(
+                    MemberTable.format(
+                            cluster,
+                            groups,
+                            Style.of(format),
+                            extended,
+                            replay
+                                    ? Optional.of(ReplayTime.ask(session(), groups))
+                                    : Optional.empty()));
         }
     }
 }

@@ -11,6 +11,7 @@ import io.kumki.ctl.session.Groups;
 import io.kumki.dcs.cluster.ClusterSettings;
 import io.kumki.dcs.cluster.ClusterView;
 import io.kumki.dcs.cluster.FailoverRequest;
+import io.kumki.dcs.cluster.Member;
 import io.kumki.dcs.cluster.ParameterChange;
 import java.time.Clock;
 import java.time.ZoneId;
@@ -93,8 +94,19 @@ public final class MemberTable {
     /** The table, and in the drawn styles the service lines below it; no line feed at the end. */
     public static String format(
             ClusterAccess cluster, Groups groups, Style style, boolean allColumns) {
+        return format(cluster, groups, style, allColumns, Optional.empty());
+    }
+
+    /** With two more columns if {@code times} is present. */
+    public static String format(
+            ClusterAccess cluster,
+            Groups groups,
+            Style style,
+            boolean allColumns,
+            Optional<Map<Member, ReplayTime>> times) {
         MemberTable table = new MemberTable(cluster, groups, style, allColumns);
         table.chooseColumns();
+        times.ifPresent(table::addTimes);
         List<String> parts = new ArrayList<>();
         parts.add(style.format.format(table.title(), table.build(), Missing.LEAVE_OUT));
         if (style.drawn()) {
@@ -164,6 +176,15 @@ public final class MemberTable {
         if (allColumns && rows.stream().anyMatch(row -> !row.archiver().isEmpty())) {
             add(Column.left("Archiver"), (row, _) -> row.archiver());
         }
+    }
+
+    private void addTimes(Map<Member, ReplayTime> times) {
+        add(
+                Column.left("Last replayed"),
+                (row, _) -> times.getOrDefault(row.member(), ReplayTime.NONE).lastReplayed());
+        add(
+                Column.right("Lag in s"),
+                (row, _) -> times.getOrDefault(row.member(), ReplayTime.NONE).lagSeconds());
     }
 
     private void add(Column column, BiFunction<MemberRow, String, Object> cell) {
