@@ -17,6 +17,7 @@ import java.util.Optional;
  * @param customMethod options of the custom method, {@code command} among them
  * @param postBootstrap script called once with a connection string
  * @param pgHba lines appended to the new cluster's {@code pg_hba.conf}
+ * @param listen where the server listens after initdb, until the cluster is complete
  */
 public record BootstrapConfig(
         boolean present,
@@ -26,7 +27,15 @@ public record BootstrapConfig(
         List<String> initdbProblems,
         Map<String, Object> customMethod,
         Optional<String> postBootstrap,
-        List<String> pgHba) {
+        List<String> pgHba,
+        Listen listen) {
+
+    /** The values of {@code bootstrap.listen}. */
+    public enum Listen {
+        ALL,
+        LOOPBACK,
+        SOCKET
+    }
 
     /** With nothing wrong. */
     public BootstrapConfig(
@@ -37,6 +46,15 @@ public record BootstrapConfig(
             Map<String, Object> customMethod,
             Optional<String> postBootstrap,
             List<String> pgHba) {
-        this(present, dcs, method, initdbOptions, List.of(), customMethod, postBootstrap, pgHba);
+        this(
+                present,
+                dcs,
+                method,
+                initdbOptions,
+                List.of(),
+                customMethod,
+                postBootstrap,
+                pgHba,
+                Listen.ALL);
     }
 }

@@ -3,6 +3,7 @@ package io.kumki.agent.config;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /** Reads the {@code bootstrap} section. */
@@ -40,7 +41,16 @@ final class BootstrapReader {
                 initdb.problems(),
                 custom ? withoutNulls(section.section(method).values()) : Map.of(),
                 section.text("post_bootstrap").or(() -> section.text("post_init")),
-                section.texts("pg_hba"));
+                section.texts("pg_hba"),
+                listen(section.text("listen").orElse("all")));
+    }
+
+    /** The validation reports other values. */
+    private static BootstrapConfig.Listen listen(String text) {
+        return Stream.of(BootstrapConfig.Listen.values())
+                .filter(listen -> listen.name().equalsIgnoreCase(text))
+                .findFirst()
+                .orElse(BootstrapConfig.Listen.ALL);
     }
 
     private static Map<String, Object> dcs(Section root, Section section) {

@@ -224,6 +224,7 @@ final class ConfigKeys {
             maybe(Form.number(1, ANY).runsWithAnyNumber(), dcs, "synchronous_node_count");
             maybe(Form.TEXTS_OR_MAPPINGS, "bootstrap.", "initdb");
             maybe(Form.TEXT, "bootstrap.", "method", "post_bootstrap", "post_init");
+            maybe(Form.choice(false, "all", "loopback", "socket"), "bootstrap.", "listen");
             maybe(Form.TEXTS, "bootstrap.", "pg_hba");
         }
 

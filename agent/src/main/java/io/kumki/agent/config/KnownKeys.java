@@ -113,7 +113,7 @@ final class KnownKeys {
                 "enabled stanza standby config hour full_days differential_days keep_full keep_differential");
         put(map, "citus", "group database");
         put(map, "watchdog", "mode device safety_margin driver");
-        put(map, "bootstrap", "dcs method initdb post_bootstrap post_init pg_hba users");
+        put(map, "bootstrap", "dcs method initdb listen post_bootstrap post_init pg_hba users");
         put(map, "bootstrap.dcs", DynamicKeys.TOP_LEVEL);
         put(
                 map,

@@ -3,6 +3,7 @@ package io.kumki.agent.image;
 import io.kumki.agent.config.DynamicConfigCache;
 import io.kumki.agent.config.RefusedConfigException;
 import io.kumki.agent.ha.LocalServer;
+import io.kumki.agent.postgres.bootstrap.Bootstrapper;
 import io.kumki.agent.postgres.files.AtomicFiles;
 import io.kumki.agent.postgres.files.GeneratedConf;
 import io.kumki.agent.postgres.rejoin.UnfinishedMarker;
@@ -23,9 +24,6 @@ import java.util.Optional;
 record Membership(Path dataDir, Path state) {
 
     static final String SINGLE = "kumki.single";
-
-    /** The text of {@value #SINGLE} until the init scripts have ended. */
-    private static final String UNFINISHED = "The first start of this server isn't complete.\n";
 
     private static final List<String> TRACES =
             List.of(DynamicConfigCache.FILE, "postgresql.base.conf", "standby.signal");
@@ -85,10 +83,10 @@ record Membership(Path dataDir, Path state) {
 
     /** The marker beside the data directory is lost with a container that mounts only the data. */
     private void refuseInterruptedFirstStart() throws IOException, RefusedConfigException {
-        Path file = dataDir.resolve(SINGLE);
-        if (Files.exists(file) && Files.readString(file).equals(UNFINISHED) && !halfCreated()) {
+        Path file = dataDir.resolve(Bootstrapper.INCOMPLETE);
+        if (Files.exists(file) && !halfCreated()) {
             throw new RefusedConfigException(
-                    "The first start was interrupted, so the init scripts may not have finished. To begin again, empty the directory %s. To use the data as it is, empty the file %s"
+                    "The first start was interrupted, so the init scripts may not have finished. To begin again, empty the directory %s. To use the data as it is, delete the file %s"
                             .formatted(dataDir, file));
         }
     }
@@ -96,7 +94,7 @@ record Membership(Path dataDir, Path state) {
     void mark() throws IOException {
         AtomicFiles.replace(
                 dataDir.resolve(SINGLE),
-                halfCreated() ? UNFINISHED : "This server may run without etcd.\n",
+                "This server may run without etcd.\n",
                 AtomicFiles.Access.in(dataDir));
     }
 

@@ -2,6 +2,7 @@ package io.kumki.agent.image;
 
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.kumki.agent.postgres.bootstrap.Bootstrapper;
 import io.kumki.agent.postgres.rejoin.UnfinishedMarker;
 import io.kumki.agent.postgres.rejoin.WorkPlace;
 import java.io.IOException;
@@ -73,8 +74,7 @@ class MembershipTest {
     void anInterruptedFirstStartIsRefusedIfItsMarkerIsLost() throws Exception {
         Membership single = new Membership(data, state);
         UnfinishedMarker.beginBootstrap(data, WorkPlace.of(data));
-        create("PG_VERSION", "postgresql.base.conf");
-        single.mark();
+        create("PG_VERSION", "postgresql.base.conf", Bootstrapper.INCOMPLETE);
         single.startAsSingle();
         UnfinishedMarker.end(data);
 
@@ -82,7 +82,7 @@ class MembershipTest {
         assertThatThrownBy(() -> single.startAsMember("shop"))
                 .hasMessageContaining("was interrupted");
 
-        single.mark(); // as after a complete first start
+        Files.delete(data.resolve(Bootstrapper.INCOMPLETE));
         single.startAsSingle();
     }
 

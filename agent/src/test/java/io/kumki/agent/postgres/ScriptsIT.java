@@ -15,6 +15,7 @@ import io.kumki.agent.ha.LocalServer.DataDirectory;
 import io.kumki.agent.ha.StandbyTarget;
 import io.kumki.agent.postgres.PostgresServer.ShutdownListener;
 import io.kumki.agent.postgres.PostgresServer.StopMode;
+import io.kumki.agent.postgres.bootstrap.Bootstrapper;
 import io.kumki.agent.postgres.files.ProcessIdentity;
 import io.kumki.agent.postgres.programs.Cancellation;
 import io.kumki.agent.postgres.programs.OperationResult;
@@ -97,6 +98,44 @@ class ScriptsIT {
         assertThat(directory.resolve("args")).content().doesNotContain("secret");
         assertThat(pg.query("SELECT count(*) FROM public.made")).isEqualTo("0");
         assertThat(pg.home.toFile().list()).noneMatch(name -> name.startsWith(".kumki-pgpass"));
+    }
+
+    @Test
+    void untilTheClusterIsCompleteItIsMarkedAndCanBeClosedToTcp() throws IOException {
+        await(
+                pg.server.applyConfiguration(
+                        ServerFixture.changed(
+                                pg.config,
+                                pg.config.listen(),
+                                pg.config.files(),
+                                new PostgresConfig.Sockets(true, false, Optional.empty()),
+                                List.of(),
+                                List.of())));
+        String ready = pg.config.files().binDir().orElseThrow().resolve("pg_isready").toString();
+        String script =
+                script(
+                        "post",
+                        "%1$s -d \"$1\" && ! %1$s -h 127.0.0.1 -p %2$d"
+                                .formatted(ready, pg.config.listen().port()));
+        BootstrapConfig config =
+                new BootstrapConfig(
+                        true,
+                        Map.of(),
+                        "initdb",
+                        List.of("--no-sync", "--auth=trust"),
+                        List.of(),
+                        Map.of(),
+                        Optional.of(script),
+                        List.of(),
+                        BootstrapConfig.Listen.SOCKET);
+        Path mark = pg.config.files().dataDir().resolve(Bootstrapper.INCOMPLETE);
+
+        expectDone(pg.server.bootstrap(config, new Cancellation()));
+        assertThat(mark).exists();
+        expectDone(pg.server.afterBootstrap(config, new Cancellation()));
+
+        assertThat(mark).doesNotExist();
+        assertThat(pg.query("SHOW listen_addresses")).isEqualTo(pg.config.listen().addresses());
     }
 
     @Test

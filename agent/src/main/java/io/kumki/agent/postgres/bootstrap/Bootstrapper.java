@@ -27,6 +27,7 @@ import io.kumki.agent.postgres.sql.PgPass.Temporary;
 import io.kumki.agent.postgres.sql.RoleSql;
 import io.kumki.agent.postgres.sql.SessionSettings;
 import java.io.IOException;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.sql.Connection;
 import java.sql.SQLException;
@@ -39,6 +40,13 @@ import org.slf4j.LoggerFactory;
 
 /** Creates a cluster with initdb, starts it, and makes its roles. */
 public final class Bootstrapper {
+
+    /**
+     * A file in the data directory until the cluster is complete. Unlike the {@link
+     * UnfinishedMarker}, it stays with a volume that is mounted there. A backup may contain it too,
+     * so it never justifies deleting data.
+     */
+    public static final String INCOMPLETE = "kumki.first-start";
 
     /** initdb on a slow disk with fsync. */
     private static final Duration INITDB_LIMIT = Duration.ofMinutes(30);
@@ -92,12 +100,27 @@ public final class Bootstrapper {
         appendAccess(bootstrap);
         return starter.start(
                         new Role.Primary(),
-                        HeldArchive.needed(installation.config())
-                                ? HeldArchive.arguments(installation.major())
-                                : List.of(),
+                        firstArguments(bootstrap),
                         installation.config().pgCtlTimeout(),
                         cancellation)
                 .result();
+    }
+
+    /** What differs until the cluster is complete. The server restarts then, unless it is empty. */
+    private List<String> firstArguments(BootstrapConfig bootstrap) throws IOException {
+        PostgresConfig config = installation.config();
+        List<String> arguments = new ArrayList<>();
+        if (HeldArchive.needed(config)) {
+            arguments.addAll(HeldArchive.arguments(installation.major()));
+        }
+        if (bootstrap.listen() != BootstrapConfig.Listen.ALL) {
+            boolean socket =
+                    bootstrap.listen() == BootstrapConfig.Listen.SOCKET
+                            && config.sockets().superuser()
+                            && !"".equals(config.parameters().get("unix_socket_directories"));
+            arguments.add("--listen_addresses=" + (socket ? "" : "localhost"));
+        }
+        return arguments;
     }
 
     /**
@@ -117,7 +140,11 @@ public final class Bootstrapper {
     }
 
     private void markMade(Path dataDir) throws IOException {
-        mark(dataDir, begun.orElseThrow().afterwards(dataDir));
+        WorkPlace place = begun.orElseThrow().afterwards(dataDir);
+        mark(dataDir, place);
+        if (place.system().isPresent()) {
+            AtomicFiles.replace(dataDir.resolve(INCOMPLETE), "", AtomicFiles.Access.in(dataDir));
+        }
     }
 
     private ProgramRun initdb(BootstrapConfig bootstrap, Cancellation cancellation)
@@ -186,9 +213,11 @@ public final class Bootstrapper {
             return new OperationResult.Failed(
                     "the new cluster's roles can't be created: " + e.getMessage());
         }
-        OperationResult finished = custom.finish(cancellation);
+        OperationResult finished = custom.finish(firstArguments(bootstrap), cancellation);
         if (finished.done()) {
             begun = Optional.empty();
+            Files.deleteIfExists(installation.dataDir().resolve(INCOMPLETE));
+            AtomicFiles.syncDirectory(installation.dataDir());
             UnfinishedMarker.end(installation.dataDir());
         }
         return finished;

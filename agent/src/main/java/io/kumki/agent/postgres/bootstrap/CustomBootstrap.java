@@ -145,14 +145,15 @@ public final class CustomBootstrap {
 
     /**
      * Restores {@code pg_hba.conf}, removes the recovery settings and enables archiving. Does
-     * nothing after an initdb without archiving.
+     * nothing after an initdb whose server has no {@code temporaryArguments}.
      *
      * <p>The server restarts, because it ran with a temporary {@code pg_hba.conf} and without
      * {@code hot_standby}. Otherwise it would be left with an unexpected pending restart.
      */
-    OperationResult finish(Cancellation cancellation) throws IOException, InterruptedException {
+    OperationResult finish(List<String> temporaryArguments, Cancellation cancellation)
+            throws IOException, InterruptedException {
         boolean custom = BootstrapAccess.runs(installation.dataDir());
-        if (!custom && !HeldArchive.needed(installation.config())) {
+        if (!custom && temporaryArguments.isEmpty()) {
             return new OperationResult.Done("roles created");
         }
         Duration limit = installation.config().pgCtlTimeout();

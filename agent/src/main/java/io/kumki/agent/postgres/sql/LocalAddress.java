@@ -69,7 +69,7 @@ public record LocalAddress(String host, int port) {
                             Files.readString(
                                     dataDir.resolve("postmaster.opts"),
                                     StandardCharsets.ISO_8859_1));
-            return matcher.find() ? Optional.of(matcher.group(1)) : Optional.empty();
+            return matcher.results().map(match -> match.group(1)).reduce((_, later) -> later);
         } catch (IOException e) {
             // the server writes it at its start; without it the configuration is all there is
             return Optional.empty();
