@@ -1400,6 +1400,7 @@ components:
             version: {type: string}
         scheduled_restart: {$ref: '#/components/schemas/ScheduledRestart'}
         watchdog_failed: {type: boolean}
+        logger_records_lost: {type: integer, description: records that the log file couldn't take since the last reload; only in GET /patroni}
         standstill:
           type: object
           properties:

@@ -40,6 +40,7 @@ final class FakeNode implements NodeView, NodeControl {
     volatile Optional<BackupStatus> backup = Optional.empty();
     volatile Optional<BackupControl> backups = Optional.empty();
     volatile Future<Void> citusDone = Future.succeededFuture();
+    volatile long logRecordsLost;
     final LoopTimings timings = new LoopTimings();
 
     volatile NodeSnapshot snapshot = Nodes.leader();
@@ -110,6 +111,11 @@ final class FakeNode implements NodeView, NodeControl {
     public Future<Optional<Lsn>> walPosition() {
         looks.incrementAndGet();
         return position.get();
+    }
+
+    @Override
+    public long logRecordsLost() {
+        return logRecordsLost;
     }
 
     @Override

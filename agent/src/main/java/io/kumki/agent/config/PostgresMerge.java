@@ -263,6 +263,8 @@ final class PostgresMerge {
      */
     private SortedMap<String, String> recovery(SortedMap<String, String> parameters) {
         SortedMap<String, String> recovery = texts("recovery_conf");
+        warnOfManaged("recovery_conf", recovery);
+        warnOfManaged("parameters", parameters);
         SortedMap<String, String> among = new TreeMap<>(parameters);
         among.keySet().retainAll(OF_STANDBYS);
         if (!among.isEmpty()) {
@@ -283,6 +285,20 @@ final class PostgresMerge {
                                 "restore_command",
                                 backup.walCommand(files().dataDir(), "archive-get %f \"%p\"")));
         return wanted;
+    }
+
+    /** A standby follows its leader to the end of the WAL, whatever these settings say. */
+    private void warnOfManaged(String section, Map<String, String> settings) {
+        settings.forEach((name, value) -> {
+            String ignored = "postgresql." + section + "." + name + " is ignored. ";
+            if (name.startsWith("recovery_target") && !List.of("", "latest").contains(value)) {
+                warnings.add(
+                        ignored + "A target belongs in the recovery_conf of a bootstrap method");
+            } else if (name.equals("primary_conninfo") || name.equals("primary_slot_name")) {
+                warnings.add(
+                        ignored + "Choose an upstream with tags.replicatefrom or standby_cluster");
+            }
+        });
     }
 
     private SortedMap<String, String> texts(String key) {

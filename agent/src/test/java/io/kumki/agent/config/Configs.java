@@ -1,6 +1,9 @@
 package io.kumki.agent.config;
 
 import io.kumki.dcs.json.ConfigPatch;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -24,6 +27,16 @@ final class Configs {
             """;
 
     private Configs() {}
+
+    /** The sample that users copy. */
+    static String ofInstallPage() throws IOException {
+        String page = Files.readString(Path.of("../docs/install.md"));
+        int begin = page.indexOf("scope: shop");
+        return page.substring(begin, page.indexOf("\nEND", begin))
+                .replace("$name", "pg-1")
+                .replace("$address", "10.0.0.1")
+                .replace("$major", "17");
+    }
 
     static Map<String, @Nullable Object> tree(String yaml) throws InvalidConfigException {
         return new LinkedHashMap<String, @Nullable Object>(

@@ -41,6 +41,24 @@ class MisleadingValuesTest {
     }
 
     @Test
+    void recoverySettingsThatTheAgentChoosesGetAWarning() throws Exception {
+        NodeConfig node =
+                Configs.readingWith(
+                                """
+                                postgresql:
+                                  parameters: {primary_conninfo: host=other}
+                                  recovery_conf: {recovery_target_name: noon, recovery_target_timeline: latest}
+                                """)
+                        .config();
+
+        assertThat(EffectiveConfig.merge(node, Map.of()).warnings())
+                .map(text -> text.replaceFirst(" is ignored.*", ""))
+                .containsExactly(
+                        "postgresql.recovery_conf.recovery_target_name",
+                        "postgresql.parameters.primary_conninfo");
+    }
+
+    @Test
     void aRaceBackoffGetsAWarningUnlessItIsOff() {
         assertThat(SettingsCheck.findings(Map.of("primary_race_backoff", 0))).isEmpty();
         assertThat(SettingsCheck.findings(Map.of("primary_race_backoff", 5)))

@@ -7,6 +7,7 @@ import static org.junit.jupiter.params.provider.Arguments.argumentSet;
 import java.nio.charset.Charset;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.stream.Stream;
@@ -35,7 +36,42 @@ class SavedFilesTest {
     @ParameterizedTest
     @MethodSource("harmless")
     void isReadAlike(String text) throws Exception {
-        assertThat(load(text, "UTF-8")).isEqualTo(load(TEXT, "UTF-8"));
+        assertThat(load(text, "UTF-8").tree()).isEqualTo(load(TEXT, "UTF-8").tree());
+    }
+
+    static Stream<Arguments> spellings() {
+        return Stream.of(
+                argumentSet("byte-order mark", "^", "\ufeff"),
+                argumentSet("Windows line ends", "\n", "\r\n"),
+                argumentSet("blanks", ": ", " :   "),
+                argumentSet("quoted numbers", ": (\\d+)\n", ": '$1'\n"),
+                argumentSet("digit groups", "1048576", "1_048_576"),
+                argumentSet("quoted booleans", ": (on|true)\\b", ": 'Yes'"),
+                argumentSet("booleans as numbers", ": (on|true)\\b", ": 1"),
+                argumentSet("upper-case parameter", "max_connections", "MAX_CONNECTIONS"),
+                argumentSet("empty values", "^", "tags:\nlog:\nnamespace:\n"));
+    }
+
+    @ParameterizedTest
+    @MethodSource("spellings")
+    void theSampleOfTheInstallPageHasTheSameEffect(String pattern, String replacement)
+            throws Exception {
+        String sample = Configs.ofInstallPage();
+        String saved = sample.replaceAll(pattern, replacement);
+
+        assertThat(saved).isNotEqualTo(sample);
+        assertThat(effect(saved)).isEqualTo(effect(sample));
+    }
+
+    private List<Object> effect(String text) throws Exception {
+        NodeConfig node = NodeConfigReader.read(load(text, "UTF-8")).config();
+        EffectiveConfig effective = EffectiveConfig.merge(node, node.bootstrap().dcs());
+        return List.of(
+                node.namespace(),
+                node.rest(),
+                node.etcd(),
+                effective.postgres(),
+                effective.settings());
     }
 
     static Stream<Arguments> unreadable() {
@@ -58,9 +94,9 @@ class SavedFilesTest {
                 .hasMessageContaining(cause);
     }
 
-    private Object load(String text, String charset) throws Exception {
+    private LocalConfig load(String text, String charset) throws Exception {
         Path file =
                 Files.write(directory.resolve("node.yml"), text.getBytes(Charset.forName(charset)));
-        return new LocalConfigLoader(Optional.of(file), Map.of()).load().tree();
+        return new LocalConfigLoader(Optional.of(file), Map.of()).load();
     }
 }

@@ -88,15 +88,7 @@ class SettingsDocumentTest {
     /** {@code make package-check} starts a cluster with it. */
     @Test
     void theExampleOfTheInstallPageIsReadWithoutAWarning() throws Exception {
-        String page = Files.readString(DOCS.resolve("install.md"));
-        int begin = page.indexOf("scope: shop");
-        String example =
-                page.substring(begin, page.indexOf("\nEND", begin))
-                        .replace("$name", "pg-1")
-                        .replace("$address", "10.0.0.1")
-                        .replace("$major", "17");
-
-        assertThat(NodeConfigReader.read(load(example)).warnings()).isEmpty();
+        assertThat(NodeConfigReader.read(load(Configs.ofInstallPage())).warnings()).isEmpty();
     }
 
     private LocalConfig load(String yaml) throws Exception {

@@ -20,6 +20,7 @@ import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -143,6 +144,22 @@ class ConfigurationIT {
         await().untilAsserted(
                         () -> assertThat(pg.query("SHOW synchronous_standby_names")).isEmpty());
         await(another.close());
+    }
+
+    @Test
+    void moreSlotsThanAllowedCauseOneErrorInTheServersLog() {
+        List<SlotChange> thirty =
+                IntStream.range(0, 30)
+                        .<SlotChange>mapToObj(i -> new SlotChange.Create("s" + i))
+                        .toList();
+
+        await(pg.server.reconcileSlots(thirty));
+        await(pg.server.reconcileSlots(thirty));
+
+        assertThat(pg.query("SELECT count(*) FROM pg_replication_slots")).isEqualTo("10");
+        await().untilAsserted(() ->
+                assertThat(pg.query("SELECT pg_read_file(pg_current_logfile())"))
+                        .containsOnlyOnce("all replication slots are in use"));
     }
 
     @Test

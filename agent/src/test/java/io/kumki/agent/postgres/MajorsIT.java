@@ -53,6 +53,7 @@ class MajorsIT {
                 ServerFixture other = new ServerFixture(directory, "other", logical, programs)) {
             isCreatedAndSeen(pg.bootstrapped(), major);
             takesParametersOfItsMajorAndNoOthers(pg, major);
+            ignoresTheUsersTimeouts(pg);
             restarts(pg);
             becomesAStandbyAndIsPromoted(pg);
             aStandbyTakesOverWithItsLogicalSlot(pg, other);
@@ -103,6 +104,18 @@ class MajorsIT {
     private static String count(String name, String setting) {
         return "SELECT count(*) FROM pg_settings WHERE name = '%s' AND setting = '%s'"
                 .formatted(name, setting);
+    }
+
+    /** Each major has its own set of them. */
+    private static void ignoresTheUsersTimeouts(ServerFixture pg) {
+        String timeouts =
+                "SELECT string_agg(name, ' ') FROM pg_settings WHERE name IN ('lock_timeout', 'idle_session_timeout', 'transaction_timeout')";
+        pg.sql(
+                Stream.of(pg.query(timeouts).split(" ", -1))
+                        .map(name -> "ALTER ROLE postgres SET " + name + " = '1h'")
+                        .toArray(String[]::new));
+
+        assertThat(pg.query(timeouts + " AND setting <> '0'")).isEmpty();
     }
 
     private static void restarts(ServerFixture pg) {
