@@ -200,6 +200,7 @@ public final class Agent {
         EtcdClusterStore etcd =
                 EtcdClusterStore.open(
                         vertx, Mapping.etcd(node.etcd()), Mapping.path(node), clock::nanos);
+        etcd.limitMembers(new MemberName(node.name()));
         etcd.refuseTooLargeConfig(configuration.ownDynamicConfig());
         return etcd;
     }
@@ -315,6 +316,9 @@ public final class Agent {
         store.read()
                 .compose(view ->
                         wrongGroup(view)
+                                .map(refusal ->
+                                        refusal.or(() ->
+                                                StartChecks.noRoom(view, configuration.postgres())))
                                 .onSuccess(refusal ->
                                         refusal.ifPresentOrElse(this::fail, () -> checkName(view))))
                 .onFailure(failure -> {

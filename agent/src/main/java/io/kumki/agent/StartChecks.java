@@ -9,7 +9,10 @@ import io.kumki.agent.postgres.files.DataDirectoryCheck;
 import io.kumki.agent.postgres.files.VolumeLock;
 import io.kumki.agent.postgres.parameters.SessionLibraries;
 import io.kumki.agent.postgres.programs.PgPrograms;
+import io.kumki.dcs.cluster.ClusterView;
+import io.kumki.dcs.cluster.MemberName;
 import io.kumki.dcs.environment.OwnVariables;
+import io.kumki.dcs.etcd.MemberLimit;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -100,6 +103,14 @@ final class StartChecks {
                             + libraries.get()
                             + "). Install the Citus package for this major version, or remove the citus settings");
         }
+    }
+
+    /**
+     * Why a new node can't join. One with data is never refused: it may have the newest commits.
+     */
+    static Optional<String> noRoom(ClusterView cluster, PostgresConfig postgres) {
+        return MemberLimit.refusal(cluster, new MemberName(postgres.memberName()))
+                .filter(_ -> Files.notExists(postgres.files().dataDir().resolve("PG_VERSION")));
     }
 
     /** The system identifier of the local data; empty if there is none. Blocks. */
