@@ -3,6 +3,7 @@ package io.kumki.agent.postgres.rejoin;
 import io.kumki.agent.config.PostgresConfig;
 import io.kumki.agent.ha.RejoinStep;
 import io.kumki.agent.ha.Upstream;
+import io.kumki.agent.postgres.files.AtomicFiles;
 import io.kumki.agent.postgres.files.ControlFile;
 import io.kumki.agent.postgres.programs.Cancellation;
 import io.kumki.agent.postgres.programs.OperationResult;
@@ -212,6 +213,8 @@ public final class Rewind {
         if (!run.succeeded()) {
             return failed(run, leader, "; the data directory is unusable now");
         }
+        // as a primary, it would write on the source's timeline
+        AtomicFiles.replace(dataDir.resolve("standby.signal"), "", AtomicFiles.Access.in(dataDir));
         UnfinishedMarker.end(dataDir);
         return new OperationResult.Done("rewound to " + leader + ": " + lastLine(run));
     }

@@ -149,6 +149,9 @@ class RewindIT {
             assertThat(recovery.run(NEVER)).isInstanceOf(OperationResult.Done.class);
             assertThat(c.rewind().run(b.asUpstream(), NEVER))
                     .isInstanceOf(OperationResult.Done.class);
+            assertThat(c.dataDir.resolve("standby.signal"))
+                    .as("it can only start as a standby")
+                    .exists();
             c.follow(b).start();
             Await.until(
                     "rows",
