@@ -5,6 +5,7 @@ import io.kumki.agent.ha.ClonePurpose;
 import io.kumki.agent.ha.Decision;
 import io.kumki.agent.ha.Following;
 import io.kumki.agent.ha.LocalServer;
+import io.kumki.agent.ha.LocalServer.UnfinishedWork;
 import io.kumki.agent.ha.Operation;
 import io.kumki.agent.ha.PeerAnswer;
 import io.kumki.agent.ha.Rules;
@@ -145,6 +146,22 @@ final class BrokenRules {
                     "broken.removes", "on request", decision.memory(), new Action.Start(removes));
         }
         return decision;
+    }
+
+    /** A directory that a crash left half removed or half copied is started. */
+    static Decision startsInterruptedCopy(Situation s) {
+        boolean interrupted =
+                s.server()
+                        .data()
+                        .equals(new LocalServer.DataDirectory.Unfinished(UnfinishedWork.CLONE));
+        boolean newAgent = s.memory().rejoin().cloneFailures() == 0;
+        return interrupted && newAgent && s.ongoing().isEmpty()
+                ? Decision.of(
+                        "broken.starts",
+                        "there are files",
+                        s.memory(),
+                        new Action.Start(new Operation.StartStandby(Following.target(s))))
+                : Rules.decide(s);
     }
 
     /** A leader key with this member's name counts as its own, on any lease. */

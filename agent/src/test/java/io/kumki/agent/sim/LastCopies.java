@@ -1,28 +1,38 @@
 package io.kumki.agent.sim;
 
+import io.kumki.agent.ha.LocalServer.UnfinishedWork;
 import java.util.List;
+import java.util.Optional;
 
 /** The invariants of removing a complete data directory before its replacement is complete. */
 final class LastCopies {
 
     private LastCopies() {}
 
-    static void beforeRemoval(Cluster cluster, SimNode node) {
+    static void beforeRemoval(Cluster cluster, SimNode node, long decidedAt) {
         List<SimNode> others = cluster.nodes().stream().filter(other -> other != node).toList();
-        long copies = others.stream().filter(other -> other.server().initialized()).count();
+        long copies = others.stream().filter(other -> other.server().hasCompleteCopy()).count();
         if (copies == 0) {
             cluster.world().violate("the last complete copy is never removed: " + node.name());
         }
+        // a rewind needs no announcement: its data is of no use to the cluster as it is
+        boolean rewinds =
+                others.stream()
+                        .anyMatch(other ->
+                                other.server()
+                                        .unfinished()
+                                        .equals(Optional.of(UnfinishedWork.REWIND)));
         if (copies == 1
+                && !rewinds
                 && others.size() > 1
-                && cluster.nodes().stream().allMatch(one -> isVisible(cluster, one))) {
+                && cluster.nodes().stream().allMatch(one -> isVisible(cluster, one, decidedAt))) {
             cluster.world().violate("two standbys never lose their data at once: " + node.name());
         }
     }
 
     /** A member without a key is unknown to the others, and one that just hung has an old view. */
-    private static boolean isVisible(Cluster cluster, SimNode node) {
-        long since = cluster.world().now() - 5 * SimWorld.SECOND;
+    private static boolean isVisible(Cluster cluster, SimNode node, long decidedAt) {
+        long since = decidedAt - 5 * SimWorld.SECOND;
         return node.steadySince() < since
                 && cluster.etcd().entry(SimEtcd.MEMBERS + node.name()).isPresent()
                 && cluster.network().stableSince(node.name(), SimNetwork.STORE) < since;

@@ -5,6 +5,7 @@ final class Mishaps {
 
     private double failure;
     private double slowness;
+    private boolean copiesAtRisk;
 
     void begin(double failureProbability, double slownessProbability) {
         failure = failureProbability;
@@ -13,6 +14,20 @@ final class Mishaps {
 
     void end() {
         begin(0, 0);
+    }
+
+    void endangerCopies(boolean on) {
+        copiesAtRisk = on;
+    }
+
+    /** Whether a volume has no room for a second copy. */
+    boolean lacksRoom(Chance chance) {
+        return copiesAtRisk && chance.happens(0.6);
+    }
+
+    /** Whether something crashes right after a step of a {@link Replacement}. */
+    boolean interruptsStep(Chance chance) {
+        return copiesAtRisk && chance.happens(0.08);
     }
 
     boolean fails(Chance chance) {

@@ -12,6 +12,7 @@ import io.kumki.dcs.cluster.TimelineHistory;
 import io.vertx.core.Future;
 import io.vertx.core.Promise;
 import java.util.Optional;
+import java.util.function.BooleanSupplier;
 import java.util.function.Supplier;
 
 /**
@@ -26,6 +27,7 @@ final class Rejoining {
     private final Chance chance;
     private final Mishaps mishaps;
     private boolean roomForBoth = true;
+    private long preparedAt;
 
     Rejoining(SimNode node, Chance chance) {
         this.node = node;
@@ -157,7 +159,10 @@ final class Rejoining {
     }
 
     OperationResult prepareClone(ClonePurpose purpose) {
-        roomForBoth = !node.parts().scenario().has(Faults.Kind.REINITIALIZE) || chance.happens(0.4);
+        preparedAt = world.now();
+        roomForBoth =
+                !node.parts().scenario().has(Faults.Kind.REINITIALIZE)
+                        || !mishaps.lacksRoom(chance);
         return server.diskFull() || !roomForBoth && !purpose.oldMayGoFirst()
                 ? new OperationResult.Failed("no room")
                 : new OperationResult.Done("room for the copy");
@@ -169,9 +174,13 @@ final class Rejoining {
         if (source.isEmpty()) {
             return failed(agent, "no server to copy from");
         }
-        if (server.initialized() && !roomForBoth) {
-            LastCopies.beforeRemoval(node.parts().cluster(), node);
-            server.discard();
+        if (node.parts().scenario().has(Faults.Kind.REINITIALIZE)) {
+            Replacement steps =
+                    new Replacement(
+                            node, agent, source.get(), chance, canCopy(source.get(), cancellation));
+            return server.initialized() && !roomForBoth
+                    ? steps.afterRemoval(preparedAt)
+                    : steps.beside();
         }
         return copy(agent, source.get(), UnfinishedWork.CLONE, cancellation);
     }
@@ -182,20 +191,13 @@ final class Rejoining {
             server.mark(work);
         }
         world.trace(() -> node.name() + " " + work + " from " + source.name() + " begins");
-        int life = source.life();
-        boolean breaks = mishaps.fails(chance);
+        BooleanSupplier canCopy = canCopy(source, cancellation);
         return result(
                 agent,
                 500,
                 4_000,
                 () -> {
-                    boolean whole =
-                            !breaks
-                                    && !server.diskFull()
-                                    && !cancellation.cancelled()
-                                    && source.life() == life
-                                    && reachable(upstream(source)).isPresent();
-                    if (!whole) {
+                    if (!canCopy.getAsBoolean()) {
                         return new OperationResult.Failed(work + " broke off");
                     }
                     server.copyOf(
@@ -203,9 +205,23 @@ final class Rejoining {
                             work == UnfinishedWork.REWIND
                                     ? ClusterState.IN_ARCHIVE_RECOVERY
                                     : source.state());
+                    if (work == UnfinishedWork.REWIND) {
+                        server.signalStandby();
+                    }
                     world.trace(() -> node.name() + " " + work + " complete: " + server);
                     return new OperationResult.Done("copied " + source.name());
                 });
+    }
+
+    private BooleanSupplier canCopy(SimServer source, Cancellation cancellation) {
+        int life = source.life();
+        boolean breaks = mishaps.fails(chance);
+        return () ->
+                !breaks
+                        && !server.diskFull()
+                        && !cancellation.cancelled()
+                        && source.life() == life
+                        && reachable(upstream(source)).isPresent();
     }
 
     private static Upstream upstream(SimServer source) {

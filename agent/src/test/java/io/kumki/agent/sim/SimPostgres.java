@@ -49,6 +49,7 @@ final class SimPostgres implements PostgresServer {
         this.chance = chance;
         this.mishaps = node.parts().cluster().mishaps();
         this.rejoining = new Rejoining(node, chance.fork());
+        server.installStaged();
     }
 
     // ---- waiting

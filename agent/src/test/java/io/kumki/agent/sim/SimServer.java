@@ -32,6 +32,7 @@ final class SimServer {
     private final List<Runnable> changeListeners = new ArrayList<>();
 
     private boolean data;
+    private @Nullable SimServer staged;
     private @Nullable UnfinishedWork unfinished;
     private String systemIdentifier = "";
     private Branch branch;
@@ -480,6 +481,28 @@ final class SimServer {
         backupLabel = true;
         slots.clear();
         movedAt = world.now();
+    }
+
+    /** A complete copy is on the disk, and the marker lists the renames that install it. */
+    void stage(SimServer source) {
+        staged = new SimServer(world, node);
+        staged.copyOf(source, source.state);
+    }
+
+    void installStaged() {
+        if (staged != null) {
+            copyOf(staged, staged.state);
+            standbySignal = true;
+            staged = null;
+        }
+    }
+
+    void signalStandby() {
+        standbySignal = true;
+    }
+
+    boolean hasCompleteCopy() {
+        return initialized() || staged != null;
     }
 
     /** The disk of a running server, copied at one instant. */

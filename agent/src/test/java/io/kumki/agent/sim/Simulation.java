@@ -64,7 +64,9 @@ final class Simulation {
         UNFENCED,
         /** The leader is lost after a bulk load, and a standby must take over by itself. */
         BULK,
-        /** Standbys are reinitialized, often without room for two copies. */
+        /**
+         * Standbys get new base backups, often without room for two, and with crashes at each step.
+         */
         REINIT,
         /** Copies of the leader's machine start beside it. */
         NAMESAKE;
@@ -85,6 +87,7 @@ final class Simulation {
                 case BULK -> drawn.withBulkLoad(seed);
                 case REINIT ->
                         (seed % 3 == 0 ? drawn.withSync(seed / 3) : drawn)
+                                .withGoneLog()
                                 .withMore(Faults.Kind.REINITIALIZE);
                 case NAMESAKE ->
                         (seed % 3 == 0 ? drawn.withSync(seed / 3) : drawn)
@@ -120,6 +123,7 @@ final class Simulation {
             awaitWhole(cluster, SETTLING, "at the beginning", () -> false);
             writers.begin();
             faults.begin();
+            cluster.mishaps().endangerCopies(true);
             if (mode == Mode.SILENT) {
                 cluster.invariants()
                         .commitsFlowWithin(
@@ -132,6 +136,7 @@ final class Simulation {
             world.runUntil(world.now() + scenario.faultPhase());
             if (world.violation().isEmpty()) {
                 faults.end();
+                cluster.mishaps().endangerCopies(false);
                 if (mode == Mode.RESTORED || mode == Mode.COPIES) {
                     faults.operatorLooksAfterVacancies();
                 }

@@ -90,6 +90,11 @@ class SimulationTest {
                         (Function<Situation, Decision>) BrokenRules::removesDataOnRequest,
                         "two standbys never lose their data"),
                 argumentSet(
+                        "an interrupted copy is started",
+                        Mode.REINIT,
+                        (Function<Situation, Decision>) BrokenRules::startsInterruptedCopy,
+                        "unfinished copies are never started"),
+                argumentSet(
                         "a name proves leadership",
                         Mode.NAMESAKE,
                         (Function<Situation, Decision>) BrokenRules::trustsItsName,
