@@ -11,7 +11,7 @@ import java.util.OptionalLong;
 
 /**
  * An operator requests a failover while the leader's server doesn't answer. It hangs, is down, or
- * is slow to start or stop, so a clean hand-over isn't possible.
+ * is slow to start, stop or be promoted, so a clean hand-over isn't possible.
  *
  * <ol>
  *   <li>The candidate must be able to take over.
@@ -30,7 +30,9 @@ final class ForcedFailoverRules {
 
     static Optional<Decision> decide(Situation s) {
         FailoverRequest request = s.cluster().failover();
-        if (!s.iHoldKey() || !s.server().silent() && !down(s) || !forced(s, request)) {
+        if (!s.iHoldKey()
+                || !s.server().silent() && !down(s) && !promotes(s)
+                || !forced(s, request)) {
             return Optional.empty();
         }
         OptionalLong since = downSince(s);
@@ -40,7 +42,10 @@ final class ForcedFailoverRules {
         MemberName candidate = request.candidate().orElseThrow();
         List<Member> asked = Candidates.toAsk(s, request.candidate());
         String asksFor =
-                "a failover to " + candidate + " is requested, and the server gives no answer";
+                "a failover to "
+                        + candidate
+                        + " is requested, and the server "
+                        + (promotes(s) ? "is still being promoted" : "gives no answer");
         if (!asked.isEmpty() && s.peers().isEmpty()) {
             return Optional.of(
                     Decision.of(
@@ -66,6 +71,9 @@ final class ForcedFailoverRules {
                             s.memory(),
                             new Action.ClearRequest(OptionalLong.of(request.modRevision()))));
         }
+        if (promotes(s)) {
+            return Optional.of(endsPromotion(s, asksFor));
+        }
         return Optional.of(
                 s.server().postmaster() == Postmaster.STOPPED && s.ongoing().isEmpty()
                         ? StepDownRules.givesAway(
@@ -81,6 +89,26 @@ final class ForcedFailoverRules {
                                         s.memory().withCrashedSince(since),
                                         new Action.Fence())
                                 .atOnce());
+    }
+
+    /**
+     * As after a failed promotion, the member then restores the sync key and gives up leadership.
+     */
+    private static Decision endsPromotion(Situation s, String why) {
+        long until = s.nowNanos() + s.settings().timing().ttl().toNanos();
+        return Decision.of(
+                        "failover.ends-promotion",
+                        why + ": stopping it by force",
+                        s.memory().withYieldUntil(OptionalLong.of(until)),
+                        new Action.Fence())
+                .atOnce();
+    }
+
+    private static boolean promotes(Situation s) {
+        return !s.server().primary()
+                && s.ongoing()
+                        .filter(work -> work.operation() instanceof Operation.Promote)
+                        .isPresent();
     }
 
     /** Whether the server is stopped, starting or stopping. Orphaned processes are ended first. */
@@ -107,6 +135,7 @@ final class ForcedFailoverRules {
     private static boolean mayBeCutShort(Operation operation) {
         return operation instanceof Operation.StartPrimary
                 || operation instanceof Operation.StartStandby
+                || operation instanceof Operation.Promote
                 || operation instanceof Operation.Restart
                 || operation instanceof Operation.StepDown;
     }

@@ -50,7 +50,7 @@ import java.util.function.Consumer;
  * @param leaderlessSinceNanos when the time without a working leader began
  * @param voteRetryAtNanos the earliest time at which this standby tries again to stop confirming
  *     commits
- * @param reinitSinceNanos when this member began to announce a reinitialization
+ * @param announcedSinceNanos when this member began to announce a new base backup
  */
 public record Memory(
         Optional<LastLocked> lastLocked,
@@ -83,7 +83,7 @@ public record Memory(
         PromotionTries promotions,
         OptionalLong leaderlessSinceNanos,
         OptionalLong voteRetryAtNanos,
-        OptionalLong reinitSinceNanos) {
+        OptionalLong announcedSinceNanos) {
 
     public static final Memory FRESH =
             new Memory(
@@ -350,8 +350,10 @@ public record Memory(
         return edited(d -> d.voteRetryAtNanos = value);
     }
 
-    Memory withReinitSince(OptionalLong value) {
-        return value.equals(reinitSinceNanos) ? this : edited(d -> d.reinitSinceNanos = value);
+    Memory withAnnouncedSince(OptionalLong value) {
+        return value.equals(announcedSinceNanos)
+                ? this
+                : edited(d -> d.announcedSinceNanos = value);
     }
 
     Memory withRequest(Optional<RequestSeen> value) {
@@ -395,7 +397,7 @@ public record Memory(
         PromotionTries promotions;
         OptionalLong leaderlessSinceNanos;
         OptionalLong voteRetryAtNanos;
-        OptionalLong reinitSinceNanos;
+        OptionalLong announcedSinceNanos;
 
         Draft(Memory from) {
             lastLocked = from.lastLocked;
@@ -428,7 +430,7 @@ public record Memory(
             promotions = from.promotions;
             leaderlessSinceNanos = from.leaderlessSinceNanos;
             voteRetryAtNanos = from.voteRetryAtNanos;
-            reinitSinceNanos = from.reinitSinceNanos;
+            announcedSinceNanos = from.announcedSinceNanos;
         }
     }
 
@@ -466,6 +468,6 @@ public record Memory(
                 d.promotions,
                 d.leaderlessSinceNanos,
                 d.voteRetryAtNanos,
-                d.reinitSinceNanos);
+                d.announcedSinceNanos);
     }
 }

@@ -28,9 +28,6 @@ final class MemoryUpdate {
                     memory.withLastLocked(new LastLocked(held.holder(), members(s, held.holder())));
         }
         memory = SyncLeave.ended(s, memory.withVacancy(vacancy(s)).withRequest(request(s)));
-        if (!ReinitializeRules.isAnnouncing(s)) {
-            memory = memory.withReinitSince(OptionalLong.empty());
-        }
         if (memory.begunNanos().isEmpty()) {
             memory = memory.withBegun(OptionalLong.of(s.nowNanos()));
         }

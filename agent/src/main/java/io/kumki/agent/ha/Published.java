@@ -47,8 +47,8 @@ public final class Published {
                                     case Operation.Restart _ -> Optional.of("restarting");
                                     default -> Optional.empty();
                                 });
-        return byOperation.orElseGet(
-                () -> ReinitializeRules.isAnnouncing(s) ? CREATING_REPLICA : stateOfServer(s));
+        return byOperation.orElseGet(() ->
+                s.memory().announcedSinceNanos().isPresent() ? CREATING_REPLICA : stateOfServer(s));
     }
 
     private static String bootstrapping(Situation s) {

@@ -138,22 +138,27 @@ final class Repair {
                                     s.memory())
                             .after(SOON));
         }
+        if (!mayClone) {
+            return Optional.empty();
+        }
+        return CopyAnnouncement.first(s, CopyAnnouncement.AUTOMATIC)
+                .filter(_ -> anotherStreams(s))
+                .or(() -> Optional.of(clones(s, why)));
+    }
+
+    private static Decision clones(Situation s, String why) {
         Optional<Upstream> source = DataDirectoryRules.cloneSource(s);
-        return mayClone
-                ? Optional.of(
-                        Decision.of(
-                                "rejoin.clones",
-                                RejoinStep.CLONE.because(why),
-                                Lineage.copies(s, s.memory(), source),
-                                new Action.Start(
-                                        new Operation.Clone(
-                                                source,
-                                                DataDirectoryRules.follows(s),
-                                                false,
-                                                anotherStreams(s)
-                                                        ? ClonePurpose.REPLACE
-                                                        : ClonePurpose.REPLACE_LAST_STANDBY))))
-                : Optional.empty();
+        ClonePurpose purpose =
+                CopyAnnouncement.isPublished(s) && anotherStreams(s)
+                        ? ClonePurpose.REPLACE
+                        : ClonePurpose.REPLACE_LAST_STANDBY;
+        return Decision.of(
+                "rejoin.clones",
+                RejoinStep.CLONE.because(why),
+                Lineage.copies(s, s.memory(), source),
+                new Action.Start(
+                        new Operation.Clone(
+                                source, DataDirectoryRules.follows(s), false, purpose)));
     }
 
     /** Whether another standby has an up-to-date copy. */

@@ -48,10 +48,14 @@ public final class Rules {
     /** Decides one turn. There is always a decision, if only to wait. */
     public static Decision decide(Situation raw) {
         Situation s = raw.withMemory(MemoryUpdate.refresh(raw));
-        return first(ORDER, s)
-                .orElseGet(() ->
-                        Decision.of(
-                                "wait.no-rule-applies", "nothing to do in this state", s.memory()));
+        Decision decision =
+                first(ORDER, s)
+                        .orElseGet(() ->
+                                Decision.of(
+                                        "wait.no-rule-applies",
+                                        "nothing to do in this state",
+                                        s.memory()));
+        return CopyAnnouncement.endedUnlessRepeated(decision);
     }
 
     /** The decision of the first rule that applies. */

@@ -19,8 +19,8 @@ import java.util.stream.Collectors;
  * @param kind how it is written
  * @param count at most the number of names; 0 if no standby is required by name
  * @param names compared ignoring case, as PostgreSQL does
- * @param wildcard {@code *}: any standby may confirm. That guarantees nothing about a particular
- *     one, so there are no names and the count is 0
+ * @param wildcard {@code *}, or a list with {@link #PLACEHOLDER}: any standby may confirm. That
+ *     guarantees nothing about a particular one, so there are no names and the count is 0
  */
 record SyncDemand(Kind kind, int count, SortedSet<String> names, boolean wildcard) {
 
@@ -31,6 +31,9 @@ record SyncDemand(Kind kind, int count, SortedSet<String> names, boolean wildcar
         /** Any of the list. */
         ANY
     }
+
+    /** Marks a list that replaces {@code *}. Patroni reserves this name, so no standby has it. */
+    static final String PLACEHOLDER = "__patroni_strict_sync_replica_placeholder__";
 
     static final SyncDemand NOBODY = new SyncDemand(Kind.FIRST, 0, none(), false);
 
@@ -87,6 +90,19 @@ record SyncDemand(Kind kind, int count, SortedSet<String> names, boolean wildcar
         };
     }
 
+    /**
+     * The value of the parameter, with these members in place of {@code *}. A logical subscriber or
+     * {@code pg_receivewal} matches {@code *}, and would confirm commits that no member has.
+     */
+    String textAmong(Collection<MemberName> members) {
+        if (!wildcard) {
+            return text();
+        }
+        List<String> listed = texts(members);
+        listed.add(PLACEHOLDER);
+        return of(kind, 1, listed).text();
+    }
+
     private static String quoted(String name) {
         boolean keyword = name.equalsIgnoreCase("first") || name.equalsIgnoreCase("any");
         return PLAIN.matcher(name).matches() && !keyword
@@ -119,7 +135,7 @@ record SyncDemand(Kind kind, int count, SortedSet<String> names, boolean wildcar
             }
             String quoted = entry.group(2);
             String name = quoted == null ? entry.group(1) : quoted.replace("\"\"", "\"");
-            if (name.equals("*")) { // PostgreSQL takes it so with quotes too
+            if (name.equals("*") || name.equals(PLACEHOLDER)) { // with or without quotes
                 return anyStandby(kind);
             }
             names.add(name);

@@ -76,11 +76,16 @@ final class SyncPlan {
             case SyncSteps.Step.Demand(var demand) ->
                     new Next(
                             memory,
-                            Optional.of(new Action.SetSyncNames(Optional.of(demand.text()))),
+                            Optional.of(
+                                    new Action.SetSyncNames(
+                                            Optional.of(SyncStandbys.setting(s, demand)))),
                             Optional.of(AGAIN));
             case SyncSteps.Step.Settle() -> new Next(memory, Optional.empty(), Optional.of(AGAIN));
             case SyncSteps.Step.Done() ->
-                    new Next(memory, asWritten(primary, wanted), Optional.empty());
+                    new Next(
+                            memory,
+                            asWritten(primary, SyncStandbys.setting(s, wanted)),
+                            Optional.empty());
         };
     }
 
@@ -88,10 +93,10 @@ final class SyncPlan {
      * Rewrites a value that only parses the same. With {@code 2 (a)}, commits would wait
      * indefinitely for a second standby.
      */
-    private static Optional<Action> asWritten(Answer.Primary primary, SyncDemand wanted) {
-        return primary.info().sync().inForce().equals(wanted.text())
+    private static Optional<Action> asWritten(Answer.Primary primary, String wanted) {
+        return primary.info().sync().inForce().equals(wanted)
                 ? Optional.empty()
-                : Optional.of(new Action.SetSyncNames(Optional.of(wanted.text())));
+                : Optional.of(new Action.SetSyncNames(Optional.of(wanted)));
     }
 
     /** Deletes the sync key first, and only then stops waiting for standbys. */
@@ -145,9 +150,10 @@ final class SyncPlan {
     }
 
     private static String withoutStandbys(Situation s, SyncDemand.Kind kind) {
-        return (s.settings().synchronousModeStrict()
+        return SyncStandbys.setting(
+                s,
+                s.settings().synchronousModeStrict()
                         ? SyncDemand.anyStandby(kind)
-                        : SyncDemand.NOBODY)
-                .text();
+                        : SyncDemand.NOBODY);
     }
 }

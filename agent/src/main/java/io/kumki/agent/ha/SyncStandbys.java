@@ -49,6 +49,31 @@ final class SyncStandbys {
                 : SyncDemand.NOBODY;
     }
 
+    /** The value of {@code synchronous_standby_names} for a demand. */
+    static String setting(Situation s, SyncDemand demand) {
+        return demand.wildcard() ? demand.textAmong(otherMembers(s)) : demand.text();
+    }
+
+    /**
+     * Includes a standby that still uses its retained slot, although its member key has expired.
+     */
+    private static List<MemberName> otherMembers(Situation s) {
+        Stream<MemberName> retained =
+                s.server().answer().stream()
+                        .flatMap(answer -> answer.info().senders().stream())
+                        .filter(sender ->
+                                s.cluster().status().retainSlots().contains(sender.slotName()))
+                        .filter(sender -> !sender.applicationName().isBlank())
+                        .filter(sender -> !sender.applicationName().contains("/")) // a voter
+                        .flatMap(sender ->
+                                Stream.of(new MemberName(sender.applicationName()))
+                                        .filter(name ->
+                                                SlotNames.of(name).equals(sender.slotName())));
+        return Stream.concat(s.cluster().members().keySet().stream(), retained)
+                .filter(name -> !same(name, s.me().value()))
+                .toList();
+    }
+
     /**
      * Best first. A synchronous standby keeps its place, unless it has stopped confirming and
      * another confirms.

@@ -3,6 +3,7 @@ package io.kumki.agent.cluster;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.fasterxml.jackson.databind.JsonNode;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.sql.Connection;
 import java.sql.ResultSet;
@@ -243,7 +244,7 @@ class SyncIT {
         Await.until(
                 "a demand that nobody can meet",
                 SOON,
-                () -> leader.query("SHOW synchronous_standby_names").equals("*"),
+                () -> leader.query("SHOW synchronous_standby_names").contains("placeholder"),
                 () -> cluster.describe());
         CompletableFuture<Boolean> commit =
                 CompletableFuture.supplyAsync(
@@ -256,6 +257,7 @@ class SyncIT {
                                         "SELECT count(*) FROM pg_stat_activity WHERE wait_event = 'SyncRep'")
                                 .equals("1"),
                 () -> cluster.describe());
+        aWalArchiverConfirmsNothing(leader);
         assertThat(commit).isNotDone();
         assertThat(leader.status("/primary")).as("it still leads").isEqualTo(200);
         leader.execute("SET synchronous_commit = local; CREATE ROLE app LOGIN PASSWORD 'app'");
@@ -521,5 +523,36 @@ class SyncIT {
             }
         }
         return cluster.nodes.stream().filter(node -> names.contains(node.name)).toList();
+    }
+
+    private void aWalArchiverConfirmsNothing(TestNode leader) throws Exception {
+        String end = leader.query("SELECT pg_current_wal_flush_lsn()");
+        Path archive = Files.createDirectory(cluster.home().resolve("received"));
+        ProcessBuilder builder =
+                new ProcessBuilder(
+                        "/usr/lib/postgresql/15/bin/pg_receivewal",
+                        "--synchronous",
+                        "--host=127.0.0.1",
+                        "--port=" + leader.pgPort,
+                        "--username=replicator",
+                        "--directory=" + archive);
+        builder.environment().put("PGPASSWORD", TestNode.PASSWORD);
+        Process archiver =
+                builder.redirectErrorStream(true)
+                        .redirectOutput(cluster.home().resolve("received.log").toFile())
+                        .start();
+        String ignored =
+                "SELECT count(*) FROM pg_stat_replication WHERE application_name = 'pg_receivewal' AND sync_state = 'async' AND flush_lsn >= '"
+                        + end
+                        + "'";
+        try {
+            Await.until(
+                    "pg_receivewal has the commit, and doesn't count",
+                    SOON,
+                    () -> leader.query(ignored).equals("1"),
+                    cluster::describe);
+        } finally {
+            archiver.destroyForcibly();
+        }
     }
 }

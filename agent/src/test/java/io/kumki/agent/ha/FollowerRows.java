@@ -235,7 +235,8 @@ final class FollowerRows {
                         standby()
                                 .stopped(ClusterState.IN_PRODUCTION, false)
                                 .rejoin(true, false, true)
-                                .rejoining(Rejoin::withSingleUserTried),
+                                .rejoining(Rejoin::withSingleUserTried)
+                                .copying("n2"),
                         "rejoin.clones"),
                 row(
                         "leader not yet a primary",
@@ -282,7 +283,8 @@ final class FollowerRows {
                                         r.withRewind(
                                                 RejoinRules.REWIND_TRIES,
                                                 false,
-                                                OptionalLong.empty())),
+                                                OptionalLong.empty()))
+                                .copying("n2"),
                         "rejoin.clones"),
                 row(
                         "nothing is removed in pause",
@@ -340,8 +342,15 @@ final class FollowerRows {
                         stalled(STRANDED).stalledFor(ofSeconds(75)).rejoin(true, true, true),
                         "rejoin.stranded"),
                 row(
-                        "the leader's log is gone",
+                        "a new base backup is due, and another standby streams",
                         stalled(STRANDED).stalledFor(ofSeconds(76)).rejoin(true, false, true),
+                        "rejoin.announces"),
+                row(
+                        "the leader's log is gone",
+                        stalled(STRANDED)
+                                .stalledFor(ofSeconds(76))
+                                .rejoin(true, false, true)
+                                .copying("n2"),
                         "rejoin.clones"),
                 row(
                         "the leader's log is gone, and the key would let the copy take over",
@@ -380,7 +389,7 @@ final class FollowerRows {
                         "rejoin.needs-hand"),
                 row(
                         "diverged on the leader's own number: pg_rewind would see nothing",
-                        stalled(DIVERGED).rejoin(true, false, true),
+                        stalled(DIVERGED).rejoin(true, false, true).copying("n2"),
                         "rejoin.clones"),
                 row(
                         "rewound twice in vain",
@@ -388,7 +397,8 @@ final class FollowerRows {
                                 .rejoining(r -> r.withRewind(2, true, OptionalLong.empty()))
                                 .rejoining(r -> r.withStart(0, OptionalLong.empty()))
                                 .verdict(DIVERGED)
-                                .rejoin(true, true, false),
+                                .rejoin(true, true, false)
+                                .copying("n2"),
                         "rejoin.clones"),
                 row(
                         "no restart in pause",

@@ -35,6 +35,12 @@ final class LastingRows {
         return standby().held("n2").set("synchronous_mode", true).sync(0, "n2").replaced(BY_N1);
     }
 
+    private static Situations promoting(int seconds) {
+        return claimed()
+                .doingFor(ofSeconds(seconds), new Operation.Promote())
+                .request("", "n3", "");
+    }
+
     private static Stream<Arguments> promotions() {
         return Stream.of(
                 row(
@@ -46,6 +52,22 @@ final class LastingRows {
                                 .replaced(BY_N1),
                         "leader.notes-synchronous-key"),
                 row("the key sync is replaced already", claimed(), "leader.promotes"),
+                row(
+                        "a failover by hand during a short promotion",
+                        promoting(4).heard("n3", peer(1000)),
+                        "operation.under-way"),
+                row(
+                        "a failover by hand during a long promotion",
+                        promoting(5).heard("n3", peer(1000)),
+                        "failover.ends-promotion"),
+                row(
+                        "a long promotion, and the candidate doesn't answer",
+                        promoting(5).heardNobody(),
+                        "switchover.refused"),
+                row(
+                        "a switchover during a long promotion",
+                        promoting(5).request("n2", "n3", "").heard("n3", peer(1000)),
+                        "operation.under-way"),
                 row(
                         "the promotion failed",
                         claimed().promotionsFailed(1).yields(ofSeconds(20)),

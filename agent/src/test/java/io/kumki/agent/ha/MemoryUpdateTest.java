@@ -266,7 +266,7 @@ class MemoryUpdateTest {
                         ofSeconds(30),
                         NOW);
         given.memory(_ -> after).at(after.rejoin().retryAtNanos().orElseThrow());
-        assertThat(Rules.decide(given.get()).rule()).isEqualTo("rejoin.clones");
+        assertThat(Rules.decide(given.copying("n2").get()).rule()).isEqualTo("rejoin.clones");
     }
 
     @Test

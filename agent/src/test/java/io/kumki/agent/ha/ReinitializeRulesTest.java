@@ -8,7 +8,7 @@ import io.kumki.dcs.cluster.Tags;
 import java.util.OptionalLong;
 import org.junit.jupiter.api.Test;
 
-/** When a reinitialization may remove the old data before it has the new. */
+/** When a new base backup may remove the old data before it has the new. */
 class ReinitializeRulesTest {
 
     private static Situations requested() {
@@ -26,8 +26,35 @@ class ReinitializeRulesTest {
         assertThat(first.actions()).isEmpty();
         assertThat(Published.state(requested().get().withMemory(first.memory())))
                 .isEqualTo("creating replica");
-        assertThat(Published.state(standby().get().withMemory(first.memory())))
+        Decision withdrawn = Rules.decide(standby().get().withMemory(first.memory()));
+        assertThat(Published.state(standby().get().withMemory(withdrawn.memory())))
                 .isEqualTo("running");
+    }
+
+    private static Situations diverged() {
+        return standby()
+                .answers(Situations.standbyAnswer(1000, false))
+                .stalledFor(ofSeconds(76))
+                .verdict(new Divergence.Diverged("other content", true))
+                .rejoin(true, false, true);
+    }
+
+    @Test
+    void anAutomaticCopyIsPublishedBeforeItBegins() {
+        Decision first = Rules.decide(diverged().get());
+
+        assertThat(first.actions()).isEmpty();
+        assertThat(Published.state(diverged().get().withMemory(first.memory())))
+                .isEqualTo("creating replica");
+    }
+
+    @Test
+    void anAutomaticCopyRemovesDataOnlyIfItIsPublishedAndAnotherStandbyStreams() {
+        OptionalLong since = OptionalLong.of(Situations.NOW - ofSeconds(5).toNanos());
+
+        assertThat(mayRemoveFirst(diverged().copying("n2"))).isTrue();
+        assertThat(mayRemoveFirst(diverged().copying("n2").copying("n3"))).isFalse();
+        assertThat(mayRemoveFirst(diverged().memory(m -> m.withAnnouncedSince(since)))).isFalse();
     }
 
     @Test
@@ -59,6 +86,6 @@ class ReinitializeRulesTest {
     @Test
     void aMemberThatCannotPublishItsCopyKeepsItsData() {
         OptionalLong since = OptionalLong.of(Situations.NOW - ofSeconds(5).toNanos());
-        assertThat(mayRemoveFirst(requested().memory(m -> m.withReinitSince(since)))).isFalse();
+        assertThat(mayRemoveFirst(requested().memory(m -> m.withAnnouncedSince(since)))).isFalse();
     }
 }

@@ -227,7 +227,10 @@ class RulesTest {
                                                 .get())
                                 .actions())
                 .first()
-                .isEqualTo(new Action.SetSyncNames(Optional.of("*")));
+                .isEqualTo(
+                        new Action.SetSyncNames(
+                                Optional.of(
+                                        "1 (__patroni_strict_sync_replica_placeholder__,n2,n3)")));
     }
 
     /** What the candidate lacks can't be had any more, so the member with most takes over. */
@@ -316,6 +319,7 @@ class RulesTest {
                                         stalled(STRANDED)
                                                 .stalledFor(ofSeconds(76))
                                                 .rejoin(true, false, true)
+                                                .copying("n2")
                                                 .get())
                                 .reason())
                 .startsWith(

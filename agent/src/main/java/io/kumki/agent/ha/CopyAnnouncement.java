@@ -1,0 +1,63 @@
+package io.kumki.agent.ha;
+
+import io.kumki.dcs.cluster.Member;
+import java.time.Duration;
+import java.util.Optional;
+import java.util.OptionalLong;
+
+/**
+ * Keeps two standbys from removing their data at the same time.
+ *
+ * <p>Without room for two copies, a new base backup removes the old data first. So a member first
+ * publishes the state {@code creating replica}, and then checks the others in a read of etcd that
+ * includes this state. Of two such members, at least one sees the other and keeps its data.
+ */
+final class CopyAnnouncement {
+    static final String ON_REQUEST = "reinitialize.announces";
+    static final String AUTOMATIC = "rejoin.announces";
+
+    /** If etcd doesn't show the state by then, the copy begins and keeps the old data. */
+    private static final Duration LIMIT = Duration.ofSeconds(5);
+
+    private CopyAnnouncement() {}
+
+    /** Waits until etcd shows the announcement; empty if the copy may begin. */
+    static Optional<Decision> first(Situation s, String rule) {
+        long since = s.memory().announcedSinceNanos().orElse(s.nowNanos());
+        if (s.server().control().isEmpty()
+                || isPublished(s)
+                || s.since(since).compareTo(LIMIT) >= 0) {
+            return Optional.empty();
+        }
+        return Optional.of(
+                Decision.of(
+                                rule,
+                                "this member announces its new base backup, so that two standbys don't remove their data at once",
+                                s.memory().withAnnouncedSince(OptionalLong.of(since)))
+                        .after(Duration.ofMillis(50)));
+    }
+
+    /** Any other decision ends the announcement: the copy has begun, or is no longer due. */
+    static Decision endedUnlessRepeated(Decision decision) {
+        if (decision.memory().announcedSinceNanos().isEmpty()
+                || decision.rule().equals(ON_REQUEST)
+                || decision.rule().equals(AUTOMATIC)) {
+            return decision;
+        }
+        return new Decision(
+                decision.rule(),
+                decision.reason(),
+                decision.actions(),
+                decision.memory().withAnnouncedSince(OptionalLong.empty()),
+                decision.next(),
+                decision.severity());
+    }
+
+    static boolean isPublished(Situation s) {
+        return s.cluster().member(s.me()).filter(CopyAnnouncement::isCopying).isPresent();
+    }
+
+    static boolean isCopying(Member member) {
+        return member.status().state().equals(Published.CREATING_REPLICA);
+    }
+}
