@@ -10,8 +10,8 @@
  *             PID is the agent's, the checksum is FNV-1a (64 bits, in hexadecimal) of the preceding text. The newest
  *             valid slot counts
  *   guard     locked by the one guard of this directory, which writes "PID NANOS" into it as its heartbeat
- *   rest      written by the agent: its REST URL in the first line, its name and scope in the fourth and fifth. If the agent is gone when the
- *             deadline passes, and another one answers there as that leader, the server is left to that one
+ *   rest      written by the agent: five lines with its REST URL, client certificate, key, name and scope. If the agent is gone near the
+ *             deadline, and another one answers there as that leader, the server is left to that one
  *   fired     written by the guard when it has stopped the server: what it did, for the agent's log
  *
  * Exit codes: 0 not needed any more (or it has fired), 1 it can't work, 3 another guard is there.
@@ -22,6 +22,7 @@
 #include <errno.h>
 #include <fcntl.h>
 #include <limits.h>
+#include <poll.h>
 #include <signal.h>
 #include <stdarg.h>
 #include <stdio.h>
@@ -32,6 +33,7 @@
 #include <sys/resource.h>
 #include <sys/socket.h>
 #include <sys/stat.h>
+#include <sys/wait.h>
 #include <time.h>
 #include <unistd.h>
 
@@ -47,6 +49,8 @@
 /* The limit for asking a successor on this machine. The deadline is a tenth of the ttl, at most a second, before the
    lease ends. */
 #define ASK_LIMIT (150 * MILLI)
+/* TLS can take longer than that, so the guard begins to ask this long before the deadline. */
+#define ASK_AHEAD (2 * SECOND)
 
 enum state { ARMED, IDLE, END };
 
@@ -287,34 +291,68 @@ static int connect_to(const char *url) {
     if (server < 0) return -1;
     struct timeval limit = {0, ASK_LIMIT / 1000};
     setsockopt(server, SOL_SOCKET, SO_SNDTIMEO, &limit, sizeof limit);
-    setsockopt(server, SOL_SOCKET, SO_RCVTIMEO, &limit, sizeof limit);
     if (connect(server, address, size) == 0) return server;
     close(server);
     return -1;
 }
 
-/* Formats a line of the file as the JSON member that the answer must contain. Returns 0 if the line is missing. */
-static int member(const char *text, int line, const char *key, char *json, size_t size) {
-    for (; line > 0 && (text = strchr(text, '\n')) != NULL; line--) text++;
-    if (text == NULL || strcspn(text, "\n") == 0) return 0;
-    return snprintf(json, size, "\"%s\": \"%.*s\"", key, (int) strcspn(text, "\n"), text) < (int) size;
+/* The lines of the file "rest". */
+enum line { URL, CERTIFICATE, KEY, NAME, SCOPE, LINES };
+
+/* Connects through openssl, which keeps TLS out of this program. The caller ends that process. */
+static int connect_by_tls(char *const *lines, pid_t *client) {
+    int ends[2];
+    if (socketpair(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC, 0, ends) != 0) return -1;
+    *client = fork();
+    if (*client == 0) {
+        dup2(ends[1], STDIN_FILENO);
+        dup2(ends[1], STDOUT_FILENO);
+        dup2(open("/dev/null", O_WRONLY | O_CLOEXEC), STDERR_FILENO);
+        /* without a certificate, the arguments end before -cert */
+        char *arguments[] = {"openssl", "s_client", "-quiet", "-no-CAfile", "-connect", lines[URL] + strlen("https://"),
+                             *lines[CERTIFICATE] ? "-cert" : NULL, lines[CERTIFICATE],
+                             "-key", lines[*lines[KEY] ? KEY : CERTIFICATE], "-pass", "pass:", NULL};
+        execvp(arguments[0], arguments);
+        _exit(1);
+    }
+    close(ends[1]);
+    return ends[0];
 }
 
-/* Whether a successor of the dead agent leads, such as Patroni, which writes no deadlines. A late answer, or an API
-   that requires TLS, counts as no. */
-static int succeeded(int directory, long agent) {
+/* Returns the length of the answer to GET /leader, as far as it arrives in time. */
+static size_t ask(char *const *lines, long long until, char *answer, size_t size) {
     static const char REQUEST[] = "GET /leader HTTP/1.0\r\n\r\n";
-    char rest[4096], answer[16384], name[300], scope[300];
-    if (kill((pid_t) agent, 0) == 0 || errno != ESRCH || read_text(directory, "rest", rest, sizeof rest) != 0) return 0;
-    if (!member(rest, 3, "name", name, sizeof name) || !member(rest, 4, "scope", scope, sizeof scope)) return 0;
-    int server = connect_to(rest);
+    pid_t client = 0;
+    int server = strncmp(lines[URL], "https://", 8) == 0 ? connect_by_tls(lines, &client) : connect_to(lines[URL]);
     if (server < 0) return 0;
     size_t length = 0;
-    long long until = now() + ASK_LIMIT;
-    if (send(server, REQUEST, sizeof REQUEST - 1, MSG_NOSIGNAL) == (ssize_t) sizeof REQUEST - 1)
-        for (ssize_t more; length < sizeof answer - 1 && now() < until
-             && (more = recv(server, answer + length, sizeof answer - 1 - length, 0)) > 0;) length += (size_t) more;
+    struct pollfd readable = {.fd = server, .events = POLLIN};
+    ssize_t more = send(server, REQUEST, sizeof REQUEST - 1, MSG_NOSIGNAL);
+    while (more > 0 && length < size && now() < until) {
+        /* short waits, because the time-out of poll doesn't count suspended time */
+        if (poll(&readable, 1, 5) <= 0) continue;
+        more = recv(server, answer + length, size - length, MSG_DONTWAIT);
+        if (more > 0) length += (size_t) more;
+    }
     close(server);
+    if (client > 0) kill(client, SIGKILL);
+    while (waitpid(-1, NULL, WNOHANG) > 0) continue;
+    return length;
+}
+
+/* Formats the JSON member that the answer must contain. Returns 0 if the value is empty or too long. */
+static int member(const char *key, const char *value, char *json, size_t size) {
+    return *value && snprintf(json, size, "\"%s\": \"%s\"", key, value) < (int) size;
+}
+
+/* Whether a successor of the dead agent leads, such as Patroni, which writes no deadlines. A late answer counts as no. */
+static int succeeded(int directory, long agent, long long until) {
+    char rest[4096], answer[16384], name[300], scope[300], *lines[LINES], *unread = rest;
+    if (kill((pid_t) agent, 0) == 0 || errno != ESRCH || read_text(directory, "rest", rest, sizeof rest) != 0) return 0;
+    for (int i = 0; i < LINES; i++)
+        if ((lines[i] = strsep(&unread, "\n")) == NULL) return 0;
+    if (!member("name", lines[NAME], name, sizeof name) || !member("scope", lines[SCOPE], scope, sizeof scope)) return 0;
+    size_t length = ask(lines, until, answer, sizeof answer - 1);
     answer[length] = 0;
     /* Patroni before 3.1 doesn't say its name */
     int named = strstr(answer, "\"name\": \"") == NULL || strstr(answer, name) != NULL;
@@ -353,13 +391,20 @@ int main(int argc, char **argv) {
         (void) !pwrite(lock, life, (size_t) length, 0);
         if (order.state == END) return 0;
         if (order.state == IDLE && kill((pid_t) order.agent, 0) != 0 && errno == ESRCH) return 0;
-        if (order.state == ARMED && seen >= order.deadline) {
-            if (succeeded(directory, order.agent)) {
+        if (order.state == ARMED && seen >= order.deadline - ASK_AHEAD) {
+            int due = seen >= order.deadline;
+            long long sequence = order.sequence;
+            int replaced = succeeded(directory, order.agent, due ? seen + ASK_LIMIT : order.deadline);
+            read_order(directory, &order);
+            if (order.sequence != sequence) continue; /* the answer may be from a new Kumki agent, which needs this guard */
+            if (replaced) {
                 dprintf(STDERR_FILENO, "kumki-lease-guard: another agent leads here now, so the server is left to it\n");
                 return 0;
             }
-            stop_server(directory, argv[2], order.deadline);
-            return 0;
+            if (due) {
+                stop_server(directory, argv[2], order.deadline);
+                return 0;
+            }
         }
         long long next = seen + LOOK;
         sleep_until(order.state == ARMED && order.deadline < next ? order.deadline : next);

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import io.kumki.agent.config.LeaseGuardMode;
+import io.kumki.agent.postgres.TestKeys;
 import io.kumki.agent.time.LoopClock;
 import io.kumki.agent.time.VertxClock;
 import io.kumki.dcs.cluster.ClusterSettings.Timing;
@@ -19,6 +20,7 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.Optional;
 import java.util.concurrent.TimeUnit;
+import javax.net.ssl.SSLServerSocket;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeAll;
@@ -137,14 +139,60 @@ class LeaseGuardFilesIT {
         }
     }
 
+    @Test
+    void anotherAgentIsAskedOverTlsWithTheClientCertificate() throws Exception {
+        TestKeys keys =
+                new TestKeys(directory.resolve("keys"))
+                        .certificate("n1", "n1", "-newkey", "rsa:2048");
+        Process server = new ProcessBuilder("sleep", "60").directory(directory.toFile()).start();
+        try (SSLServerSocket rest =
+                (SSLServerSocket)
+                        keys.context("n1")
+                                .getServerSocketFactory()
+                                .createServerSocket(0, 8, InetAddress.getLoopbackAddress())) {
+            rest.setNeedClientAuth(true);
+            Files.writeString(directory.resolve("postmaster.pid"), server.pid() + "\n");
+            Files.writeString(
+                    directory.resolve("rest"),
+                    "https://127.0.0.1:%d\n%s\n%s\nn1\nshop\n"
+                            .formatted(
+                                    rest.getLocalPort(), keys.file("n1.crt"), keys.file("n1.key")));
+            Thread.ofVirtual().start(() -> answer(rest));
+            Process agent = new ProcessBuilder("true").start();
+            agent.waitFor();
+            // the first handshake of a JVM is slow
+            try (Socket first =
+                    keys.context("n1")
+                            .getSocketFactory()
+                            .createSocket(rest.getInetAddress(), rest.getLocalPort())) {
+                first.getOutputStream().write('G');
+                first.getInputStream().readAllBytes();
+            }
+
+            passes(agent.pid(), "200 OK", NAMED, Duration.ofMillis(2500));
+            assertThat(server.isAlive()).as("another agent leads").isTrue();
+
+            try (Socket _ = new Socket(rest.getInetAddress(), rest.getLocalPort())) {
+                passes(agent.pid(), "200 OK", NAMED, Duration.ofMillis(500));
+                assertThat(server.waitFor(10, TimeUnit.SECONDS)).as("its API hangs").isTrue();
+            }
+        } finally {
+            server.destroyForcibly();
+        }
+    }
+
     private static final String NAMED = "\"scope\": \"shop\", \"name\": \"n1\"";
 
     private volatile String answer = "";
 
     /** The deadline passes while that is what the REST address answers. */
     private void passes(long agent, String status, String who) throws Exception {
+        passes(agent, status, who, Duration.ZERO);
+    }
+
+    private void passes(long agent, String status, String who, Duration left) throws Exception {
         answer = "HTTP/1.0 " + status + "\r\n\r\n{\"patroni\": {" + who + "}}";
-        new DeadlineFile(directory, clock, agent).write("armed", clock.nanos());
+        new DeadlineFile(directory, clock, agent).write("armed", clock.nanos() + left.toNanos());
         assertThat(startGuard(directory).waitFor(10, TimeUnit.SECONDS)).isTrue();
     }
 
