@@ -39,7 +39,7 @@ final class BootstrapRows {
                         standby()
                                 .vacant()
                                 .without(EMPTY)
-                                .unfit("no guard")
+                                .unfit("a required lease guard is missing")
                                 .stage(new BootstrapStage.Won()),
                         "bootstrap.unfit-waits"),
                 row(
@@ -102,14 +102,18 @@ final class BootstrapRows {
                         standby()
                                 .vacant()
                                 .without(EMPTY)
-                                .stage(new BootstrapStage.Failed("disk full")),
+                                .stage(
+                                        new BootstrapStage.Failed(
+                                                "initdb failed: No space left on device")),
                         "bootstrap.discards"),
                 row(
                         "failed, under way",
                         standby()
                                 .vacant()
                                 .without(EMPTY)
-                                .stage(new BootstrapStage.Failed("disk full"))
+                                .stage(
+                                        new BootstrapStage.Failed(
+                                                "initdb failed: No space left on device"))
                                 .doing(new Operation.DiscardBootstrap()),
                         "bootstrap.discarding"),
                 row(
@@ -117,7 +121,9 @@ final class BootstrapRows {
                         standby()
                                 .vacant()
                                 .without(EMPTY)
-                                .stage(new BootstrapStage.Discarded("disk full")),
+                                .stage(
+                                        new BootstrapStage.Discarded(
+                                                "initdb failed: No space left on device")),
                         "bootstrap.gives-up"));
     }
 

@@ -73,7 +73,7 @@ final class ElectionRows {
                         race().heard("n1", peer(true, 0, 2, Tags.NONE)),
                         "election.primary-alive"),
                 row("yields", race().yields(ofMillis(1)), "election.yields"),
-                row("unfit", race().unfit("no guard"), "election.unfit"),
+                row("unfit", race().unfit("a required lease guard is missing"), "election.unfit"),
                 row(
                         "nofailover",
                         race().tagged(Map.of("nofailover", true)),

@@ -40,12 +40,15 @@ final class LeaderRows {
                         "required watchdog lost, pause",
                         leader().unguarded("no device").paused(),
                         "leader.holds-lock"),
-                row("unfit, but a primary", leader().unfit("no guard"), "leader.holds-lock"),
+                row(
+                        "unfit, but a primary",
+                        leader().unfit("a required lease guard is missing"),
+                        "leader.holds-lock"),
                 row("mute", leader().mute(Postmaster.RUNNING), "leader.server-silent"),
                 row("standby with the key", standby().held("n2"), "leader.promotes"),
                 row(
                         "standby with the key, unfit",
-                        standby().held("n2").unfit("no guard"),
+                        standby().held("n2").unfit("a required lease guard is missing"),
                         "leader.unfit-gives-up-lead"),
                 row(
                         "standby with the key, synchronous",
@@ -250,7 +253,9 @@ final class LeaderRows {
                         "switchover.hands-over"),
                 row(
                         "the stop failed",
-                        leader().steppingDown(Optional.empty(), Optional.of("time over")),
+                        leader().steppingDown(
+                                        Optional.empty(),
+                                        Optional.of("the server did not stop in time")),
                         "switchover.stop-failed"));
     }
 

@@ -28,7 +28,8 @@ final class PauseRows {
 
     private static final OperatorCommand RESTART = new OperatorCommand.RestartNow(Conditions.NONE);
     private static final PeerAnswer AWAY = new PeerAnswer.Unreachable("no answer");
-    private static final Divergence DIVERGED = new Divergence.Diverged("it has more");
+    private static final Divergence DIVERGED =
+            new Divergence.Diverged("the local WAL has diverged");
 
     private PauseRows() {}
 

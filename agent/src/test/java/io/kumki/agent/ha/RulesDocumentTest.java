@@ -81,17 +81,20 @@ class RulesDocumentTest {
 
     private static String document() {
         StringBuilder text = new StringBuilder();
-        text.append("# The rules\n\n")
-                .append(
-                        "Made by `RulesDocumentTest` from the rows of `RulesTest`, which show each rule; don't edit.\n")
-                .append(
-                        "The order in which rules are asked stands in `Rules.java`. After `AskMembers` the decision")
-                .append(" is taken again with the answers.\n\n")
-                .append(
-                        "| rule | when (rows of `RulesTest`) | a reason it gives | does |\n|---|---|---|---|\n");
+        text.append(
+                """
+                # The rules
+
+                Look up the `rule=` of a log line or of `kumkictl why MEMBER` here. [Troubleshooting](troubleshooting.md) says what to do.
+                The reasons come from test cases, so their names, numbers and causes are examples. After `AskMembers` the agent decides again
+                with the answers. `RulesDocumentTest` generates this page; don't edit it.
+
+                | rule | example cases | example reason | does |
+                |---|---|---|---|
+                """);
         shown().forEach((rule, shown) ->
                 text.append("| `" + rule + "` | ")
-                        .append(String.join("; ", shown.rows()))
+                        .append(String.join("; ", shown.rows().stream().limit(3).toList()))
                         .append(" | " + shown.first().reason().replace("|", "\\|"))
                         .append(" | " + effects(shown.first()) + " |\n"));
         return text.toString();

@@ -40,7 +40,7 @@ class RulesTest {
     static final DataDirectory EMPTY = new DataDirectory.Empty();
     static final Divergence FITS = new Divergence.None("its log is a prefix");
     static final Divergence STRANDED = new Divergence.Stranded("its log is gone");
-    static final Divergence DIVERGED = new Divergence.Diverged("it has more");
+    static final Divergence DIVERGED = new Divergence.Diverged("the local WAL has diverged");
     static final Operation ASSESS =
             new Operation.Assess(
                     new Upstream(Optional.empty(), "n1", 5432, "postgres", Optional.empty()), 2);
@@ -312,8 +312,7 @@ class RulesTest {
     void aRejoinStepSaysHowLongItMayTakeAndWhyItIsTaken() {
         assertThat(Rules.decide(formerPrimary().verdict(DIVERGED).get()).reason())
                 .isEqualTo(
-                        "step 3 of 4: pg_rewind, at most 30 min for the dry run and 4 h to copy, because it has"
-                                + " more");
+                        "step 3 of 4: pg_rewind, at most 30 min for the dry run and 4 h to copy, because the local WAL has diverged");
         assertThat(
                         Rules.decide(
                                         stalled(STRANDED)

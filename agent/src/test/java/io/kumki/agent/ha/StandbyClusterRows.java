@@ -31,7 +31,8 @@ import org.junit.jupiter.params.provider.Arguments;
 final class StandbyClusterRows {
 
     private static final Divergence FITS = new Divergence.None("its log is a prefix");
-    private static final Divergence DIVERGED = new Divergence.Diverged("it has more");
+    private static final Divergence DIVERGED =
+            new Divergence.Diverged("the local WAL has diverged");
     private static final Divergence UNKNOWN = new Divergence.Unknown("remote doesn't answer");
 
     private StandbyClusterRows() {}
