@@ -167,8 +167,7 @@ public final class Agent {
                         () -> node,
                         configuration::postgres,
                         store,
-                        () -> clock.execute(loop::wake),
-                        backups::takeDifferentialSoon);
+                        () -> clock.execute(loop::wake));
         server.alsoObserve(restorer::look);
         return restorer;
     }

@@ -46,6 +46,7 @@ public interface BackupControl {
     /**
      * A complete backup in the repository.
      *
+     * @param timeline 0 for a backup of a stopped server
      * @param storedBytes what this backup added to the repository
      * @param damaged whether pgBackRest found pages with wrong checksums
      */
@@ -54,6 +55,7 @@ public interface BackupControl {
             BackupType type,
             Instant started,
             Instant ended,
+            int timeline,
             long databaseBytes,
             long storedBytes,
             boolean damaged) {}

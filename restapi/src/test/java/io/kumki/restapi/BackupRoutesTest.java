@@ -70,7 +70,7 @@ class BackupRoutesTest {
         @Override
         public Future<Overview> overview() {
             Stored backup =
-                    new Stored("20261218-090000F", BackupType.FULL, THEN, THEN, 9, 3, false);
+                    new Stored("20261218-090000F", BackupType.FULL, THEN, THEN, 1, 9, 3, false);
             return Future.succeededFuture(
                     new Overview(
                             Optional.of(Nodes.N2),

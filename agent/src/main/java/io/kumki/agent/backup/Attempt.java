@@ -28,8 +28,6 @@ final class Attempt {
 
         record OnlyWatch() implements Order {}
 
-        record AfterRestore() implements Order {}
-
         /** For a request of an operator. */
         record Take(BackupType type) implements Order {}
     }
@@ -50,22 +48,22 @@ final class Attempt {
     private final PgBackRest tool;
     private final Duty duty;
     private final InstantSource clock;
-    private volatile Optional<Instant> lastSuccess;
+    private volatile Optional<Stored> newest;
     private volatile Optional<Instant> runningSince = Optional.empty();
     private volatile OptionalInt percent = OptionalInt.empty();
 
     /**
-     * @param lastSuccess reported until the repository has been read
+     * @param newest reported until the repository has been read
      */
-    Attempt(PgBackRest tool, Duty duty, InstantSource clock, Optional<Instant> lastSuccess) {
+    Attempt(PgBackRest tool, Duty duty, InstantSource clock, Optional<Stored> newest) {
         this.tool = tool;
         this.duty = duty;
         this.clock = clock;
-        this.lastSuccess = lastSuccess;
+        this.newest = newest;
     }
 
-    Optional<Instant> lastSuccess() {
-        return lastSuccess;
+    Optional<Stored> newest() {
+        return newest;
     }
 
     Optional<BackupStatus.Running> running() {
@@ -83,10 +81,10 @@ final class Attempt {
                 read();
                 return new Outcome.Elsewhere();
             }
-            Optional<BackupType> due = Schedule.due(duty.settings(), read(), clock.instant());
+            Optional<BackupType> due =
+                    Schedule.due(duty.settings(), read(), clock.instant(), duty.timeline());
             return switch (order) {
                 case Order.Take(BackupType type) -> take(type);
-                case Order.AfterRestore() -> take(BackupType.DIFF);
                 case Order.TakeWhatIsDue() ->
                         due.isPresent() ? take(due.get()) : new Outcome.NothingDue();
                 case Order.OnlyWatch() ->
@@ -110,7 +108,7 @@ final class Attempt {
 
     private List<Stored> read() throws IOException {
         List<Stored> backups = tool.list();
-        lastSuccess = Schedule.newest(backups).map(Stored::ended);
+        newest = Schedule.newest(backups);
         return backups;
     }
 
@@ -127,10 +125,17 @@ final class Attempt {
         } finally {
             ended.countDown();
         }
-        return new Outcome.Complete(
+        Stored backup =
                 Schedule.newest(read())
                         .orElseThrow(() ->
-                                new IOException("pgbackrest info doesn't list the new backup")));
+                                new IOException("pgbackrest info doesn't list the new backup"));
+        if (duty.keepsAll()) {
+            LOG.atInfo().log(
+                    "no backup expires, because a restore is unconfirmed or less than a day old");
+        } else if (!backup.damaged()) {
+            tool.expire();
+        }
+        return new Outcome.Complete(backup);
     }
 
     private void followProgress(CountDownLatch ended) {

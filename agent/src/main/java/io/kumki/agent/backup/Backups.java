@@ -11,7 +11,6 @@ import io.kumki.restapi.BackupControl;
 import io.kumki.restapi.BackupStatus;
 import io.vertx.core.Future;
 import io.vertx.core.Promise;
-import java.time.Instant;
 import java.util.List;
 import java.util.Optional;
 import java.util.UUID;
@@ -48,7 +47,7 @@ public final class Backups implements BackupControl {
     private @Nullable Duty duty;
     private @Nullable Attempt attempt;
     private Optional<Request> request = Optional.empty();
-    private Optional<Instant> lastSuccess = Optional.empty();
+    private Optional<Stored> newest = Optional.empty();
 
     /** The suppliers are called on the loop's context. */
     public Backups(
@@ -87,13 +86,6 @@ public final class Backups implements BackupControl {
         published = duty == null ? Optional.empty() : Optional.of(currentStatus());
     }
 
-    /**
-     * Takes a differential backup as soon as this member can, with retries. On the loop's context.
-     */
-    public void takeDifferentialSoon() {
-        timetable.oweDifferential();
-    }
-
     private void endDuty() {
         duty = null;
         timetable.reset();
@@ -109,18 +101,20 @@ public final class Backups implements BackupControl {
         if (duty == null || !duty.settings().equals(now.settings())) {
             timetable.reset();
         }
-        LOG.atInfo()
-                .addKeyValue("member", now.takenBy())
-                .log(
-                        now.takenBy().equals(now.leader())
-                                ? "the leader takes the backups"
-                                : "the chosen standby takes the backups");
+        if (duty == null || !duty.takenBy().equals(now.takenBy())) {
+            LOG.atInfo()
+                    .addKeyValue("member", now.takenBy())
+                    .log(
+                            now.takenBy().equals(now.leader())
+                                    ? "the leader takes the backups"
+                                    : "the chosen standby takes the backups");
+        }
         duty = now;
         timetable.hurry();
     }
 
     private void begin(Duty current, Order order) {
-        Attempt next = new Attempt(tool(current.settings()), current, clock::wall, lastSuccess);
+        Attempt next = new Attempt(tool(current.settings()), current, clock::wall, newest);
         attempt = next;
         boolean createsStanza = current.leads() && !timetable.stanzaExists();
         Thread.ofVirtual()
@@ -129,9 +123,9 @@ public final class Backups implements BackupControl {
                     Outcome outcome = next.run(order, createsStanza);
                     clock.execute(() -> {
                         attempt = null;
-                        lastSuccess = next.lastSuccess();
+                        newest = next.newest();
                         log(outcome);
-                        timetable.ended(order, outcome, clock.nanos());
+                        timetable.ended(outcome, clock.nanos());
                         if (duty == null || !duty.settings().equals(current.settings())) {
                             timetable.reset();
                         } else if (!duty.equals(current)) {
@@ -201,10 +195,17 @@ public final class Backups implements BackupControl {
     }
 
     private BackupStatus currentStatus() {
-        Optional<String> error = timetable.error();
-        return attempt == null
-                ? new BackupStatus(clock.wall(), lastSuccess, Optional.empty(), error)
-                : new BackupStatus(clock.wall(), attempt.lastSuccess(), attempt.running(), error);
+        Optional<Stored> last = attempt == null ? newest : attempt.newest();
+        Optional<String> damage =
+                last.filter(backup -> duty != null && backup.damaged())
+                        .map(backup ->
+                                "the backup has pages with wrong checksums, so no older one expires; see pgbackrest info --set="
+                                        + backup.label());
+        return new BackupStatus(
+                clock.wall(),
+                last.map(Stored::ended),
+                Optional.ofNullable(attempt).flatMap(Attempt::running),
+                timetable.error().or(() -> damage));
     }
 
     @Override

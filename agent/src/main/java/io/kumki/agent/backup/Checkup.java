@@ -30,7 +30,7 @@ record Checkup(PgBackRest tool, Optional<Duty> duty, BackupStatus status) {
             findings.add(new Finding(true, "the repository can be read"));
             if (duty.isPresent()) {
                 if (duty.get().leads()) {
-                    findings.add(newest(backups));
+                    findings.add(newest(backups, duty.get().timeline()));
                     missingStandby(duty.get()).ifPresent(findings::add);
                 }
                 tool.check(duty.get().source());
@@ -47,7 +47,7 @@ record Checkup(PgBackRest tool, Optional<Duty> duty, BackupStatus status) {
         return findings;
     }
 
-    private Finding newest(List<Stored> backups) {
+    private Finding newest(List<Stored> backups, int timeline) {
         Optional<Stored> newest = Schedule.newest(backups);
         if (newest.isEmpty()) {
             return new Finding(false, "there is no complete backup yet");
@@ -59,6 +59,12 @@ record Checkup(PgBackRest tool, Optional<Duty> duty, BackupStatus status) {
                     text
                             + " and has pages with wrong checksums; see pgbackrest info --set="
                             + newest.get().label());
+        }
+        if (newest.get().timeline() != timeline) {
+            return new Finding(
+                    false,
+                    text
+                            + " on another timeline, so the archive may have a gap until the next backup is complete");
         }
         return Schedule.due(tool.settings(), backups, status.time().minus(GRACE))
                 .map(type ->

@@ -5,6 +5,9 @@ import io.kumki.agent.ha.LocalServer;
 import io.kumki.agent.ha.Situation;
 import io.kumki.dcs.cluster.Member;
 import io.kumki.dcs.cluster.MemberName;
+import io.kumki.dcs.cluster.RestoreState;
+import java.time.Duration;
+import java.time.Instant;
 import java.util.Optional;
 
 /**
@@ -12,8 +15,19 @@ import java.util.Optional;
  * streams; both read that from the standby's member key. Pure.
  *
  * @param takenBy the member that takes the scheduled backups
+ * @param timeline the primary's
+ * @param keepsAll whether no backup may expire, because the operator may repeat a restore
  */
-record Duty(BackupSettings settings, MemberName me, MemberName leader, MemberName takenBy) {
+record Duty(
+        BackupSettings settings,
+        MemberName me,
+        MemberName leader,
+        MemberName takenBy,
+        int timeline,
+        boolean keepsAll) {
+
+    /** After a restore was requested, also one that failed or was undone. */
+    private static final Duration SECOND_CHANCE = Duration.ofDays(1);
 
     /** Empty if this member can't begin a backup now. */
     static Optional<Duty> of(BackupSettings settings, Situation s) {
@@ -27,11 +41,39 @@ record Duty(BackupSettings settings, MemberName me, MemberName leader, MemberNam
                         .filter(Duty::streams)
                         .map(Member::name);
         if (s.iHoldKey() && s.server().primary()) {
-            return Optional.of(new Duty(settings, s.me(), s.me(), standby.orElse(s.me())));
+            return Optional.of(
+                    new Duty(
+                            settings,
+                            s.me(),
+                            s.me(),
+                            standby.orElse(s.me()),
+                            s.timeline(),
+                            keepsAll(s.cluster().restore(), s.wallClock())));
         }
         return s.otherLeads() && standby.equals(Optional.of(s.me()))
-                ? s.cluster().leader().map(leader -> new Duty(settings, s.me(), leader, s.me()))
+                ? s.cluster()
+                        .leaderMember()
+                        .filter(leader -> leader.wal().timeline() > 0)
+                        .map(leader ->
+                                new Duty(
+                                        settings,
+                                        s.me(),
+                                        leader.name(),
+                                        s.me(),
+                                        leader.wal().timeline(),
+                                        keepsAll(s.cluster().restore(), s.wallClock())))
                 : Optional.empty();
+    }
+
+    static boolean keepsAll(RestoreState restore, Instant now) {
+        // the number of a request is its time
+        long recent = now.minus(SECOND_CHANCE).toEpochMilli();
+        return restore.request().filter(request -> request.number() > recent).isPresent()
+                || restore.current()
+                        .filter(made ->
+                                made.stage() != RestoreState.Stage.CONFIRMED
+                                        || made.number() > recent)
+                        .isPresent();
     }
 
     /** A slow answer of etcd or of the busy server is no reason to lose hours of work. */

@@ -63,18 +63,25 @@ public record PgBackRest(
 
     /** The backups of the stanza's current database: those from before an upgrade don't count. */
     List<Stored> list() throws IOException {
-        return parse(info());
+        JsonNode stanza = info();
+        // backups go to the first repository, so a list without it is misleading
+        requireReadable(stanza.at("/repo/0"));
+        return parse(stanza);
     }
 
     /** The stanza's part of {@code pgbackrest info}. Fails if the repository can't be read. */
     public JsonNode info() throws IOException {
         JsonNode stanza = new ObjectMapper().readTree(info("json")).path(0);
-        // 2: no backup yet; 4: several repositories differ. An unreadable one isn't an empty one.
-        if (!List.of(0, 2, 4).contains(stanza.at("/status/code").asInt(-1))) {
-            throw new IOException(
-                    "pgbackrest info reports: " + stanza.at("/status/message").asText());
-        }
+        requireReadable(stanza);
         return stanza;
+    }
+
+    private static void requireReadable(JsonNode part) throws IOException {
+        // 2: no backup yet; 4: several repositories differ. An unreadable one isn't an empty one.
+        if (!List.of(0, 2, 4).contains(part.at("/status/code").asInt(-1))) {
+            throw new IOException(
+                    "pgbackrest info reports: " + part.at("/status/message").asText());
+        }
     }
 
     /** Of the backup that runs on this host. Older versions report it only as text. */
@@ -131,11 +138,15 @@ public record PgBackRest(
     }
 
     private static Stored stored(JsonNode backup) {
+        JsonNode lastSegment = backup.at("/archive/stop");
         return new Stored(
                 backup.path("label").asText(),
                 BackupType.valueOf(backup.path("type").asText().toUpperCase(Locale.ROOT)),
                 Instant.ofEpochSecond(backup.at("/timestamp/start").asLong()),
                 Instant.ofEpochSecond(backup.at("/timestamp/stop").asLong()),
+                lastSegment.isTextual()
+                        ? Integer.parseUnsignedInt(lastSegment.asText(), 0, 8, 16)
+                        : 0,
                 backup.at("/info/size").asLong(),
                 backup.at("/info/repository/delta").asLong(),
                 backup.path("error").asBoolean());
@@ -154,14 +165,26 @@ public record PgBackRest(
                         .with("PGBACKREST_BACKUP_STANDBY", source == Source.STANDBY ? "y" : "n");
     }
 
-    /** pgBackRest expires old backups only after the new one is complete. */
+    /** Expires nothing. */
     void backup(BackupType type, Source source) throws IOException {
         run(
                 "backup",
                 on(source)
                         .plus(retention())
-                        .plus(List.of("--start-fast", "--type=" + type, "backup"))
+                        .plus(
+                                List.of(
+                                        "--start-fast",
+                                        "--no-expire-auto",
+                                        "--type=" + type,
+                                        "backup"))
                         .within(BACKUP_LIMIT));
+    }
+
+    /** Deletes the backups and the WAL beyond the retention, unless {@code expire-auto} is off. */
+    void expire() throws IOException {
+        if (current("expire-auto").noneMatch(line -> line.matches("current: (false|n)"))) {
+            run("expire", call(retention()).plus(List.of("expire")).within(BACKUP_LIMIT));
+        }
     }
 
     /** The defaults must never expire backups that pgBackRest's own settings keep. */
@@ -181,9 +204,13 @@ public record PgBackRest(
     }
 
     private boolean isSet(String option) throws IOException {
+        return current(option).findAny().isPresent();
+    }
+
+    private Stream<String> current(String option) throws IOException {
         return run("help", call(List.of("help", "backup", option)))
                 .lines()
-                .anyMatch(line -> line.startsWith("current"));
+                .filter(line -> line.startsWith("current"));
     }
 
     private List<String> server() {

@@ -23,7 +23,6 @@ final class Timetable {
 
     private Optional<String> error = Optional.empty();
     private boolean stanzaExists;
-    private boolean differentialOwed;
     private OptionalLong nextNanos = OptionalLong.empty();
     private OptionalLong takeOverNanos = OptionalLong.empty();
     private Duration retry = FIRST_RETRY;
@@ -33,24 +32,18 @@ final class Timetable {
         if (nextNanos.isPresent() && nowNanos - nextNanos.getAsLong() < 0) {
             return Optional.empty();
         }
-        if (differentialOwed) {
-            return Optional.of(new Order.AfterRestore());
-        }
         boolean overdue = takeOverNanos.isPresent() && nowNanos - takeOverNanos.getAsLong() >= 0;
         return Optional.of(
                 duty.takesBackups() || overdue ? new Order.TakeWhatIsDue() : new Order.OnlyWatch());
     }
 
-    void ended(Order order, Outcome outcome, long nowNanos) {
+    void ended(Outcome outcome, long nowNanos) {
         error = Optional.empty();
         switch (outcome) {
             case Outcome.NothingDue(), Outcome.Complete _ -> {
                 reset();
                 stanzaExists = true;
-                differentialOwed &= !(order instanceof Order.AfterRestore);
-                if (!differentialOwed) {
-                    nextNanos = OptionalLong.of(nowNanos + INTERVAL.toNanos());
-                }
+                nextNanos = OptionalLong.of(nowNanos + INTERVAL.toNanos());
             }
             case Outcome.Elsewhere() -> {
                 takeOverNanos =
@@ -77,16 +70,11 @@ final class Timetable {
         retry = FIRST_RETRY;
     }
 
-    /** Forgets the earlier attempts, but not a backup that is owed. */
+    /** Forgets the earlier attempts. */
     void reset() {
         error = Optional.empty();
         stanzaExists = false;
         takeOverNanos = OptionalLong.empty();
-        hurry();
-    }
-
-    void oweDifferential() {
-        differentialOwed = true;
         hurry();
     }
 

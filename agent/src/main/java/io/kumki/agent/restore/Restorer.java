@@ -12,9 +12,7 @@ import io.kumki.agent.restore.RestoreFacts.Task;
 import io.kumki.dcs.OperatorStore;
 import io.kumki.dcs.WriteOutcome;
 import io.kumki.dcs.cluster.RestoreState;
-import io.kumki.dcs.cluster.RestoreState.Generation;
 import io.kumki.dcs.cluster.RestoreState.Report;
-import io.kumki.dcs.cluster.RestoreState.Stage;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Path;
@@ -41,12 +39,10 @@ public final class Restorer {
     private final Supplier<PostgresConfig> postgres;
     private final OperatorStore store;
     private final Runnable wake;
-    private final Runnable backUp;
     private final Map<Job, Result> results = new EnumMap<>(Job.class);
     private volatile Optional<Disk> disk = Optional.empty();
     private @Nullable Run run;
     private boolean writing;
-    private long backedUp;
 
     private static final class Run {
         final Task task;
@@ -61,19 +57,16 @@ public final class Restorer {
 
     /**
      * @param wake schedules a turn of the loop; called on any thread
-     * @param backUp requests a backup of the new data
      */
     public Restorer(
             Supplier<NodeConfig> node,
             Supplier<PostgresConfig> postgres,
             OperatorStore store,
-            Runnable wake,
-            Runnable backUp) {
+            Runnable wake) {
         this.node = node;
         this.postgres = postgres;
         this.store = store;
         this.wake = wake;
-        this.backUp = backUp;
     }
 
     /**
@@ -117,7 +110,6 @@ public final class Restorer {
         Optional<RestoreState> next = RestoreSteps.write(s, facts);
         if (next.isPresent() && !writing) {
             write(next.get());
-            backUpAfterSwitch(s.cluster().restore(), next.get());
         }
         if (run == null) {
             RestoreSteps.task(s, facts).ifPresent(task -> start(task, s));
@@ -141,17 +133,6 @@ public final class Restorer {
                                         "can't write the progress of the restore to etcd; trying again");
                     }
                 });
-    }
-
-    private void backUpAfterSwitch(RestoreState before, RestoreState after) {
-        Generation current = after.current().orElse(null);
-        if (current != null
-                && current.stage() == Stage.KEPT
-                && !after.current().equals(before.current())
-                && backedUp != current.number()) {
-            backedUp = current.number();
-            backUp.run();
-        }
     }
 
     private void start(Task task, Situation s) {

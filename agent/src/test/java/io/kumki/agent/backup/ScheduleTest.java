@@ -50,11 +50,16 @@ class ScheduleTest {
                                         BackupControl.BackupType.valueOf(words[0]),
                                         at(words[1]),
                                         at(words[1]),
+                                        1,
                                         0,
                                         0,
                                         false))
                         .toList();
         assertThat(Schedule.due(DEFAULTS, backups, at(now))).isEqualTo(Optional.ofNullable(due));
+        assertThat(Schedule.due(DEFAULTS, backups, at(now), 1)).isEqualTo(Optional.ofNullable(due));
+        assertThat(Schedule.due(DEFAULTS, backups, at(now), 2))
+                .as("on a new timeline")
+                .contains(due == null ? BackupControl.BackupType.DIFF : due);
     }
 
     private static Instant at(String time) {

@@ -14,9 +14,10 @@ import org.junit.jupiter.api.Test;
 class TimetableTest {
 
     private static final MemberName LEADER = new MemberName("n1");
-    private static final Duty ALONE = new Duty(ScheduleTest.DEFAULTS, LEADER, LEADER, LEADER);
+    private static final Duty ALONE =
+            new Duty(ScheduleTest.DEFAULTS, LEADER, LEADER, LEADER, 1, false);
     private static final Duty WITH_STANDBY =
-            new Duty(ScheduleTest.DEFAULTS, LEADER, LEADER, new MemberName("n2"));
+            new Duty(ScheduleTest.DEFAULTS, LEADER, LEADER, new MemberName("n2"), 1, false);
     private static final Order WATCH = new Order.OnlyWatch();
     private static final Order TAKE = new Order.TakeWhatIsDue();
 
@@ -24,34 +25,22 @@ class TimetableTest {
 
     @Test
     void theLeaderTakesOneBackupThatTheStandbyLeftForAnHour() {
-        timetable.ended(WATCH, new Outcome.Elsewhere(), 0);
-        timetable.ended(WATCH, new Outcome.Elsewhere(), seconds(3000));
+        timetable.ended(new Outcome.Elsewhere(), 0);
+        timetable.ended(new Outcome.Elsewhere(), seconds(3000));
         assertThat(timetable.next(WITH_STANDBY, seconds(3599))).contains(WATCH);
         assertThat(timetable.next(WITH_STANDBY, seconds(3600))).contains(TAKE);
 
-        timetable.ended(TAKE, complete(), seconds(3700));
+        timetable.ended(complete(), seconds(3700));
         assertThat(timetable.next(WITH_STANDBY, seconds(90_000))).contains(WATCH);
     }
 
     @Test
     void pausesAfterFailuresGrowToFifteenMinutes() {
         for (int pause : List.of(10, 20, 40, 80, 160, 320, 640, 900, 900)) {
-            timetable.ended(TAKE, new Outcome.Failed("no space"), 0);
+            timetable.ended(new Outcome.Failed("no space"), 0);
             assertThat(timetable.next(ALONE, seconds(pause - 1))).isEmpty();
             assertThat(timetable.next(ALONE, seconds(pause))).contains(TAKE);
         }
-    }
-
-    @Test
-    void theBackupAfterARestoreIsOwedUntilItIsComplete() {
-        Order owed = new Order.AfterRestore();
-        timetable.oweDifferential();
-        timetable.ended(TAKE, complete(), 0);
-        assertThat(timetable.next(WITH_STANDBY, 0)).contains(owed);
-        timetable.ended(owed, new Outcome.Failed("no space"), 0);
-        assertThat(timetable.next(WITH_STANDBY, seconds(10))).contains(owed);
-        timetable.ended(owed, complete(), 0);
-        assertThat(timetable.next(WITH_STANDBY, seconds(900))).contains(WATCH);
     }
 
     private static Outcome complete() {
@@ -61,6 +50,7 @@ class TimetableTest {
                         BackupControl.BackupType.DIFF,
                         Instant.EPOCH,
                         Instant.EPOCH,
+                        1,
                         0,
                         0,
                         false));

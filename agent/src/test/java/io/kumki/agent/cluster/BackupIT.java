@@ -150,6 +150,43 @@ class BackupIT {
         }
     }
 
+    @Test
+    @EnabledIfSystemProperty(
+            named = "kumki.backup-check",
+            matches = "true",
+            disabledReason = "slow: make backup-check runs it")
+    void aNewTimelineGetsABackupAndADamagedBackupExpiresNothing() throws Exception {
+        try (TestCluster cluster = TestCluster.prepare(1, TestCluster.Settings.USUAL)) {
+            TestNode node = cluster.nodes.getFirst();
+            InProcessCtl kumkictl = new InProcessCtl(node);
+            start(cluster, node, "", ", keep_full: 1");
+            awaitIdleWithBackup(node);
+            node.execute("CREATE TABLE public.broken AS SELECT 7 AS n");
+            Path table =
+                    node.data().resolve(node.query("SELECT pg_relation_filepath('public.broken')"));
+            assertThat(node.stop()).isZero();
+            byte[] page = Files.readAllBytes(table);
+            page[page.length / 2] ^= 1;
+            Files.write(table, page);
+
+            node.start();
+            Await.until(
+                    "a damaged backup",
+                    LIMIT,
+                    () -> node.json("/patroni").at("/backup/failing").asBoolean(),
+                    node::logTail);
+            awaitIdleWithBackup(node);
+            assertThat(kumkictl.exits(1, "backup run --type full")).contains("wrong checksums");
+            assertThat(node.json("/backups").findValuesAsText("type"))
+                    .containsExactly("full", "diff", "full");
+
+            node.execute("DROP TABLE public.broken");
+            kumkictl.exits(0, "backup run --type full");
+            assertThat(node.json("/backups")).hasSize(1);
+            kumkictl.exits(0, "backup check");
+        }
+    }
+
     private static void connectWithTls(TestCluster cluster, TestNode standby, TestNode leader)
             throws IOException {
         Path keys = cluster.home().resolve("keys");
