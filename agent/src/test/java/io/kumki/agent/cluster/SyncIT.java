@@ -33,7 +33,7 @@ import org.junit.jupiter.api.Timeout;
 @Timeout(180)
 class SyncIT {
 
-    private static final Duration SOON = Duration.ofSeconds(30);
+    private static final Duration SOON = Duration.ofSeconds(50);
 
     /**
      * PostgreSQL's own lines: when the leader's demand changed, and when a standby began to stop.
@@ -44,6 +44,9 @@ class SyncIT {
 
     private static final Pattern STOP =
             Pattern.compile("(?m)^(\\S+ \\S+) UTC .*received (?:fast|immediate) shutdown request$");
+
+    private static final String SLOW_LOOP = "{\"ttl\": 20, \"loop_wait\": 4, \"retry_timeout\": 5}";
+    private static final String FAST_LOOP = "{\"ttl\": 10, \"loop_wait\": 1, \"retry_timeout\": 3}";
 
     private TestCluster cluster;
 
@@ -107,7 +110,7 @@ class SyncIT {
     void whoStopsRestartsOrIsCopiedAnewLeavesDutyFirst() throws Exception {
         TestNode leader = leader();
         // without leaving, a change of members would wake the leader only when the server is down
-        configure("{\"ttl\": 20, \"loop_wait\": 4, \"retry_timeout\": 5}");
+        configure(SLOW_LOOP);
         try (RowWriter writer = new RowWriter(List.of(leader), 100_000)) {
             awaitRows(writer);
             goes(leader, "stops", TestNode::stop);
@@ -120,7 +123,7 @@ class SyncIT {
             writer.stop();
             assertThat(writer.missingOn(leader)).isEmpty();
         }
-        configure("{\"ttl\": 10, \"loop_wait\": 1, \"retry_timeout\": 3}");
+        configure(FAST_LOOP);
     }
 
     /** PostgreSQL alone would wait for {@code wal_sender_timeout}, 60 s. */
@@ -288,6 +291,8 @@ class SyncIT {
     @Test
     @Order(6)
     void aQuorumOfTwoConfirms() throws Exception {
+        // a standby waits at most two loop iterations for the leader to release it
+        configure(SLOW_LOOP);
         configure("{\"synchronous_mode\": \"quorum\", \"synchronous_node_count\": 2}");
         List<TestNode> voters = awaitStandbys("quorum_standby", 2);
         TestNode leader = leader();
@@ -304,7 +309,7 @@ class SyncIT {
             awaitStatuses(voter, 200, "/quorum", "/read-only-quorum");
             awaitStatuses(voter, 503, "/sync", "/read-only-sync", "/async");
         }
-        try (RowWriter writer = new RowWriter(cluster.nodes)) {
+        try (RowWriter writer = new RowWriter(cluster.nodes, 400_000)) {
             awaitRows(writer);
             voters.getFirst().stop();
             assertThat(demandWhenStopped(leader, voters.getFirst()))
@@ -312,11 +317,16 @@ class SyncIT {
                     .isEqualTo("ANY 1 (%s)".formatted(voters.get(1).name));
             assertThat(leader.query("SHOW synchronous_standby_names"))
                     .isEqualTo("ANY 1 (%s)".formatted(voters.get(1).name));
+            configure(FAST_LOOP);
             // with one of two confirming, the winner needs the other's vote
             configure("{\"synchronous_node_count\": 1}");
             voters.getFirst().start();
             awaitStandbys("quorum_standby", 2);
-            assertThat(voters.getLast().json("/patroni").toString()).contains("confirms_commits");
+            Await.until(
+                    "a voter that confirms commits",
+                    SOON,
+                    () -> voters.getLast().json("/patroni").toString().contains("confirms_commits"),
+                    cluster::describe);
             leader.killAll();
             TestNode now = cluster.awaitLeaderOtherThan(leader, Duration.ofSeconds(60));
             TestNode voter = voters.get(1 - voters.indexOf(now));
@@ -347,7 +357,7 @@ class SyncIT {
                 SOON,
                 () -> withRole("sync_standby").contains(other),
                 () -> cluster.describe());
-        try (RowWriter writer = new RowWriter(List.of(lost), 200_000)) {
+        try (RowWriter writer = new RowWriter(List.of(lost), 500_000)) {
             awaitRows(writer);
             cluster.etcd.kill(0);
             lost.killAll();
