@@ -107,7 +107,9 @@ class EtcdFaultsClusterIT {
                 Await.until(
                         "the primary to stop taking writes",
                         Duration.ofSeconds(3L * ttl),
-                        () -> System.nanoTime() - writer.lastAckNanos() > 3_000_000_000L,
+                        () ->
+                                System.nanoTime() - writer.lastAckNanos() > 3_000_000_000L
+                                        && !leader.leads(),
                         cluster::describe);
                 // the last renewal was sent before the freeze, so its lease ends within a ttl after
                 // it
