@@ -72,9 +72,9 @@ containers: ## image and compose clusters under faults, with a Docker engine tha
 	tools/make-distribution
 	KUMKI_TEST_SLOW=yes tools/run-containers $(TEST)
 
-backup-check: ## scheduled backups with pgBackRest: the leader changes during one, and the result is restored
+backup-check: ## backups and restores with pgBackRest, under failovers and other faults
 	tools/install-deps test
-	$(MVN) -q -Dquick -pl agent -am verify -Dtest=ScheduleTest -Dit.test=BackupIT -Dkumki.backup-check=true \
+	$(MVN) -q -Dquick -pl agent -am verify -Dtest=ScheduleTest -Dit.test=BackupIT,RestoreFaultsIT -Dkumki.backup-check=true \
 	    -Dsurefire.failIfNoSpecifiedTests=false -Dfailsafe.failIfNoSpecifiedTests=false
 
 citus-check: ## switchovers, failovers and shard moves on the real Citus, which you install for PostgreSQL 15; ROUNDS=10

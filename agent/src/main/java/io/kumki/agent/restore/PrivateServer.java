@@ -81,13 +81,19 @@ final class PrivateServer {
         this.data = data;
     }
 
+    /** Work on the promoted server. */
+    @FunctionalInterface
+    interface Visitor {
+        void visit(PgConnections.Target server) throws SQLException;
+    }
+
     /**
      * Replays WAL, promotes the server, sets the configured passwords and stops it cleanly.
      *
      * @param recovery parameters as {@code name=value}
      * @return the time of the last commit that was replayed, if there was one
      */
-    Optional<String> promote(List<String> recovery, Cancellation cancellation)
+    Optional<String> promote(List<String> recovery, Visitor visitor, Cancellation cancellation)
             throws IOException, SQLException, InterruptedException {
         AtomicFiles.replace(data.resolve("recovery.signal"), "", AtomicFiles.Access.in(data));
         Files.deleteIfExists(data.resolve("standby.signal"));
@@ -103,7 +109,8 @@ final class PrivateServer {
             try {
                 cancellation.onCancel(server::destroy);
                 awaitPromotion(server, log, cancellation);
-                setPasswords(home);
+                setPasswords(target(home));
+                visitor.visit(target(home));
                 stop("fast");
                 server.waitFor(STATEMENT_LIMIT);
             } finally {
@@ -181,22 +188,25 @@ final class PrivateServer {
     }
 
     /** A password that was changed after the target would lock out the agents and the standbys. */
-    private void setPasswords(Path socket) throws SQLException {
+    private void setPasswords(PgConnections.Target target) throws SQLException {
         PostgresConfig config = installation.config();
-        PgConnections.Target target =
-                PgConnections.Target.of(
-                        socket.toString(),
-                        config.listen().port(),
-                        config.listen().database(),
-                        new PostgresConfig.Credentials(
-                                config.superuser().username(), Optional.empty(), new TreeMap<>()),
-                        "restore");
         try (Connection connection = PgConnections.openPatiently(target, STATEMENT_LIMIT)) {
             ConfiguredRoles.repair(
                     connection,
                     config,
                     List.of(config.superuser(), config.replication(), config.rewind()));
         }
+    }
+
+    private PgConnections.Target target(Path socket) {
+        PostgresConfig config = installation.config();
+        return PgConnections.Target.of(
+                socket.toString(),
+                config.listen().port(),
+                config.listen().database(),
+                new PostgresConfig.Credentials(
+                        config.superuser().username(), Optional.empty(), new TreeMap<>()),
+                "restore");
     }
 
     private void stop(String mode) throws IOException {

@@ -123,6 +123,7 @@ public record RestoreFacts(
         // an older backup has no mark, but it can replay its way onto the new timeline
         boolean arrived =
                 current.stage() == Stage.CONFIRMED
+                        && live().getAsLong() <= current.origin().number()
                         && s.server()
                                 .control()
                                 .filter(control -> control.timeline() >= current.timeline())
@@ -132,7 +133,9 @@ public record RestoreFacts(
 
     /** Only the former leader's data is sure to contain all that the other members kept. */
     static boolean reusesKept(Generation current) {
-        return current.undoes() && current.member().equals(current.origin().leader());
+        return current.undoes()
+                && current.origin().reusable()
+                && current.member().equals(current.origin().leader());
     }
 
     /** Whether no server runs, and no operation could start one. */

@@ -52,7 +52,18 @@ public final class RestoreRules {
             return protect(raw, s -> stopsPrimary(s, stopping.get()));
         }
         if (current.isEmpty()) {
-            return Rules.decide(raw);
+            Decision usual = Rules.decide(raw);
+            return facts.disk().filter(Disk::keepsAny).isPresent()
+                            && usual.actions().contains(new Action.BeginBootstrap())
+                    ? protect(
+                            raw,
+                            s ->
+                                    waits(
+                                            s,
+                                            "a restore has kept data in DATA_DIR"
+                                                    + DataShelf.SUFFIX
+                                                    + ", so no empty cluster is created; move that data back or delete it"))
+                    : usual;
         }
         Generation wanted = current.get();
         if (facts.disk().isEmpty() && (!raw.iHoldKey() || wanted.stage() == Stage.SWITCHING)) {
@@ -70,7 +81,7 @@ public final class RestoreRules {
         boolean recent =
                 wanted.stage() != Stage.CONFIRMED
                         || facts.disk().filter(Disk::keepsAny).isPresent();
-        return recent ? withoutReplicaMethods(Rules.decide(raw)) : Rules.decide(raw);
+        return recent ? withoutReplicaMethods(raw) : Rules.decide(raw);
     }
 
     static boolean leadsFirst(Situation s, Generation wanted) {
@@ -198,12 +209,19 @@ public final class RestoreRules {
     }
 
     /** A replica method may read the repository, whose newest backup has the replaced data. */
-    private static Decision withoutReplicaMethods(Decision decision) {
+    private static Decision withoutReplicaMethods(Situation raw) {
+        Decision decision = Rules.decide(raw);
+        if (decision.actions().stream()
+                .anyMatch(action ->
+                        action instanceof Action.Start(Operation.Clone clone)
+                                && clone.source().isEmpty())) {
+            return protect(
+                    raw, s -> waits(s, "after a restore, only a leader can provide the data"));
+        }
         List<Action> actions =
                 decision.actions().stream()
                         .map(action ->
                                 action instanceof Action.Start(Operation.Clone clone)
-                                                && clone.source().isPresent()
                                         ? new Action.Start(
                                                 new Operation.Clone(
                                                         clone.source(),

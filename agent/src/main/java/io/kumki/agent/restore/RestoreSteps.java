@@ -24,6 +24,9 @@ public final class RestoreSteps {
 
     private static final Duration RETRY = Duration.ofSeconds(10);
 
+    /** How long the standbys stay down for an archiver, before they copy the leader instead. */
+    private static final Duration ARCHIVE_WAIT = Duration.ofMinutes(1);
+
     /** Failed starts of the restored data before the restore is undone. */
     private static final int START_TRIES = 3;
 
@@ -63,7 +66,11 @@ public final class RestoreSteps {
                     leads(s)
                             || s.server().answer().orElse(null)
                                             instanceof LocalServer.Answer.Standby standby
-                                    && standby.timeline() >= current.timeline();
+                                    && standby.timeline() >= current.timeline()
+                                    && (s.self().tags().nostream()
+                                            || standby.receiver()
+                                                    .filter(LocalServer.Receiver::streaming)
+                                                    .isPresent());
             return when(
                     current.stage() == Stage.CONFIRMED
                             && works
@@ -200,7 +207,7 @@ public final class RestoreSteps {
         return s.cluster()
                 .systemIdentifier()
                 .filter(_ -> facts.live().isPresent())
-                .map(identifier -> new Origin(facts.live().getAsLong(), s.me(), identifier));
+                .map(identifier -> new Origin(facts.live().getAsLong(), s.me(), identifier, true));
     }
 
     /** Why a request that was started must be dropped. */
@@ -210,7 +217,11 @@ public final class RestoreSteps {
             return Optional.of("the cluster entered maintenance mode or became a standby cluster");
         }
         if (request.undoes()
-                && s.cluster().restore().current().filter(Generation::canBeUndone).isEmpty()) {
+                && s.cluster()
+                        .restore()
+                        .current()
+                        .filter(last -> last.stage() != Stage.CONFIRMED)
+                        .isEmpty()) {
             return Optional.of("there is no restore to undo");
         }
         // any promotion may take the timeline number of the prepared data
@@ -239,23 +250,18 @@ public final class RestoreSteps {
             Situation s, RestoreFacts facts, Generation current) {
         RestoreState state = s.cluster().restore();
         if (facts.has(current) && leads(s)) {
-            // until then, kept data could follow the abandoned timeline in the archive
-            boolean early =
-                    RestoreFacts.reusesKept(current) && facts.disk().orElseThrow().historyPending();
-            return early
-                    ? Optional.empty()
-                    : Optional.of(
-                            state.with(current.at(Stage.KEPT, s.timeline(), current.detail())));
+            return opened(s, facts, current).map(state::with);
         }
-        if (!current.member().equals(s.me()) || current.undoes()) {
+        if (!current.member().equals(s.me())) {
             return Optional.empty();
         }
         Optional<String> failure =
                 facts.has(current) && s.memory().rejoin().failedStarts() >= START_TRIES
-                        ? Optional.of(
-                                "PostgreSQL doesn't start with the restored data; see the log of "
-                                        + s.me())
+                        ? Optional.of("PostgreSQL doesn't start; see the log of " + s.me())
                         : facts.failure(Job.INSTALL, current.number());
+        if (current.undoes()) {
+            return failure.map(why -> state.with(current.at(Stage.SWITCHING, 0, why)));
+        }
         return failure.map(why ->
                 state.withoutRequest()
                         .with(
@@ -267,6 +273,19 @@ public final class RestoreSteps {
                                         Stage.SWITCHING,
                                         0,
                                         why)));
+    }
+
+    /** Until the new timeline is archived, kept data would follow the abandoned one. */
+    private static Optional<Generation> opened(
+            Situation s, RestoreFacts facts, Generation current) {
+        Generation open = current.at(Stage.KEPT, s.timeline(), current.detail());
+        if (!RestoreFacts.reusesKept(current) || !facts.disk().orElseThrow().historyPending()) {
+            return Optional.of(open);
+        }
+        Result installed = facts.results().get(Job.INSTALL);
+        boolean patient =
+                installed != null && s.since(installed.endedNanos()).compareTo(ARCHIVE_WAIT) < 0;
+        return patient ? Optional.empty() : Optional.of(open.withoutReuse());
     }
 
     private static boolean leads(Situation s) {

@@ -6,25 +6,20 @@ import io.kumki.agent.config.DynamicConfigCache;
 import io.kumki.agent.config.NodeConfig;
 import io.kumki.agent.config.PostgresConfig;
 import io.kumki.agent.ha.Situation;
-import io.kumki.agent.postgres.files.AtomicFiles;
 import io.kumki.agent.postgres.files.ControlFile;
-import io.kumki.agent.postgres.files.ForeignText;
 import io.kumki.agent.postgres.programs.Cancellation;
 import io.kumki.agent.postgres.programs.ProgramCall;
 import io.kumki.agent.postgres.programs.ProgramRun;
 import io.kumki.agent.postgres.programs.Programs;
-import io.kumki.agent.postgres.rejoin.ClusterLinks;
 import io.kumki.agent.postgres.rejoin.HistoryFile;
 import io.kumki.agent.postgres.rejoin.StrayCopies;
+import io.kumki.agent.postgres.sql.PgConnections;
 import io.kumki.agent.restore.RestoreFacts.Job;
 import io.kumki.dcs.cluster.RestoreState.Generation;
 import io.kumki.dcs.cluster.RestoreState.Request;
 import java.io.IOException;
-import java.nio.channels.FileChannel;
 import java.nio.file.Files;
-import java.nio.file.LinkOption;
 import java.nio.file.Path;
-import java.nio.file.StandardCopyOption;
 import java.sql.SQLException;
 import java.time.Duration;
 import java.time.Instant;
@@ -34,7 +29,6 @@ import java.util.List;
 import java.util.Locale;
 import java.util.Optional;
 import java.util.function.Consumer;
-import java.util.regex.Pattern;
 
 /**
  * Carries out the jobs of a restore. Each can be repeated after a crash at any point. Calls block.
@@ -52,11 +46,6 @@ record RestoreWork(
     private static final DateTimeFormatter TARGET =
             DateTimeFormatter.ofPattern("uuuu-MM-dd HH:mm:ss.SSSSSSxxx", Locale.ROOT)
                     .withZone(ZoneOffset.UTC);
-
-    /** Files at the top of a data directory that belong to its data or its running server. */
-    private static final Pattern NOT_CONFIGURATION =
-            Pattern.compile(
-                    "PG_VERSION|pg_wal|(postmaster|backup_|tablespace_map|current_logfiles|core|\\.).*|.*\\.(signal|log|new)|kumki\\.(generation.*|unfinished)");
 
     /** Returns a text for the operator. */
     String perform(Job job) throws IOException, SQLException, InterruptedException {
@@ -113,6 +102,8 @@ record RestoreWork(
                 BaseBackup.before(target, check(shelf).usableBackups())
                         .orElseThrow(() -> new IOException("the backup of the plan has expired"));
         Path data = shelf.prepared();
+        RestoredCatalog catalog =
+                new RestoredCatalog(PgConnections.Target.local(postgres, "restore"));
         progress.accept("copying backup " + backup.label());
         discard(shelf);
         DataShelf.create(data);
@@ -120,7 +111,7 @@ record RestoreWork(
         DataShelf.mustHaveNoTablespace(data);
         DataShelf.withWal(shelf.live(), wal -> wal.provideFor(data));
         Files.deleteIfExists(data.resolve("postgresql.auto.conf"));
-        copyHistories(shelf.live(), data);
+        CarriedFiles.copyHistories(shelf.live(), data);
 
         progress.accept("replaying WAL");
         PrivateServer server = new PrivateServer(postgres, data);
@@ -130,14 +121,14 @@ record RestoreWork(
                                 restoreCommand(data),
                                 "recovery_target_timeline=" + s.timeline(),
                                 "recovery_target_time=" + TARGET.format(target)),
+                        catalog::visit,
                         cancellation);
         verify(data, server.control());
+        String result = catalog.verdict(lastCommit);
         shelf.mustBeMovable();
-        copyConfiguration(shelf.live(), data);
+        CarriedFiles.copyConfiguration(shelf.live(), data);
         DataShelf.mark(data, request().number());
-        return lastCommit
-                .map(time -> "The last restored transaction ended at " + time + ".")
-                .orElse("");
+        return result;
     }
 
     /**
@@ -196,54 +187,28 @@ record RestoreWork(
         }
     }
 
-    /**
-     * WAL doesn't contain these files, so the backup would bring back old access rules and
-     * certificates.
-     */
-    private static void copyConfiguration(Path from, Path to) throws IOException {
-        for (Path file : ClusterLinks.entries(from)) {
-            Path copy = to.resolve(ClusterLinks.name(file));
-            if (Files.isRegularFile(file)
-                    && !NOT_CONFIGURATION.matcher(ClusterLinks.name(file)).matches()) {
-                copy(file, copy);
-            }
-        }
-    }
-
-    /** A promotion skips these timeline numbers, even if the archive lacks them so far. */
-    private static void copyHistories(Path from, Path to) throws IOException {
-        Path status = Files.createDirectories(to.resolve("pg_wal/archive_status"));
-        for (Path file : ClusterLinks.entries(from.resolve("pg_wal"))) {
-            String name = ClusterLinks.name(file);
-            if (name.endsWith(".history") && Files.notExists(status.resolveSibling(name))) {
-                AtomicFiles.replace(status.resolve(name + ".ready"), "", AtomicFiles.Access.in(to));
-                AtomicFiles.replace(
-                        status.resolveSibling(name),
-                        ForeignText.read(file),
-                        AtomicFiles.Access.in(to));
-            }
-        }
-    }
-
-    private static void copy(Path file, Path copy) throws IOException {
-        Files.copy(file, copy, StandardCopyOption.REPLACE_EXISTING, LinkOption.NOFOLLOW_LINKS);
-        if (!Files.isSymbolicLink(copy)) {
-            try (FileChannel written = FileChannel.open(copy)) {
-                written.force(true);
-            }
-        }
-    }
-
     private String install(DataShelf shelf) throws IOException, SQLException, InterruptedException {
         Generation current = current();
+        if (current.undoes()
+                && DataShelf.is(shelf.live(), current.origin().number())
+                && DataShelf.is(shelf.prepared(), current.number() - 1)) {
+            // The restored data couldn't be installed, so no timeline was abandoned.
+            DataShelf.withWal(shelf.live(), SeparateWal::install);
+            DataShelf.mark(shelf.live(), current.number());
+            return "the data directory stays as it was";
+        }
         Path data = current.undoes() ? original(shelf) : shelf.prepared();
         if (current.undoes() && ControlFile.exists(data) && !DataShelf.is(data, current.number())) {
             // "latest" must never again mean the abandoned timeline
             PrivateServer server = new PrivateServer(postgres, data);
             server.stopLeftover();
-            copyHistories(shelf.live(), data);
+            CarriedFiles.copyHistories(shelf.live(), data);
+            if (ControlFile.exists(shelf.live())) {
+                CarriedFiles.copyConfiguration(shelf.live(), data);
+            }
             server.promote(
                     List.of(restoreCommand(data), "recovery_target_timeline=current"),
+                    _ -> {},
                     cancellation);
             DataShelf.mark(data, current.number());
         }
@@ -279,7 +244,7 @@ record RestoreWork(
     private static String putInPlace(DataShelf shelf, Path data) throws IOException {
         Path dynamic = shelf.live().resolve(DynamicConfigCache.FILE);
         if (Files.exists(dynamic)) {
-            copy(dynamic, data.resolve(DynamicConfigCache.FILE));
+            CarriedFiles.copy(dynamic, data.resolve(DynamicConfigCache.FILE));
         }
         shelf.install(data);
         return data + " is now the data directory";

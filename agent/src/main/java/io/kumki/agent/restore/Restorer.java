@@ -4,7 +4,10 @@ import io.kumki.agent.config.NodeConfig;
 import io.kumki.agent.config.PostgresConfig;
 import io.kumki.agent.ha.Decision;
 import io.kumki.agent.ha.Situation;
+import io.kumki.agent.postgres.files.ControlFile;
 import io.kumki.agent.postgres.programs.Cancellation;
+import io.kumki.agent.postgres.rejoin.ClusterLinks;
+import io.kumki.agent.postgres.rejoin.WorkPlace;
 import io.kumki.agent.restore.RestoreFacts.Disk;
 import io.kumki.agent.restore.RestoreFacts.Job;
 import io.kumki.agent.restore.RestoreFacts.Result;
@@ -83,6 +86,19 @@ public final class Restorer {
                     .log("can't read the generation of the data directory");
             disk = Optional.empty();
         }
+    }
+
+    /**
+     * Of the data directory, or of the kept data if an exchange of the two was interrupted. Blocks.
+     */
+    public static Optional<String> systemIdentifier(Path dataDir) throws IOException {
+        Optional<String> found = WorkPlace.systemIdentifier(dataDir);
+        for (Path data : ClusterLinks.entries(DataShelf.of(dataDir).shelf())) {
+            if (found.isEmpty() && ControlFile.exists(data)) {
+                found = WorkPlace.systemIdentifier(data);
+            }
+        }
+        return found;
     }
 
     public Decision decide(Situation s) {

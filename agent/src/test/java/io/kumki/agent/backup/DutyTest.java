@@ -25,7 +25,7 @@ class DutyTest {
                                 RestoreState.NONE.nextNumber(THEN),
                                 Optional.of(THEN),
                                 LEADER,
-                                new RestoreState.Origin(0, LEADER, "1"),
+                                new RestoreState.Origin(0, LEADER, "1", true),
                                 stage,
                                 2,
                                 ""));

@@ -67,6 +67,51 @@ class RestoreFaultsIT {
     }
 
     @Test
+    void aDroppedDatabaseComesBackWholeAndSubscriptionsAreDisabled() throws Exception {
+        try (RestoreCluster shop = new RestoreCluster(1, "")) {
+            shop.start();
+            TestNode node = shop.leader;
+            node.execute("CREATE DATABASE sales");
+            node.execute(
+                    "CREATE SUBSCRIPTION feed CONNECTION 'host="
+                            + node.dir
+                            + "' PUBLICATION p WITH (connect = false)");
+            node.execute("ALTER SUBSCRIPTION feed ENABLE");
+            String earlier = RestoreCluster.now();
+            node.execute("SELECT txid_current()");
+            String tooLate = RestoreCluster.now();
+            node.execute("DROP DATABASE sales");
+
+            assertThat(shop.restore(1, "--to-time", tooLate)).contains("DROP DATABASE for sales");
+            assertThat(shop.restore(0, "--to-time", earlier))
+                    .contains("subscriptions are disabled: feed");
+
+            assertThat(
+                            node.query(
+                                    "SELECT pg_database_size('sales') > 1e6 AND NOT subenabled FROM pg_subscription"))
+                    .isEqualTo("t");
+        }
+    }
+
+    @Test
+    void renameThatFailsLeavesTheDataInPlace() throws Exception {
+        try (RestoreCluster shop = new RestoreCluster(2, "")) {
+            shop.start();
+            Path shelf = RestoreCluster.shelf(shop.leader);
+            FutureTask<String> restore = shop.begin(1, "--to-time", shop.between);
+            shop.await("the copy", () -> Files.exists(shelf.resolve("prepared")));
+            // a directory can't be renamed onto a file
+            Files.createFile(shelf.resolve("generation-0"));
+
+            assertThat(shop.output(restore)).contains("undone after this error");
+
+            shop.leader.execute("INSERT INTO public.orders VALUES (3)");
+            shop.awaitRows("1,2,3");
+            assertThat(shop.leader.json("/patroni").path("timeline").asInt()).isEqualTo(1);
+        }
+    }
+
+    @Test
     void dataThatDoesNotStartIsUndoneAutomatically() throws Exception {
         try (RestoreCluster shop = new RestoreCluster(2, "")) {
             shop.start();
@@ -78,7 +123,7 @@ class RestoreFaultsIT {
                     StandardOpenOption.APPEND);
 
             assertThat(shop.restore(1, "--to-time", shop.between))
-                    .contains("undone, because it failed");
+                    .contains("undone after this error");
 
             shop.leader.execute("INSERT INTO public.orders VALUES (3)");
             shop.awaitRows("1,2,3");

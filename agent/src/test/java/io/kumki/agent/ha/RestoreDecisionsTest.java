@@ -85,7 +85,7 @@ class RestoreDecisionsTest {
                                     NEW,
                                     target,
                                     member,
-                                    new Origin(0, member, cluster),
+                                    new Origin(0, member, cluster, true),
                                     stage,
                                     9,
                                     ""));
@@ -104,6 +104,17 @@ class RestoreDecisionsTest {
 
         Given disk(Disk other) {
             disk = Optional.of(other);
+            return this;
+        }
+
+        Given onOwnTimeline() {
+            Generation current = state.current().orElseThrow();
+            state =
+                    state.with(
+                            current.at(
+                                    current.stage(),
+                                    s.server().control().orElseThrow().timeline(),
+                                    ""));
             return this;
         }
 
@@ -340,8 +351,38 @@ class RestoreDecisionsTest {
                         on(leader())
                                 .undo()
                                 .at(Stage.SWITCHING)
-                                .disk(new Disk(OptionalLong.of(NEW), List.of(), false, true, 1)),
+                                .disk(new Disk(OptionalLong.of(NEW), List.of(), false, true, 1))
+                                .ended(Job.INSTALL, true),
                         "usual"),
+                argumentSet(
+                        "undo: but the wait has an end",
+                        on(leader())
+                                .undo()
+                                .at(Stage.SWITCHING)
+                                .disk(new Disk(OptionalLong.of(NEW), List.of(), false, true, 1)),
+                        "usual KEPT"),
+                argumentSet(
+                        "undo: abandoned data on the same timeline",
+                        on(standby())
+                                .undo()
+                                .at(Stage.CONFIRMED)
+                                .onOwnTimeline()
+                                .data(NEW - 1, "generation-0"),
+                        "restore.stops-server"),
+                argumentSet(
+                        "an older backup that has caught up",
+                        on(standby()).at(Stage.CONFIRMED).onOwnTimeline(),
+                        "usual"),
+                argumentSet(
+                        "no copy from the repository",
+                        on(emptyStandby().vacant().clonesWithoutSource())
+                                .at(Stage.KEPT)
+                                .data(EMPTY, "generation-0"),
+                        "restore.waits"),
+                argumentSet(
+                        "no empty cluster beside kept data",
+                        on(emptyStandby().vacant().noCluster()).data(EMPTY, "generation-0"),
+                        "restore.waits"),
                 argumentSet(
                         "undo: kept data instead of a clone",
                         on(emptyStandby()).undo().at(Stage.KEPT).data(EMPTY, "generation-0"),

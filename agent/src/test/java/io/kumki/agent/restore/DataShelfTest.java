@@ -9,6 +9,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.concurrent.Callable;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -96,6 +97,23 @@ class DataShelfTest {
 
         assertHolds(dataDir, "old");
         assertThat(ClusterLinks.entries(home)).containsExactly(dataDir, shelf.live(), wal);
+    }
+
+    @Test
+    void configurationIsCarriedOverAndDataIsNot() throws IOException {
+        Files.createDirectory(dataDir.resolve("tls"));
+        List<String> carried = List.of("pg_hba.conf", "tls/server.key");
+        List<String> left =
+                List.of("postmaster.pid", "standby.signal", "kumki.generation.9", "tls/old.log");
+        for (String name : Stream.concat(carried.stream(), left.stream()).toList()) {
+            Files.writeString(dataDir.resolve(name), "now");
+        }
+
+        CarriedFiles.copyConfiguration(dataDir, shelf.prepared());
+
+        carried.forEach(name -> assertThat(shelf.prepared().resolve(name)).hasContent("now"));
+        left.forEach(name -> assertThat(shelf.prepared().resolve(name)).doesNotExist());
+        assertHolds(shelf.prepared(), "new");
     }
 
     @Test

@@ -42,13 +42,18 @@ public record RestoreStatus(ClusterView view) {
         return whyNoRequest()
                 .or(() ->
                         when(
-                                current().filter(Generation::canBeUndone).isEmpty(),
+                                current().filter(this::canBeUndone).isEmpty(),
                                 "there is no restore that can be undone"))
                 .or(() ->
                         member.filter(name -> view.member(name).isEmpty())
                                 .map(name ->
                                         name
                                                 + " isn't a running member. Start it, or use the data of another one with --member"));
+    }
+
+    /** An undo that has left no primary can be repeated with the data of another member. */
+    private boolean canBeUndone(Generation last) {
+        return last.stage() != Stage.CONFIRMED && !(last.undoes() && hasPrimary());
     }
 
     public Optional<MemberName> undoMember(Optional<MemberName> chosen) {
@@ -124,6 +129,9 @@ public record RestoreStatus(ClusterView view) {
                                     + " with the "
                                     + (current.undoes() ? "kept" : "restored")
                                     + " data"
+                                    + (current.undoes() && !current.detail().isEmpty()
+                                            ? ", after this error: " + current.detail()
+                                            : "")
                             : current.member()
                                     + " is down. Start it, or run kumkictl restore --undo --member NAME");
         }
@@ -163,7 +171,7 @@ public record RestoreStatus(ClusterView view) {
                                 "The restore was undone"
                                         + (current.detail().isEmpty()
                                                 ? "."
-                                                : ", because it failed: " + current.detail()))
+                                                : " after this error: " + current.detail()))
                         .strip();
         return current.stage() == Stage.CONFIRMED
                 ? data

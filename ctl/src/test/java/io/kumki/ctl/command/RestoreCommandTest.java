@@ -59,7 +59,10 @@ class RestoreCommandTest {
                                         Optional.of(Instant.EPOCH),
                                         LEADER,
                                         new Origin(
-                                                0, LEADER, view.systemIdentifier().orElseThrow()),
+                                                0,
+                                                LEADER,
+                                                view.systemIdentifier().orElseThrow(),
+                                                true),
                                         Stage.KEPT,
                                         1,
                                         ""))));
@@ -109,6 +112,19 @@ class RestoreCommandTest {
     void keptDataStaysWithoutAPrimary() {
         restored(Views.batman().noLeader());
         changesNothing("--confirm --force", 1, "last good copy");
+    }
+
+    @Test
+    void anUndoIsRepeatedOnlyWithoutAPrimary() {
+        Origin origin = new Origin(0, LEADER, store.view().systemIdentifier().orElseThrow(), true);
+        RestoreState undone =
+                RestoreState.NONE.with(
+                        new Generation(8, Optional.empty(), LEADER, origin, Stage.KEPT, 1, ""));
+        store.set(store.view().withRestore(undone));
+        changesNothing("--undo --member postgresql1 --dry-run", 1, "no restore that can be undone");
+
+        store.set(Views.batman().noLeader().build().withRestore(undone));
+        changesNothing("--undo --member postgresql1 --dry-run", 0, "may lack commits");
     }
 
     @Test

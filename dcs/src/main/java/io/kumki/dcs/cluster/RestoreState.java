@@ -86,8 +86,10 @@ public record RestoreState(
      * The data that a restore replaced, and to which an undo returns.
      *
      * @param leader the member that led last, and so has all of its commits
+     * @param reusable whether standbys may return to their kept data, instead of copying the leader
      */
-    public record Origin(long number, MemberName leader, String systemIdentifier) {}
+    public record Origin(
+            long number, MemberName leader, String systemIdentifier, boolean reusable) {}
 
     /**
      * @param target the time that was restored; empty after an undo
@@ -108,9 +110,15 @@ public record RestoreState(
             return target.isEmpty();
         }
 
-        /** An undo that is stuck can be repeated with the data of another member. */
-        public boolean canBeUndone() {
-            return stage == Stage.SWITCHING || stage == Stage.KEPT && !undoes();
+        public Generation withoutReuse() {
+            return new Generation(
+                    number,
+                    target,
+                    member,
+                    new Origin(origin.number, origin.leader, origin.systemIdentifier, false),
+                    stage,
+                    timeline,
+                    detail);
         }
 
         public Generation at(Stage next, int firstTimeline, String newDetail) {

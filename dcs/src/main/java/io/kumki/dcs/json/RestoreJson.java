@@ -38,6 +38,7 @@ public final class RestoreJson {
         fields.put("origin", current.origin().number());
         fields.put("origin_leader", current.origin().leader().value());
         fields.put("system_identifier", current.origin().systemIdentifier());
+        fields.put("origin_reusable", current.origin().reusable());
         fields.put("stage", current.stage().name());
         fields.put("timeline", current.timeline());
         return fields;
@@ -104,7 +105,8 @@ public final class RestoreJson {
                 new Origin(
                         fields.integer("origin").orElseThrow(),
                         fields.memberName("origin_leader").orElseThrow(),
-                        fields.text("system_identifier").orElseThrow()),
+                        fields.text("system_identifier").orElseThrow(),
+                        fields.isTrue("origin_reusable")),
                 Stage.valueOf(fields.text("stage").orElseThrow()),
                 (int) fields.integer("timeline").orElseThrow(),
                 fields.text("detail").orElse(""));

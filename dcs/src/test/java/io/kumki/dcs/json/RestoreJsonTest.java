@@ -26,7 +26,7 @@ class RestoreJsonTest {
                                     7,
                                     Optional.of(Instant.parse("2026-12-18T10:32:40.123456Z")),
                                     N1,
-                                    new Origin(3, N1, "7000000000000000001"),
+                                    new Origin(3, N1, "7000000000000000001", true),
                                     Stage.KEPT,
                                     4,
                                     "done"))
