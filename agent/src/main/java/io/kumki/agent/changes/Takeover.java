@@ -34,12 +34,15 @@ record Takeover(Situation election, Optional<Leadership.Held> former, boolean le
     LeaderChanges.Entry entry(Situation leading, LeaderChanges stored) {
         Optional<LeaderChanges.Resignation> resignation =
                 stored.resignation().filter(this::endedFormerTerm);
+        Optional<LeaderChanges.Resignation> unseen =
+                stored.resignation().filter(this::precededThisAgent);
         return new LeaderChanges.Entry(
                 leading.wallClock().truncatedTo(ChronoUnit.MILLIS),
                 promotes() ? leading.timeline() : 0,
-                former.map(Leadership.Held::holder),
+                former.map(Leadership.Held::holder)
+                        .or(() -> unseen.map(LeaderChanges.Resignation::member)),
                 election.me(),
-                reason(resignation),
+                reason(resignation.or(() -> unseen)),
                 request().flatMap(FailoverRequest::requestedBy),
                 loss(resignation.flatMap(LeaderChanges.Resignation::lastLsn)));
     }
@@ -55,6 +58,11 @@ record Takeover(Situation election, Optional<Leadership.Held> former, boolean le
                                 && term.holder().equals(resignation.member()))
                         .isPresent()
                 && resignation.lastLsn().filter(last -> published().compareTo(last) > 0).isEmpty();
+    }
+
+    /** It names the last known leader, but can't rule out a later one that published nothing. */
+    private boolean precededThisAgent(LeaderChanges.Resignation resignation) {
+        return former.isEmpty() && resignation.lastLsn().equals(Optional.of(published()));
     }
 
     private Lsn published() {
@@ -86,13 +94,17 @@ record Takeover(Situation election, Optional<Leadership.Held> former, boolean le
             return (request.get().scheduledAt().isPresent() ? "scheduled " : "")
                     + request.get().actionName();
         }
+        if (resignation.isPresent()) {
+            return resignation.get().member()
+                    + " stepped down ("
+                    + resignation.get().reason()
+                    + ")";
+        }
         if (former.isEmpty()) {
             return "the cluster had no leader when the agent of " + election.me() + " started";
         }
         MemberName from = former.get().holder();
-        if (resignation.isPresent()) {
-            return from + " stepped down (" + resignation.get().reason() + ")";
-        }
+
         return leaseRanOut
                 ? "the lease of "
                         + from
@@ -113,8 +125,17 @@ record Takeover(Situation election, Optional<Leadership.Held> former, boolean le
         if (endOfWal.isPresent() && missingBytes <= 0 && !oldTimeline) {
             return "nothing was lost";
         }
+        Optional<String> lacked =
+                missingBytes > 0 && !election.position().isZero()
+                        ? Optional.of(
+                                election.me()
+                                        + " lacked at least "
+                                        + missingBytes
+                                        + " bytes of WAL")
+                        : Optional.empty();
         if (synchronous()) {
-            return "no synchronous commit was lost";
+            return "no synchronous commit was lost"
+                    + lacked.map(text -> ", but " + text).orElse("");
         }
         if (oldTimeline) {
             return election.me()
@@ -122,8 +143,8 @@ record Takeover(Situation election, Optional<Leadership.Held> former, boolean le
                     + timeline
                     + ", so commits may be lost";
         }
-        if (missingBytes > 0 && !election.position().isZero()) {
-            return election.me() + " lacked at least " + missingBytes + " bytes of WAL";
+        if (lacked.isPresent()) {
+            return lacked.get();
         }
         return former.filter(term -> term.holder().equals(election.me())).isPresent()
                 ? "it continued with its own data"

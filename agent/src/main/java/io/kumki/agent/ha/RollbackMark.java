@@ -17,13 +17,13 @@ import java.util.stream.Stream;
  */
 final class RollbackMark {
 
-    private static final String BEGIN = "(etcd was set back; members before: ";
+    private static final String BEGIN = SyncState.ROLLBACK_MARK;
     private static final String END = ")";
 
     private RollbackMark() {}
 
     static boolean is(SyncState sync) {
-        return sync.leader().filter(name -> name.value().startsWith(BEGIN)).isPresent();
+        return sync.marksRollback();
     }
 
     /** The names in a sync key: its leader, its standbys, or the members from before a rollback. */

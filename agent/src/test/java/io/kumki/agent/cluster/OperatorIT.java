@@ -54,6 +54,8 @@ class OperatorIT {
                 .isEqualTo("a\tb\tc\td\n1\tNone\tFalse\t2030-01-02\n");
         assertThat(ctl.exits(0, "query -r replica --format json -c", select))
                 .isEqualTo("[{\"a\": 1, \"b\": null, \"c\": true, \"d\": \"2030-01-02\"}]\n");
+        assertThat(ctl.exits(0, "query --format json -c", "SELECT 1 AS n, 2 AS n"))
+                .contains("{\"n\": 1, \"n_2\": 2}");
         assertThat(ctl.exits(0, "query -c", "CREATE TABLE t (i int)")).isEmpty();
         assertThat(ctl.exits(0, "query -c", "SELECT 1/0")).endsWith("\tERROR, SQLSTATE: 22012\n");
         assertThat(ctl.exits(1, "query --strict -m n9 -c", select))

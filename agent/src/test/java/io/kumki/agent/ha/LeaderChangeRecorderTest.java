@@ -41,6 +41,13 @@ class LeaderChangeRecorderTest {
                         lost().set("synchronous_mode", true).sync(0, "n1", "n2"),
                         EXPIRED + "no synchronous commit was lost"),
                 argumentSet(
+                        "synchronous, and behind",
+                        lost().set("synchronous_mode", true)
+                                .sync(0, "n1", "n2")
+                                .status(ClusterStatus.NONE.withLeaderLsn(new Lsn(1200))),
+                        EXPIRED
+                                + "no synchronous commit was lost, but n2 lacked at least 200 bytes of WAL"),
+                argumentSet(
                         "an outsider by hand",
                         lost().set("synchronous_mode", true)
                                 .sync(0, "n1", "n3")
@@ -70,6 +77,13 @@ class LeaderChangeRecorderTest {
 
         assertThat(takesOver(standby().vacant().request("n1", "n2", "2030-01-01T00:00:00+00:00")))
                 .containsExactly("n1 stepped down (its disk is full); nothing was lost");
+    }
+
+    @Test
+    void aNewAgentNamesTheLeaderThatResignedBeforeItStarted() {
+        resigns();
+        assertThat(wins(lost().status(ClusterStatus.NONE.withLeaderLsn(Situations.POSITION))))
+                .containsExactly("n1 stepped down (its disk is full); " + UNSURE);
     }
 
     @Test

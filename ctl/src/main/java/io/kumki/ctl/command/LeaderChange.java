@@ -67,7 +67,12 @@ abstract class LeaderChange extends ClusterCommand {
         }
 
         FailoverRequest request() {
-            return new FailoverRequest(leader, candidate, time.map(Timestamps::iso), 0);
+            return new FailoverRequest(
+                    leader,
+                    candidate,
+                    time.map(Timestamps::iso),
+                    0,
+                    Optional.of(System.getProperty("user.name") + " with kumkictl"));
         }
     }
 

@@ -4,6 +4,7 @@ import io.kumki.ctl.console.CtlException;
 import io.kumki.ctl.members.RoleFilter;
 import io.kumki.ctl.members.ServerAddress;
 import io.kumki.ctl.session.Groups;
+import java.util.Comparator;
 import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Option;
@@ -15,7 +16,7 @@ final class MemberChoice {
             names = {"-r", "--role"},
             paramLabel = "ROLE",
             description =
-                    "the first member with this role: ${COMPLETION-CANDIDATES} (default: leader)")
+                    "the first running member with this role: ${COMPLETION-CANDIDATES} (default: leader)")
     private @Nullable RoleFilter role;
 
     @Option(
@@ -37,6 +38,7 @@ final class MemberChoice {
     Optional<ServerAddress> find(Groups groups) {
         return role().members(groups).stream()
                 .filter(m -> member == null || m.name().value().equals(member))
+                .sorted(Comparator.comparing(m -> !m.status().state().equals("running")))
                 .flatMap(m -> ServerAddress.of(m).stream())
                 .findFirst();
     }

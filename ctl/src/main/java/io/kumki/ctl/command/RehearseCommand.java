@@ -119,6 +119,12 @@ final class RehearseCommand extends ClusterCommand {
             print("A standby cluster has no commits of its own to lose.");
         } else if (rehearsal.synchronous()) {
             print("No synchronous commit would be lost.");
+            if (behind > 0) {
+                print(
+                        "About "
+                                + Amounts.bytes(behind)
+                                + " of other WAL would be lost, including commits that didn't wait for a standby.");
+            }
         } else if (behind > 0) {
             print(
                     "About "

@@ -1,11 +1,15 @@
 package io.kumki.ctl.command;
 
 import com.fasterxml.jackson.databind.JsonNode;
+import io.kumki.ctl.console.CtlException;
 import io.kumki.ctl.rest.ApiUnreachableException;
 import io.kumki.ctl.session.ClusterAccess;
+import io.kumki.ctl.session.Groups;
 import io.kumki.dcs.cluster.Member;
 import java.util.List;
 import java.util.Optional;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
@@ -16,6 +20,8 @@ import picocli.CommandLine.Parameters;
  */
 @Command(name = "version", description = "Show the versions of this client and of members.")
 final class VersionCommand extends ClusterCommand {
+
+    private static final Logger LOG = LoggerFactory.getLogger(VersionCommand.class);
 
     /** The release whose commands, keys and formats these are. */
     static final String CONTRACT_VERSION = "4.1.4";
@@ -46,12 +52,27 @@ final class VersionCommand extends ClusterCommand {
         Target target = target(words);
         List<String> members = target.members();
         try (ClusterAccess cluster = open(target.cluster(), chosenGroup())) {
-            cluster.readGroups().members().stream()
+            Groups groups = cluster.readGroups();
+            warnOfUnknownNames(target, groups);
+            groups.members().stream()
                     .filter(m -> members.isEmpty() || members.contains(m.name().value()))
                     .filter(m -> m.addresses().apiUrl().isPresent())
                     .forEach(this::printVersion);
         }
         return DONE;
+    }
+
+    /** The exit code stays 0, as with patronictl. */
+    private static void warnOfUnknownNames(Target target, Groups groups) {
+        if (!groups.exists()) {
+            LOG.warn("etcd has no cluster {}", target.cluster());
+            return;
+        }
+        try {
+            named(target, groups);
+        } catch (CtlException e) {
+            LOG.warn("{}", e.getMessage());
+        }
     }
 
     private void printVersion(Member member) {

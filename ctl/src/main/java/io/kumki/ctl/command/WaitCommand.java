@@ -47,7 +47,7 @@ final class WaitCommand extends ClusterCommand {
     @Option(
             names = "--members",
             paramLabel = "N",
-            description = "also wait until there are at least N members")
+            description = "also wait until at least N members answer")
     private int members;
 
     @Option(
@@ -83,6 +83,12 @@ final class WaitCommand extends ClusterCommand {
         }
     }
 
+    private long answering(Groups groups) {
+        return Report.of(session(), groups.members()).stream()
+                .filter(report -> report.failure().isEmpty())
+                .count();
+    }
+
     private Optional<String> obstacle(ClusterAccess cluster) {
         Groups groups;
         try {
@@ -96,9 +102,9 @@ final class WaitCommand extends ClusterCommand {
         if (member != null && !groups.hasMember(member)) {
             return Optional.of(member + " is not a member of cluster " + cluster.name());
         }
-        if (groups.members().size() < members) {
-            return Optional.of(
-                    "the cluster has " + groups.members().size() + " of " + members + " members");
+        long answering = members == 0 ? 0 : answering(groups);
+        if (answering < members) {
+            return Optional.of("the cluster has " + answering + " of " + members + " members");
         }
         for (int group : groups.views().keySet()) {
             ClusterView view = groups.view(group);

@@ -63,6 +63,13 @@ final class GroupChecks {
                                 Check.leader.critical(
                                         problem,
                                         "kumkictl why --all shows what the members wait for.")));
+        Report.ofLeader(view, reports)
+                .flatMap(leader -> Readiness.cutOffFromSource(view, leader))
+                .ifPresent(problem ->
+                        findings.add(
+                                Check.leader.critical(
+                                        problem,
+                                        "Check the source, the network and the replication password.")));
         rehearsal.standbys().stream()
                 .filter(Report::primary)
                 .forEach(report ->

@@ -68,6 +68,7 @@ final class MemberChecks {
                 .or(() -> report.text("unable"))
                 .ifPresent(
                         problem -> findings.add(Check.members.warning(name + ": " + problem, why)));
+        report.standstill().ifPresent(problem -> findings.add(Check.lag.warning(problem, why)));
         report.text("foreign_timeline")
                 .ifPresent(problem ->
                         findings.add(Check.timelines.warning(name + ": " + problem, why)));

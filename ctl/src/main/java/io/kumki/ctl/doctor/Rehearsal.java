@@ -31,7 +31,9 @@ public record Rehearsal(ClusterView view, List<Report> reports) {
     /** The members that are equally good. The first of them to take the leader key wins. */
     public List<Report> winners() {
         Comparator<Report> order =
-                Comparator.comparingLong(this::positionBytes).thenComparing(BETTER);
+                Comparator.comparingInt(this::unpublishedTimeline)
+                        .thenComparingLong(this::positionBytes)
+                        .thenComparing(BETTER);
         List<Report> able = standbys().stream().filter(report -> barred(report).isEmpty()).toList();
         return able.stream()
                 .filter(one -> able.stream().allMatch(other -> order.compare(one, other) >= 0))
@@ -49,6 +51,9 @@ public record Rehearsal(ClusterView view, List<Report> reports) {
             return winners.size() == 1 ? "would win" : "may win";
         }
         Report winner = winners.getFirst();
+        if (unpublishedTimeline(winner) > unpublishedTimeline(standby)) {
+            return "would lose: " + winner.name() + " is on a later timeline";
+        }
         if (positionBytes(winner) > positionBytes(standby)) {
             return "would lose: " + winner.name() + " has more WAL";
         }
@@ -131,6 +136,9 @@ public record Rehearsal(ClusterView view, List<Report> reports) {
 
     private Optional<String> barredBySyncKey(Report standby) {
         SyncState sync = view.sync();
+        if (sync.marksRollback()) {
+            return Optional.of("etcd was restored, so the election waits for all former members");
+        }
         boolean named = sync.names(standby.member().name());
         if (!named && settings().synchronousMode() != SynchronousMode.QUORUM) {
             return Optional.of("it isn't a synchronous standby");
@@ -166,6 +174,14 @@ public record Rehearsal(ClusterView view, List<Report> reports) {
                 .filter(ended -> comparable && ended.timeline() >= standby.timeline())
                 .mapToLong(ended -> ended.switchLsn().bytes())
                 .reduce(standby.positionBytes(), Math::min);
+    }
+
+    /** Such a timeline outranks longer WAL on earlier ones. 0 if the history has it. */
+    private int unpublishedTimeline(Report standby) {
+        return settings().standbyCluster().isEmpty()
+                        && standby.timeline() > view.history().clusterTimeline()
+                ? standby.timeline()
+                : 0;
     }
 
     private long publishedBytes() {

@@ -30,12 +30,12 @@ final class ServerChecks {
             facts.failure()
                     .ifPresent(failure ->
                             findings.add(
-                                    Check.sql.note(
+                                    Check.sql.warning(
                                             "slots and parameters of "
                                                     + member.name()
                                                     + " weren't checked: "
                                                     + failure,
-                                            "Use a member's configuration file, or set PGUSER and PGPASSWORD.")));
+                                            "If the login failed, set PGUSER and PGPASSWORD. --skip sql omits these checks.")));
             facts.slots().forEach(slot -> slot(view, member.name(), slot).ifPresent(findings::add));
             Optional<String> stuck = member.volumes().archiverStuck();
             stuck.or(facts::archiverFailsOn)

@@ -36,6 +36,10 @@ public enum Readiness {
             return only.filter(name -> !name.equals(head.name()))
                     .map(_ -> head.name() + " is the leader");
         }
+        Optional<String> cutOff = cutOffFromSource(view, head);
+        if (cutOff.isPresent() && only.map(head.name()::equals).orElse(true)) {
+            return cutOff;
+        }
         List<Report> standbys =
                 reports.stream()
                         .filter(report ->
@@ -46,6 +50,9 @@ public enum Readiness {
                     only.map(name -> name + " is the leader").orElse("there is no standby"));
         }
         for (Report standby : standbys) {
+            if (standby.standstill().isPresent()) {
+                return standby.standstill();
+            }
             if (standby.member().tags().nostream() && standby.running()) {
                 continue;
             }
@@ -65,6 +72,18 @@ public enum Readiness {
         return this == healthy && only.isEmpty() && !follows && lacksSyncStandby(view, standbys)
                 ? Optional.of("there is no synchronous standby")
                 : Optional.empty();
+    }
+
+    /** Names the source if a standby leader should stream from it, and reports that it doesn't. */
+    public static Optional<String> cutOffFromSource(ClusterView view, Report leader) {
+        boolean reportsState =
+                leader.status().has("kumki") || leader.status().has("replication_state");
+        return Groups.settings(view)
+                .standbyCluster()
+                .flatMap(ClusterSettings.StandbyCluster::address)
+                .filter(_ -> reportsState && leader.running() && !leader.streams(List.of()))
+                .map(source ->
+                        "the standby leader " + leader.name() + " isn't streaming from " + source);
     }
 
     private static boolean lacksSyncStandby(ClusterView view, List<Report> standbys) {

@@ -128,6 +128,15 @@ public record Report(
                                         && sender.path("state").asText().equals("streaming"));
     }
 
+    /** Why a standby makes no progress, even if it reports that it streams. */
+    public Optional<String> standstill() {
+        if (status.path("xlog").path("paused").asBoolean()) {
+            return Optional.of(name() + " has paused its replay");
+        }
+        return Optional.ofNullable(status.path("standstill").path("reason").textValue())
+                .map(reason -> name() + " is stalled: " + reason);
+    }
+
     /** The permanent logical slots whose consumers would miss changes after its promotion. */
     public List<String> unreadySlots() {
         return status.path("logical_slots_ready")

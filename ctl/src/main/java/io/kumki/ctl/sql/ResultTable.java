@@ -8,8 +8,10 @@ import java.sql.ResultSet;
 import java.sql.ResultSetMetaData;
 import java.sql.SQLException;
 import java.util.ArrayList;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Objects;
+import java.util.Set;
 import java.util.regex.Pattern;
 
 /**
@@ -25,9 +27,11 @@ public final class ResultTable {
     public static Table of(ResultSet result, OutputFormat format) throws SQLException {
         ResultSetMetaData meta = result.getMetaData();
         List<Column> columns = new ArrayList<>();
+        Set<String> labels = new HashSet<>();
         List<String> types = new ArrayList<>();
         for (int i = 1; i <= meta.getColumnCount(); i++) {
-            columns.add(Column.left(meta.getColumnLabel(i)));
+            String label = meta.getColumnLabel(i);
+            columns.add(Column.left(plainText(format) ? label : unique(label, labels)));
             types.add(meta.getColumnTypeName(i));
         }
         List<List<Object>> rows = new ArrayList<>();
@@ -42,8 +46,21 @@ public final class ResultTable {
         return new Table(columns, rows);
     }
 
+    private static boolean plainText(OutputFormat format) {
+        return format == OutputFormat.pretty || format == OutputFormat.tsv;
+    }
+
+    /** Labels become keys, so a repeated one would hide a column. */
+    private static String unique(String label, Set<String> taken) {
+        String candidate = label;
+        for (int number = 2; !taken.add(candidate); number++) {
+            candidate = label + "_" + number;
+        }
+        return candidate;
+    }
+
     private static Object cell(String type, String text, OutputFormat format) {
-        if (format == OutputFormat.pretty || format == OutputFormat.tsv) {
+        if (plainText(format)) {
             return type.equals("bool")
                     ? (text.equals("t") ? "True" : "False")
                     : text; // as in patronictl

@@ -8,6 +8,9 @@ import io.kumki.ctl.FakeApi;
 import io.kumki.ctl.FakeStore;
 import io.kumki.ctl.Views;
 import io.kumki.dcs.OperatorStore;
+import io.kumki.dcs.cluster.Member;
+import io.kumki.dcs.cluster.MemberName;
+import io.kumki.dcs.cluster.SyncState;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.List;
@@ -94,6 +97,55 @@ class CheckCommandsTest {
     }
 
     @Test
+    void an_unpublished_timeline_outranks_longer_wal() {
+        standby(2, 64, ", 'timeline': 99");
+        assertThat(run("rehearse").out())
+                .contains("would lose: postgresql2 is on a later timeline");
+    }
+
+    @Test
+    void a_rehearsal_names_a_restored_etcd() {
+        views.config(Map.of("synchronous_mode", true))
+                .sync(SyncState.ROLLBACK_MARK + "postgresql0)");
+        assertThat(run("rehearse").out()).contains("etcd was restored");
+    }
+
+    @Test
+    void a_standby_cluster_without_its_source_is_not_healthy() {
+        views.config(Map.of("standby_cluster", Map.of("host", "source")));
+        standby(0, 0, "");
+        assertThat(run("wait --timeout 0").exitCode()).isZero();
+        reports(0, "'xlog': {'replayed_location': " + END + "}");
+        assertUnhealthy("the standby leader postgresql0 isn't streaming from source:5432");
+    }
+
+    @Test
+    void a_streaming_standby_without_progress_is_not_healthy() {
+        standby(1, 0, ", 'standstill': {'reason': 'nothing arrives'}");
+        assertUnhealthy("postgresql1 is stalled: nothing arrives");
+        reports(1, "'replication_state': 'streaming', 'xlog': {'paused': true}");
+        assertUnhealthy("postgresql1 has paused its replay");
+    }
+
+    private void assertUnhealthy(String problem) {
+        assertThat(run("wait --timeout 0").err()).contains(problem);
+        assertThat(run("doctor --skip sql,clocks").out()).contains(problem);
+    }
+
+    @Test
+    void wait_does_not_count_the_key_of_a_dead_agent() {
+        apis.get(2).close();
+        assertThat(run("wait --for leader --members 3 --timeout 0").err())
+                .contains("2 of 3 members");
+    }
+
+    @Test
+    void a_running_replica_is_chosen_before_a_stopped_one() {
+        views.status("postgresql1", Member.nameOnly(new MemberName("postgresql1")).status());
+        assertThat(run("dsn -r replica").out()).contains("port=5434");
+    }
+
+    @Test
     void priority_breaks_a_tie() {
         assertThat(run("rehearse").out()).contains("postgresql1 or postgresql2 would take over");
         views.tags("postgresql2", Map.of("failover_priority", 2));
@@ -109,7 +161,8 @@ class CheckCommandsTest {
                 .contains(
                         "now, postgresql1 would take over",
                         "it isn't a synchronous standby",
-                        "No synchronous commit would be lost.");
+                        "No synchronous commit would be lost.",
+                        "About 4.8 MB of other WAL would be lost");
     }
 
     @Test

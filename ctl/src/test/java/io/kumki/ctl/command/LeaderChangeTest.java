@@ -130,7 +130,8 @@ class LeaderChangeTest {
                                 Optional.of(new MemberName("postgresql0")),
                                 Optional.of(new MemberName("postgresql1")),
                                 Optional.empty(),
-                                0));
+                                0,
+                                Optional.of(System.getProperty("user.name") + " with kumkictl")));
     }
 
     @Test

@@ -65,6 +65,18 @@ class ChecksTest {
     }
 
     @Test
+    void checks_that_could_not_run_are_a_warning() {
+        ServerFacts facts =
+                new ServerFacts(
+                        new TreeMap<>(),
+                        List.of(),
+                        Optional.empty(),
+                        Optional.of("too many clients"));
+        assertThat(text(ServerChecks.of(view, Map.of(Member.nameOnly(new MemberName("a")), facts))))
+                .isEqualTo("WARNING slots and parameters of a weren't checked: too many clients");
+    }
+
+    @Test
     void a_kept_slot_shows_a_member_that_left() {
         ClusterStatus status =
                 new ClusterStatus(

@@ -53,4 +53,12 @@ public record SyncState(
     private static boolean same(MemberName a, MemberName b) {
         return a.value().equalsIgnoreCase(b.value());
     }
+
+    /** The start of the text that replaces the leader's name after a rollback of etcd. */
+    public static final String ROLLBACK_MARK = "(etcd was set back; members before: ";
+
+    /** Whether agents found that etcd was rolled back, so that this key proves nothing. */
+    public boolean marksRollback() {
+        return leader.filter(name -> name.value().startsWith(ROLLBACK_MARK)).isPresent();
+    }
 }
