@@ -317,7 +317,8 @@ public final class Agent {
                         wrongGroup(view)
                                 .map(refusal ->
                                         refusal.or(() ->
-                                                StartChecks.noRoom(view, configuration.postgres())))
+                                                StartChecks.joinRefusal(
+                                                        view, node, configuration.postgres())))
                                 .onSuccess(refusal ->
                                         refusal.ifPresentOrElse(this::fail, () -> checkName(view))))
                 .onFailure(failure -> {

@@ -1,5 +1,7 @@
 package io.kumki.agent;
 
+import io.kumki.agent.config.MisleadingPath;
+import io.kumki.agent.config.NodeConfig;
 import io.kumki.agent.config.PostgresConfig;
 import io.kumki.agent.config.RefusedConfigException;
 import io.kumki.agent.host.DataDirectoryLock;
@@ -105,10 +107,15 @@ final class StartChecks {
         }
     }
 
-    /**
-     * Why a new node can't join. One with data is never refused: it may have the newest commits.
-     */
-    static Optional<String> noRoom(ClusterView cluster, PostgresConfig postgres) {
+    /** Why this node must neither join nor create the cluster; empty if it may. */
+    static Optional<String> joinRefusal(
+            ClusterView cluster, NodeConfig node, PostgresConfig postgres) {
+        Optional<String> misleading = MisleadingPath.of(node);
+        if (misleading.isPresent() && cluster.systemIdentifier().isEmpty()) {
+            return Optional.of(
+                    misleading.get() + ", and no cluster has this name. Remove the character");
+        }
+        // a node with data may have the newest commits, so there is always room for it
         return MemberLimit.refusal(cluster, new MemberName(postgres.memberName()))
                 .filter(_ -> Files.notExists(postgres.files().dataDir().resolve("PG_VERSION")));
     }

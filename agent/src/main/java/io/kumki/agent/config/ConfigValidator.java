@@ -1,7 +1,6 @@
 package io.kumki.agent.config;
 
 import io.kumki.agent.config.ConfigKeys.Need;
-import io.kumki.dcs.json.TagSize;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -34,9 +33,6 @@ final class ConfigValidator {
             }
             check(tree, key, problems);
         }
-        TagSize.problem(Section.of(tree.get("tags")).values())
-                .ifPresent(problem ->
-                        problems.add(new Problem("tags", "", problem + "; remove some")));
         return problems;
     }
 

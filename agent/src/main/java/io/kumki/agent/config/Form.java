@@ -47,12 +47,15 @@ record Form(
                                     ? unless(isName(value), WRONG_VALUE)
                                     : Optional.of("is not a string"));
 
-    /** As with {@link #NAME}, a blank at its end would make a second cluster. */
-    static final Form NAMESPACE =
+    /** An existing cluster may have any such name; see {@link MisleadingPath}. */
+    static final Form SCOPE =
             new Form(
-                    "a text (in quotes if it looks like a number) without control characters, and blanks at its ends; if a cluster runs under this name, stop all its members before you correct it",
-                    value -> value instanceof String text && looksAsWritten(text),
-                    TEXT.strict());
+                    NAME.expected(),
+                    value ->
+                            value instanceof String text
+                                    && !text.isBlank()
+                                    && text.indexOf('/') < 0,
+                    NAME.strict());
 
     static final Form MAPPING =
             typed("a mapping (key: value lines)", "a dictionary", Map.class::isInstance);
@@ -213,7 +216,7 @@ record Form(
     }
 
     /** No-break spaces and byte-order marks count as blanks. */
-    private static boolean looksAsWritten(String text) {
+    static boolean looksAsWritten(String text) {
         return !text.matches("(?s)[\\p{Z}\\p{Cf}].*|.*[\\p{Z}\\p{Cf}]")
                 && text.chars().noneMatch(Character::isISOControl);
     }

@@ -5,6 +5,7 @@ import io.kumki.dcs.cluster.LenientValues;
 import io.kumki.dcs.cluster.Tags;
 import io.kumki.dcs.config.EtcdSettings;
 import io.kumki.dcs.config.HostPort;
+import io.kumki.dcs.json.TagSize;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
@@ -50,6 +51,11 @@ public final class NodeConfigReader {
         local.mistakes().forEach(mistake -> warnings.add(mistake.sentence()));
         NodeConfigReader reader = new NodeConfigReader(tree, warnings);
         NodeConfig config = reader.config(local.image());
+        MisleadingPath.of(config)
+                .ifPresent(finding ->
+                        reader.warnings.add(
+                                finding
+                                        + ". It works only for a cluster that already has this name"));
         return new Reading(config, reader.warnings);
     }
 
@@ -251,6 +257,11 @@ public final class NodeConfigReader {
         warnOfConflict(section, "nofailover", "failover_priority");
         warnOfConflict(section, "nosync", "sync_priority");
         warnings.addAll(TagChecks.warnings(section));
+        TagSize.problem(published)
+                .ifPresent(problem -> {
+                    warnings.add("custom tags are ignored: " + problem + "; remove some");
+                    published.keySet().retainAll(TagSize.BUILT_IN);
+                });
         return Tags.of(published);
     }
 

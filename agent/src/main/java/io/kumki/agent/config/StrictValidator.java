@@ -2,6 +2,7 @@ package io.kumki.agent.config;
 
 import io.kumki.agent.config.ConfigKeys.Need;
 import io.kumki.dcs.cluster.LenientValues;
+import io.kumki.dcs.json.TagSize;
 import java.io.File;
 import java.util.ArrayList;
 import java.util.Arrays;
@@ -224,6 +225,7 @@ public final class StrictValidator {
     }
 
     private void tags(Section tags) {
+        TagSize.problem(tags.values()).ifPresent(problem -> failed("tags", null, problem));
         for (List<String> pair :
                 List.of(
                         List.of("nofailover", "failover_priority"),

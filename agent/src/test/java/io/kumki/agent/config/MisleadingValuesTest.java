@@ -1,7 +1,6 @@
 package io.kumki.agent.config;
 
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.kumki.dcs.cluster.SettingsCheck;
 import java.util.List;
@@ -10,17 +9,8 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** A value that wouldn't do what it seems to do is refused, or gets a warning. */
+/** A value that wouldn't do what it seems to do gets a warning. */
 class MisleadingValuesTest {
-    @ParameterizedTest
-    @ValueSource(
-            strings = {"shop ", " shop", "shop\\r", "shop\\u00a0", "\\ufeffshop", "shop\\u200b"})
-    void anInvisibleCharacterMakesNoSecondCluster(String name) {
-        for (String key : List.of("scope", "name", "namespace")) {
-            assertThatThrownBy(() -> Configs.readingWith(key + ": \"" + name + "\""))
-                    .hasMessageContainingAll(key + " = ", "blanks at its ends");
-        }
-    }
 
     @ParameterizedTest
     @ValueSource(
@@ -68,8 +58,13 @@ class MisleadingValuesTest {
     }
 
     @Test
-    void tagsThatOtherMembersWouldIgnoreAreRefused() {
-        assertThatThrownBy(() -> Configs.readingWith("tags: {note: " + "x".repeat(4_093) + "}"))
-                .hasMessageContaining("4096 characters in all, not 1 with 4097");
+    void tagsThatOtherMembersWouldIgnoreAreNotPublished() throws Exception {
+        var reading = Configs.readingWith("tags: {nosync: true, note: " + "x".repeat(4_093) + "}");
+
+        assertThat(reading.config().tags().values()).containsOnlyKeys("nosync");
+        assertThat(reading.warnings())
+                .singleElement()
+                .asString()
+                .contains("4096 characters in all, not 1 with 4097");
     }
 }

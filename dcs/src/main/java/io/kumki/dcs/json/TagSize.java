@@ -13,7 +13,7 @@ public final class TagSize {
     private static final int MAX_CHARACTERS = 4096;
 
     /** These steer the cluster, so they don't count and are never dropped. */
-    static final Set<String> BUILT_IN =
+    public static final Set<String> BUILT_IN =
             Set.of(
                     "nofailover",
                     "failover_priority",
