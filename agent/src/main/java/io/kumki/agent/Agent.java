@@ -33,7 +33,6 @@ import io.kumki.agent.peers.PeerTls;
 import io.kumki.agent.postgres.LocalPostgres;
 import io.kumki.agent.postgres.files.VolumeLock;
 import io.kumki.agent.postgres.process.ServerHooks;
-import io.kumki.agent.postgres.rejoin.WorkPlace;
 import io.kumki.agent.restore.Restorer;
 import io.kumki.agent.time.LagMeter;
 import io.kumki.agent.time.LoopClock;
@@ -210,7 +209,7 @@ public final class Agent {
                         vertx, Path.of(ImageFiles.STORE), Mapping.path(node), clock::nanos);
         try {
             file.restart(
-                    WorkPlace.systemIdentifier(configuration.postgres().files().dataDir()),
+                    Restorer.systemIdentifier(configuration.postgres().files().dataDir()),
                     configuration.ownDynamicConfig());
             return file;
         } catch (IOException e) {
