@@ -1,6 +1,5 @@
 package io.kumki.agent.postgres.health;
 
-import com.fasterxml.jackson.core.JsonProcessingException;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
 import io.kumki.agent.ha.Confirmation;
@@ -13,6 +12,7 @@ import io.kumki.agent.ha.LocalServer.SyncSetting;
 import io.kumki.agent.postgres.settings.RecoverySettings;
 import io.kumki.agent.postgres.sql.ConnInfo;
 import io.kumki.dcs.cluster.Lsn;
+import java.io.IOException;
 import java.sql.Connection;
 import java.sql.PreparedStatement;
 import java.sql.ResultSet;
@@ -21,6 +21,7 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
+import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -217,30 +218,28 @@ public final class MonitoringQuery {
     }
 
     private static List<Slot> slots(@Nullable String json) throws SQLException {
-        List<Slot> slots = new ArrayList<>();
-        for (JsonNode slot : rows(json)) {
-            slots.add(
-                    new Slot(
-                            slot.path("slot_name").asText(),
-                            slot.path("slot_type").asText().equals("logical"),
-                            slot.path("database").asText(""),
-                            slot.path("plugin").asText(""),
-                            slot.path("active").asBoolean(),
-                            new Lsn(slot.path("restart").asLong(0)),
-                            new Lsn(slot.path("confirmed").asLong(0)),
-                            slot.path("xmin").asBoolean(),
-                            slot.path("wal_status").asText(""),
-                            slot.path("leftover").asBoolean()));
-        }
-        return slots;
+        return rows(
+                json,
+                slot ->
+                        new Slot(
+                                slot.path("slot_name").asText(),
+                                slot.path("slot_type").asText().equals("logical"),
+                                slot.path("database").asText(""),
+                                slot.path("plugin").asText(""),
+                                slot.path("active").asBoolean(),
+                                new Lsn(slot.path("restart").asLong(0)),
+                                new Lsn(slot.path("confirmed").asLong(0)),
+                                slot.path("xmin").asBoolean(),
+                                slot.path("wal_status").asText(""),
+                                slot.path("leftover").asBoolean()));
     }
 
     private static List<Sender> senders(@Nullable String json) throws SQLException {
-        List<Sender> senders = new ArrayList<>();
-        for (JsonNode sender : rows(json)) {
-            String address = sender.path("client_addr").asText("");
-            senders.add(
-                    new Sender(
+        return rows(
+                json,
+                sender -> {
+                    String address = sender.path("client_addr").asText("");
+                    return new Sender(
                             sender.path("usename").asText(""),
                             sender.path("application_name").asText(""),
                             sender.path("client_addr").isTextual()
@@ -252,18 +251,23 @@ public final class MonitoringQuery {
                             new Lsn(sender.path("write").asLong(0)),
                             new Lsn(sender.path("flush").asLong(0)),
                             new Lsn(sender.path("replay").asLong(0)),
-                            sender.path("slot").asText("")));
-        }
-        return senders;
+                            sender.path("slot").asText(""));
+                });
     }
 
-    private static Iterable<JsonNode> rows(@Nullable String json) throws SQLException {
+    /** Reads one row at a time, because a tree of thousands of slots takes megabytes. */
+    private static <T> List<T> rows(@Nullable String json, Function<JsonNode, T> convert)
+            throws SQLException {
         if (json == null) {
             return List.of();
         }
-        try {
-            return JSON.readTree(json);
-        } catch (JsonProcessingException e) {
+        try (var rows = JSON.readerFor(JsonNode.class).<JsonNode>readValues(json)) {
+            List<T> converted = new ArrayList<>();
+            while (rows.hasNextValue()) {
+                converted.add(convert.apply(rows.nextValue()));
+            }
+            return converted;
+        } catch (IOException e) {
             throw new SQLException("the monitoring query gave broken JSON", e);
         }
     }

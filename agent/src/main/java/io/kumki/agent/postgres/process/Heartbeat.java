@@ -16,7 +16,10 @@ public final class Heartbeat {
     private final Installation installation;
     private final String purpose;
     private final Duration statementLimit;
-    private final ReentrantLock lock = new ReentrantLock();
+
+    /** Fair, so that thousands of slot changes don't keep the loop from observing the server. */
+    private final ReentrantLock lock = new ReentrantLock(true);
+
     private @Nullable Connection connection;
     private @Nullable ProcessIdentity server;
 
