@@ -30,6 +30,7 @@ final class CarriedFiles {
      * certificates.
      */
     static void copyConfiguration(Path from, Path to) throws IOException {
+        removeOutdatedMarkers(from, to);
         for (Path entry : ClusterLinks.entries(from)) {
             String name = ClusterLinks.name(entry);
             if (NOT_CONFIGURATION.matcher(name).matches()) {
@@ -43,6 +44,19 @@ final class CarriedFiles {
                 copy(entry, to.resolve(name));
             } else if (Files.isDirectory(entry) && Files.isReadable(entry)) {
                 copyNested(entry, to.resolve(name));
+            }
+        }
+    }
+
+    /** Such as the one that let a server run without etcd, before it joined a cluster. */
+    private static void removeOutdatedMarkers(Path from, Path to) throws IOException {
+        for (Path file : ClusterLinks.entries(to)) {
+            String name = ClusterLinks.name(file);
+            if (name.startsWith("kumki.")
+                    && !NOT_CONFIGURATION.matcher(name).matches()
+                    && Files.isRegularFile(file)
+                    && Files.notExists(from.resolve(name))) {
+                Files.delete(file);
             }
         }
     }

@@ -109,7 +109,12 @@ class DataShelfTest {
             Files.writeString(dataDir.resolve(name), "now");
         }
 
+        Path outdated = Files.createFile(shelf.prepared().resolve("kumki.single"));
+
         CarriedFiles.copyConfiguration(dataDir, shelf.prepared());
+
+        assertThat(outdated).doesNotExist();
+        assertThat(DataShelf.generation(shelf.prepared())).hasValue(7);
 
         carried.forEach(name -> assertThat(shelf.prepared().resolve(name)).hasContent("now"));
         left.forEach(name -> assertThat(shelf.prepared().resolve(name)).doesNotExist());
