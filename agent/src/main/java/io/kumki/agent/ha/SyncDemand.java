@@ -124,6 +124,11 @@ record SyncDemand(Kind kind, int count, SortedSet<String> names, boolean wildcar
         return read(Kind.FIRST, 1, text);
     }
 
+    /** Whether a value has this name in its list, with or without {@link #PLACEHOLDER}. */
+    static boolean lists(String value, MemberName name) {
+        return parse(value.replace(PLACEHOLDER, "\"/\"")).names(name); // no member has a slash
+    }
+
     private static SyncDemand read(Kind kind, int count, String entries) {
         SortedSet<String> names = none();
         Matcher entry = ENTRY.matcher(entries);

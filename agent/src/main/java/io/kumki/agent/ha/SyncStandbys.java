@@ -54,24 +54,38 @@ final class SyncStandbys {
         return demand.wildcard() ? demand.textAmong(otherMembers(s)) : demand.text();
     }
 
-    /**
-     * Includes a standby that still uses its retained slot, although its member key has expired.
-     */
     private static List<MemberName> otherMembers(Situation s) {
-        Stream<MemberName> retained =
-                s.server().answer().stream()
-                        .flatMap(answer -> answer.info().senders().stream())
-                        .filter(sender ->
-                                s.cluster().status().retainSlots().contains(sender.slotName()))
-                        .filter(sender -> !sender.applicationName().isBlank())
-                        .filter(sender -> !sender.applicationName().contains("/")) // a voter
-                        .flatMap(sender ->
-                                Stream.of(new MemberName(sender.applicationName()))
-                                        .filter(name ->
-                                                SlotNames.of(name).equals(sender.slotName())));
-        return Stream.concat(s.cluster().members().keySet().stream(), retained)
-                .filter(name -> !same(name, s.me().value()))
-                .toList();
+        List<MemberName> names = new ArrayList<>(s.cluster().members().keySet());
+        if (s.server().answer().orElse(null) instanceof Answer.Primary primary) {
+            primary.info()
+                    .senders()
+                    .forEach(sender -> knownStandby(s, primary, sender).ifPresent(names::add));
+        }
+        names.removeIf(name -> same(name, s.me().value()));
+        return names;
+    }
+
+    /**
+     * A standby whose agent is down has no member key. It counts if it is listed already, or uses
+     * its retained slot.
+     */
+    private static Optional<MemberName> knownStandby(
+            Situation s, Answer.Primary primary, Sender sender) {
+        String slot = sender.slotName();
+        boolean logical =
+                primary.slots().stream().anyMatch(one -> one.logical() && one.name().equals(slot));
+        if (logical
+                || sender.applicationName().isBlank()
+                || sender.applicationName().contains("/")) {
+            return Optional.empty();
+        }
+        MemberName name = new MemberName(sender.applicationName());
+        boolean retained =
+                SlotNames.of(name).equals(slot)
+                        && s.cluster().status().retainSlots().contains(slot);
+        return retained || SyncDemand.lists(primary.info().sync().inForce(), name)
+                ? Optional.of(name)
+                : Optional.empty();
     }
 
     /**

@@ -7,6 +7,8 @@ import java.util.List;
 import java.util.Optional;
 import java.util.TreeMap;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** Which standbys can confirm a commit in strict mode while none is synchronous. */
 class StrictNamesTest {
@@ -33,6 +35,20 @@ class StrictNamesTest {
         ClusterStatus retains = new ClusterStatus(Optional.empty(), new TreeMap<>(), List.of("n3"));
 
         assertThat(setting(Situations.leader().without("n3").status(retains))).endsWith(",n2,n3)");
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"n3", "ANY 1 (" + SyncDemand.PLACEHOLDER + ",n3,n4)"})
+    void aListedStandbyConfirmsAsLongAsItIsConnected(String inForce) {
+        var info =
+                new LocalServer.ServerInfo(
+                        "",
+                        Situations.INFO.version(),
+                        Situations.INFO.senders(),
+                        new LocalServer.SyncSetting(inForce, true));
+        var primary = new LocalServer.Answer.Primary(info, 2, Situations.POSITION, List.of());
+
+        assertThat(setting(Situations.leader().without("n3").answers(primary))).endsWith(",n2,n3)");
     }
 
     @Test
