@@ -40,7 +40,10 @@ public final class ConfigBackups {
                 continue;
             }
             String content = Files.exists(copy) ? ForeignText.read(copy) : "";
-            write(file, dataDir, name.equals(base(config)) ? usable(content, configDir) : content);
+            write(
+                    file,
+                    dataDir,
+                    name.equals(base(config)) ? usable(content, configDir, dataDir) : content);
         }
     }
 
@@ -50,8 +53,8 @@ public final class ConfigBackups {
         return Files.isRegularFile(main) && !GeneratedConf.isGenerated(main);
     }
 
-    /** Leaves out includes of files that only the source has. */
-    private static String usable(String content, Path configDir) {
+    /** Leaves out includes of files that only the source has, and the source's data directory. */
+    private static String usable(String content, Path configDir, Path dataDir) {
         List<String> lines = new ArrayList<>(content.lines().toList());
         lines.replaceAll(line -> {
             Optional<Path> missing =
@@ -61,7 +64,10 @@ public final class ConfigBackups {
                             .addKeyValue("file", path)
                             .log(
                                     "the copied configuration includes a file that this member doesn't have; leaving it out"));
-            return missing.isPresent() ? "# not on this member: " + line : line;
+            boolean elsewhere =
+                    line.matches("(?i)\\s*data_directory\\b.*")
+                            && !line.contains("'" + dataDir + "'");
+            return missing.isPresent() || elsewhere ? "# not on this member: " + line : line;
         });
         return String.join("\n", lines) + "\n";
     }

@@ -50,6 +50,17 @@ class ConfigBackupsTest {
     }
 
     @Test
+    void theDataDirectoryOfTheSourceIsLeftOut() throws IOException {
+        Files.writeString(
+                data.resolve("postgresql.base.conf.backup"), "data_directory = '/source'\n");
+
+        ConfigBackups.restore(config);
+
+        assertThat(etc.resolve("postgresql.base.conf"))
+                .hasContent("# not on this member: data_directory = '/source'");
+    }
+
+    @Test
     void aMembersOwnFilesStayAndNothingStandsInTheirPlace() throws IOException {
         Files.writeString(etc.resolve("postgresql.conf"), "data_directory = '/own'\n");
         Files.writeString(etc.resolve("pg_hba.conf"), "local all all peer\n");
