@@ -505,10 +505,18 @@ final class Invariants {
         return able && steady && connected && undirected && mishapsNow == 0 && mishapsEnded < since;
     }
 
-    /** By the sync key; without one everybody may. */
+    /** The keys {@code sync} and {@code failsafe} bar the members that they don't name. */
     private boolean mayTakeOver(SimNode other) {
         SyncState sync = cluster.etcd().view().sync();
-        return !sync.active() || sync.names(new MemberName(other.name()));
+        MemberName name = new MemberName(other.name());
+        boolean unknownToLeader =
+                cluster.settings().failsafeMode()
+                        && cluster.etcd()
+                                .view()
+                                .failsafe()
+                                .filter(named -> !named.containsKey(name))
+                                .isPresent();
+        return !unknownToLeader && (!sync.active() || sync.names(name));
     }
 
     private boolean withinLag(SimServer server) {

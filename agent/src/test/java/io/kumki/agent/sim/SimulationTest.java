@@ -197,6 +197,10 @@ class SimulationTest {
                 argumentSet("an outsider won by such a vote", Mode.SYNC, 1063L),
                 argumentSet("a request promoted whom no leader asks", Mode.FAILSAFE, 387L),
                 argumentSet("the named one lagged, the best wasn't named", Mode.FAILSAFE, 947L),
+                argumentSet(
+                        "a member with more WAL joined after the leader lost etcd",
+                        Mode.FAILSAFE,
+                        7_000_359L),
                 argumentSet("a view from before a freeze took the key", Mode.FAILSAFE, 2038L),
                 argumentSet("no alarm rang in the last turn of a lease", Mode.FAILSAFE, 5547L));
     }
