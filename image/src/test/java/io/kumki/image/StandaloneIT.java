@@ -1,5 +1,9 @@
 package io.kumki.image;
 
+import static io.kumki.image.Containers.ended;
+import static io.kumki.image.Containers.healthy;
+import static io.kumki.image.Containers.sql;
+import static io.kumki.image.Containers.until;
 import static io.kumki.image.Docker.docker;
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -8,14 +12,10 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.attribute.PosixFilePermissions;
-import java.time.Duration;
-import java.util.ArrayList;
-import java.util.List;
-import java.util.concurrent.Callable;
-import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Containers that are started as users of other images start theirs: without etcd at first. */
@@ -28,23 +28,12 @@ class StandaloneIT {
     /** The volume's own, so the same in each of its containers. */
     private static final String ADMIN = "POSTGRES_USER=admin POSTGRES_DB=app,other ";
 
+    @RegisterExtension final Containers containers = new Containers(NAME);
     @TempDir Path scripts;
-    private final List<String> started = new ArrayList<>();
 
     @BeforeEach
-    void network() throws IOException {
-        Docker.assumeEngine();
-        docker("network", "create", "--internal", NAME);
+    void shareScripts() throws IOException {
         Files.setPosixFilePermissions(scripts, PosixFilePermissions.fromString("rwxr-xr-x"));
-    }
-
-    @AfterEach
-    void remove() {
-        if (!Docker.RUN.isEmpty()) {
-            started.forEach(container -> Docker.tryDocker("rm", "-fv", container));
-            docker("volume", "rm", "-f", NAME);
-            docker("network", "rm", NAME);
-        }
     }
 
     @Test
@@ -53,14 +42,14 @@ class StandaloneIT {
         theFirstStartCreatesEverything();
         aNewContainerKeepsDataAndConfiguration();
         withEtcdItIsTheFirstMember();
-        assertThat(ended(run("forgot", DATA, ADMIN, "")))
+        assertThat(ended(containers.run("forgot", DATA, ADMIN, "")))
                 .contains("This volume belongs to a member of a cluster");
     }
 
     private void aFailedScriptLeavesNothing() throws IOException {
         script("1.sql", "CREATE TABLE t AS SELECT 1 AS n;");
         script("2.sh", "psql -c 'SELECT nonsense'\ntrue");
-        assertThat(ended(run("broken", withScripts(), ADMIN, "")))
+        assertThat(ended(containers.run("broken", withScripts(), ADMIN, "")))
                 .contains(
                         "running /docker-entrypoint-initdb.d/2.sh failed",
                         "\"nonsense\" does not exist");
@@ -69,10 +58,10 @@ class StandaloneIT {
     private void theFirstStartCreatesEverything() throws IOException {
         script(
                 "2.sh",
-                "psql -U \"$POSTGRES_USER\" -d \"$POSTGRES_DB\" -c 'INSERT INTO t VALUES (2)'");
+                "if pg_isready -h localhost; then exit 1; fi\npsql -U \"$POSTGRES_USER\" -d \"$POSTGRES_DB\" -c 'INSERT INTO t VALUES (2)'");
         String node =
                 healthy(
-                        run(
+                        containers.run(
                                 "first",
                                 withScripts() + " -m 1g",
                                 ADMIN
@@ -102,7 +91,7 @@ class StandaloneIT {
     private void aNewContainerKeepsDataAndConfiguration() {
         String node =
                 healthy(
-                        run(
+                        containers.run(
                                 "second",
                                 withScripts() + " -v /var/lib/pgbackrest",
                                 ADMIN
@@ -114,25 +103,34 @@ class StandaloneIT {
         until(node, "a backup", () -> docker("logs", node).contains("the backup is complete"));
         assertThat(docker("exec", node, "cat", "/var/log/pgbackrest/postgres-cluster-backup.log"))
                 .contains("--repo1-retention-full=9");
+        String now = sql(node, "app", "SELECT clock_timestamp() FROM pg_sleep(1)");
+        assertThat(
+                        Docker.tryDocker(
+                                        "exec",
+                                        node,
+                                        "kumkictl",
+                                        "restore",
+                                        "--force",
+                                        "--to-time",
+                                        now)
+                                .output())
+                .contains("mount point");
         docker("stop", "-t", "60", node);
     }
 
     private void withEtcdItIsTheFirstMember() {
-        start(
-                "etcd",
-                Docker.TOOLS
-                        + " etcd --listen-client-urls=http://0.0.0.0:2379 --advertise-client-urls=http://etcd:2379");
+        containers.startEtcd();
         String member =
                 ADMIN
                         + "PGPASSWORD=new REPLICATION_PASS=r PATRONI_ENABLE=true KUMKI_ETCD3_HOSTS=etcd:2379 EXTERNAL_ACCESS_ENABLE=false FORCE_SSL=TRUE";
-        String leader = healthy(run("a", DATA, member, ""));
+        String leader = healthy(containers.run("a", DATA, member, ""));
         until(
                 leader,
                 "a primary",
                 () -> sql(leader, "app", "SELECT pg_is_in_recovery()").equals("f"));
         String standby =
                 healthy(
-                        run(
+                        containers.run(
                                 "b",
                                 "--user 1000:1000 --tmpfs /var/lib/postgresql:uid=1000,gid=1000",
                                 member,
@@ -156,51 +154,6 @@ class StandaloneIT {
 
     private String withScripts() {
         return DATA + " -v " + scripts + ":/docker-entrypoint-initdb.d:ro";
-    }
-
-    private String run(String host, String options, String variables, String arguments) {
-        return start(
-                host,
-                options
-                        + " -e "
-                        + variables.strip().replace(" ", " -e ")
-                        + " "
-                        + Docker.IMAGE
-                        + arguments);
-    }
-
-    private String start(String host, String words) {
-        String name = NAME + "-" + host;
-        started.add(name);
-        docker(
-                "run -d --name %s --network %s --hostname %3$s --network-alias %3$s %4$s"
-                        .formatted(name, NAME, host, words)
-                        .split(" ", -1));
-        return name;
-    }
-
-    private static String healthy(String node) {
-        until(
-                node,
-                "a healthy " + node,
-                () ->
-                        Docker.tryDocker("exec", node, "healthcheck.sh", "postgresql").exitCode()
-                                == 0);
-        return node;
-    }
-
-    private static void until(String node, String what, Callable<Boolean> condition) {
-        Await.until(what, Duration.ofSeconds(90), condition, () -> docker("logs", node));
-    }
-
-    /** The log of a container that must fail. */
-    private static String ended(String node) {
-        assertThat(docker("wait", node)).isEqualTo("1");
-        return docker("logs", node);
-    }
-
-    private static String sql(String node, String database, String statement) {
-        return docker("exec", node, "psql", "-XAt", "-d", database, "-c", statement);
     }
 
     private static Result login(String from, String options) {

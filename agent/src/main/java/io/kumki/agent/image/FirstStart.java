@@ -68,6 +68,9 @@ final class FirstStart {
         if (draft.isTrue(Variable.ALL_DATABASES)) {
             command.add("--all-databases");
         }
+        // Citus connects to its own server over TCP
+        boolean citus = draft.at("citus") != null || required.contains("citus");
+        draft.setDefault("bootstrap.listen", citus ? "loopback" : "socket");
         String next =
                 draft.text("bootstrap.post_bootstrap")
                         .or(() -> draft.text("bootstrap.post_init"))

@@ -71,6 +71,7 @@ public final class ImageDuties {
         if (!Identity.holdsCluster(dataDir)) {
             passwords.clusterIsNew();
         }
+        BackupServer.startIfConfigured(System.getenv());
         announce(
                 setup.standalone()
                         ? "the agent is starting"
@@ -128,6 +129,7 @@ public final class ImageDuties {
 
     private void whileRunning(PostgresConfig config, boolean leads)
             throws IOException, SQLException {
+        membership.forgetFirstStart();
         if (setup.standalone()) {
             membership.mark();
         } else {

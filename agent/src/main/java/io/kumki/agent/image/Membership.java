@@ -5,6 +5,7 @@ import io.kumki.agent.config.RefusedConfigException;
 import io.kumki.agent.ha.LocalServer;
 import io.kumki.agent.postgres.bootstrap.Bootstrapper;
 import io.kumki.agent.postgres.files.AtomicFiles;
+import io.kumki.agent.postgres.files.DataDirectories;
 import io.kumki.agent.postgres.files.GeneratedConf;
 import io.kumki.agent.postgres.rejoin.UnfinishedMarker;
 import java.io.IOException;
@@ -84,10 +85,19 @@ record Membership(Path dataDir, Path state) {
     /** The marker beside the data directory is lost with a container that mounts only the data. */
     private void refuseInterruptedFirstStart() throws IOException, RefusedConfigException {
         Path file = dataDir.resolve(Bootstrapper.INCOMPLETE);
-        if (Files.exists(file) && !halfCreated()) {
+        if (Files.exists(file) && !halfCreated() && !DataDirectories.standbySignal(dataDir)) {
             throw new RefusedConfigException(
                     "The first start was interrupted, so the init scripts may not have finished. To begin again, empty the directory %s. To use the data as it is, delete the file %s"
                             .formatted(dataDir, file));
+        }
+    }
+
+    /**
+     * For a running server. A backup from an init script brings that file into complete clusters.
+     */
+    void forgetFirstStart() throws IOException {
+        if (!halfCreated()) {
+            Files.deleteIfExists(dataDir.resolve(Bootstrapper.INCOMPLETE));
         }
     }
 

@@ -1,5 +1,6 @@
 package io.kumki.agent.image;
 
+import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.kumki.agent.postgres.bootstrap.Bootstrapper;
@@ -84,6 +85,17 @@ class MembershipTest {
 
         Files.delete(data.resolve(Bootstrapper.INCOMPLETE));
         single.startAsSingle();
+    }
+
+    @Test
+    void aStandbyFromABackupOfTheFirstStartIsNotRefused() throws Exception {
+        Membership member = new Membership(data, state);
+        create("PG_VERSION", "standby.signal", Bootstrapper.INCOMPLETE);
+
+        member.startAsMember("shop");
+        member.forgetFirstStart();
+
+        assertThat(data.resolve(Bootstrapper.INCOMPLETE)).doesNotExist();
     }
 
     private void create(String... names) throws IOException {

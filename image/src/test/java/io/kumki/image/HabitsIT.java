@@ -1,0 +1,134 @@
+package io.kumki.image;
+
+import static io.kumki.image.Containers.ended;
+import static io.kumki.image.Containers.healthy;
+import static io.kumki.image.Containers.sql;
+import static io.kumki.image.Containers.until;
+import static io.kumki.image.Docker.docker;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.List;
+import java.util.Map;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.condition.EnabledIfEnvironmentVariable;
+import org.junit.jupiter.api.extension.RegisterExtension;
+import org.junit.jupiter.api.io.TempDir;
+
+/** The rarer habits that users bring from other images. */
+@EnabledIfEnvironmentVariable(
+        named = "KUMKI_TEST_SLOW",
+        matches = "yes",
+        disabledReason = "slow: make containers runs it")
+@Timeout(600)
+class HabitsIT {
+
+    private static final String NAME = Docker.RUN + "-habits";
+
+    @RegisterExtension final Containers containers = new Containers(NAME);
+    @TempDir Path files;
+
+    @Test
+    void aMemberRefusesTheDataOfInterruptedInitScripts() {
+        bash("echo 'sleep 600' >1.sh");
+        containers.startEtcd();
+        String mounts = mounts("/var/lib/postgresql/data");
+        String member =
+                "POSTGRES_PASSWORD=p REPLICATION_PASS=r KUMKI_SCOPE=s KUMKI_ETCD3_HOSTS=etcd:2379";
+        String node = containers.run("a", mounts, member, "");
+        until(node, "the script", () -> docker("logs", node).contains("initdb.d/1.sh"));
+        assertThat(Docker.tryDocker("exec", node, "pg_isready", "-h", "a").output())
+                .contains("no response");
+        docker("rm", "-fv", node);
+
+        assertThat(ended(containers.run("a", mounts, member, "")))
+                .contains("The first start was interrupted");
+    }
+
+    @Test
+    void compressedScriptsDumpsAndSleep() throws IOException {
+        bash(
+                "echo 'CREATE TABLE IF NOT EXISTS t (n int)' | gzip >1.sql.gz; echo 'INSERT INTO t VALUES (1)' | docker run --rm -i --network none "
+                        + Docker.IMAGE
+                        + " zstd >2.sql.zst");
+        String mounts = mounts("/var/lib/postgresql");
+        String variables =
+                "POSTGRES_DBNAME=prod1,test IGNORE_INIT_HOOK_LOCKFILE=true POSTGRES_MULTIPLE_EXTENSIONS=hstore:1.7 POSTGRES_TEMPLATE_EXTENSIONS=true WAL_SEGSIZE=32 POSTGRES_INITDB_WALDIR=/var/lib/postgresql/wal";
+        String node = healthy(containers.run("db", mounts, variables, ""));
+        assertThat(
+                        sql(
+                                node,
+                                "template1",
+                                "SELECT extversion, current_setting('wal_segment_size') FROM pg_extension WHERE extname = 'hstore'"))
+                .isEqualTo("1.7|32MB");
+        assertThat(docker("exec", node, "ls", "/var/lib/postgresql/wal"))
+                .contains("archive_status");
+        assertThat(docker("exec", node, "kumkictl", "list")).doesNotContain("Pending restart");
+        String password =
+                docker("logs", node).replaceFirst("(?s).*shown only once: (\\w+).*", "$1");
+        assertThat(sql(node, "host=db dbname=prod1 password=" + password, "SELECT sum(n) FROM t"))
+                .isEqualTo("1");
+        theManualsRecipeDumps(node);
+        docker("stop", "-t", "60", node);
+
+        sleepLeavesTheVolumeAlone(mounts);
+
+        docker("start", node);
+        until(
+                node,
+                "the scripts' second run",
+                () -> sql(node, "prod1", "SELECT sum(n) FROM t").equals("2"));
+        assertThat(docker("logs", node)).containsOnlyOnce("shown only once");
+    }
+
+    @Test
+    void helpIsTheAgents() {
+        assertThat(docker("run", "--rm", "--network", "none", Docker.IMAGE, "--help"))
+                .contains("--dry-run");
+    }
+
+    private void theManualsRecipeDumps(String node) throws IOException {
+        String recipe =
+                Files.readString(Path.of("../docs/container.md"))
+                        .replaceFirst("(?s).*For hourly dumps.*?```bash\n(.*?)```.*", "$1");
+        assertThat(recipe).startsWith("docker exec db");
+        assertThat(
+                        bash(
+                                "mkdir dumps\n"
+                                        + recipe.replace("exec db", "exec " + node)
+                                                .replace("/srv/", "")
+                                        + "ls dumps"))
+                .matches("prod1-\\d\\d\\.dump");
+        bash("docker exec -i " + node + " pg_restore -d test <dumps/*.dump");
+        assertThat(sql(node, "test", "SELECT sum(n) FROM t")).isEqualTo("1");
+    }
+
+    private void sleepLeavesTheVolumeAlone(String mounts) {
+        String listing =
+                "docker run --rm --network none %s %s ls -laR --full-time /var/lib/postgresql | grep -v ' [.][.]$' | cksum"
+                        .formatted(mounts, Docker.IMAGE);
+        String before = bash(listing);
+        String node = containers.run("asleep", mounts, "SLEEP_MODE=true", "");
+        until(node, "the notice", () -> docker("logs", node).contains("SLEEP_MODE is on"));
+        assertThat(docker("top", node)).doesNotContain("java", "bin/postgres");
+        docker("stop", node);
+        assertThat(docker("wait", node)).isEqualTo("0");
+        assertThat(bash(listing)).isEqualTo(before);
+    }
+
+    private String mounts(String volumeAt) {
+        bash("chmod -R a+rX .");
+        return "-v %s:%s -v %s:/docker-entrypoint-initdb.d:ro".formatted(NAME, volumeAt, files);
+    }
+
+    private String bash(String script) {
+        return Programs.output(
+                Duration.ofSeconds(90),
+                Map.of(),
+                List.of("bash", "-eo", "pipefail", "-c", "cd \"$0\"\n" + script, files.toString()));
+    }
+}
