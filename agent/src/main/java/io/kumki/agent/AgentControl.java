@@ -42,6 +42,7 @@ final class AgentControl implements NodeControl {
 
     private final HaLoop loop;
     private final ClusterStore store;
+    private final SharedRead<ClusterView> reads;
     private final Peers peers;
     private final LoopClock clock;
     private final ConfigurationSource config;
@@ -61,6 +62,7 @@ final class AgentControl implements NodeControl {
             Optional<BackupControl> backups) {
         this.loop = loop;
         this.store = parts.store();
+        this.reads = new SharedRead<>(store::read);
         this.peers = parts.peers();
         this.clock = parts.clock();
         this.config = parts.config();
@@ -82,7 +84,7 @@ final class AgentControl implements NodeControl {
 
     @Override
     public Future<ClusterView> readCluster() {
-        return onLoop(store::read);
+        return onLoop(reads::read);
     }
 
     @Override
