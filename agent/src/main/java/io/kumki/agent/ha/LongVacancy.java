@@ -83,6 +83,9 @@ final class LongVacancy {
             case "election.unfit" -> "Fix that, or start another member";
             case "election.server-silent" ->
                     "Restart its server with " + s.self().command("restart");
+            case "server.starting", "server.stopping" ->
+                    "Read PostgreSQL's log, because recovery can take long. If it makes no progress, start another member or run "
+                            + s.self().command("restart");
             case "election.not-synchronous" ->
                     "According to the key \"sync\", only "
                             + names(RollbackMark.voters(s.cluster().sync()))

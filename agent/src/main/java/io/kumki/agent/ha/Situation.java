@@ -46,20 +46,23 @@ public record Situation(
      * @param sentNanos when the last good refresh was sent
      * @param leaderUntilNanos up to when this member leads for sure; empty if it doesn't lead. It
      *     may lie in the past: then leadership is lost
+     * @param provenNanos when the last refresh that extended leadership was sent. Other refreshes
+     *     don't feed the watchdog
      * @param resetAtNanos when the armed watchdog resets this machine unless a renewal comes before
      */
     public record Lease(
             OptionalLong leaseId,
             OptionalLong sentNanos,
             OptionalLong leaderUntilNanos,
+            OptionalLong provenNanos,
             OptionalLong resetAtNanos) {
 
         public Lease(OptionalLong leaseId, OptionalLong sentNanos, OptionalLong leaderUntilNanos) {
-            this(leaseId, sentNanos, leaderUntilNanos, OptionalLong.empty());
+            this(leaseId, sentNanos, leaderUntilNanos, sentNanos, OptionalLong.empty());
         }
 
         public Lease withResetAt(OptionalLong nanos) {
-            return new Lease(leaseId, sentNanos, leaderUntilNanos, nanos);
+            return new Lease(leaseId, sentNanos, leaderUntilNanos, provenNanos, nanos);
         }
 
         /**
@@ -178,10 +181,10 @@ public record Situation(
     public Duration stopMargin() {
         Duration quarter = settings.timing().ttl().dividedBy(4);
         Duration margin = quarter.compareTo(MAX_STOP_MARGIN) < 0 ? quarter : MAX_STOP_MARGIN;
-        if (!lease.endsWithReset() || lease.sentNanos().isEmpty()) {
+        if (!lease.endsWithReset() || lease.provenNanos().isEmpty()) {
             return margin;
         }
-        long counts = lease.resetAtNanos().getAsLong() - lease.sentNanos().getAsLong();
+        long counts = lease.resetAtNanos().getAsLong() - lease.provenNanos().getAsLong();
         Duration half = Duration.ofNanos(counts).minus(settings.timing().loopWait()).dividedBy(2);
         Duration atMost = half.isNegative() ? Duration.ZERO : half;
         return margin.compareTo(atMost) < 0 ? margin : atMost;

@@ -38,14 +38,15 @@ final class StartingRules {
                 return stuck;
             }
         }
-        return Optional.of(
+        Decision waits =
                 Decision.of(
                                 stopping ? "server.stopping" : "server.starting",
                                 stopping
                                         ? "the server is shutting down"
                                         : "the server doesn't accept connections yet",
                                 memory)
-                        .after(Duration.ofMillis(500)));
+                        .after(Duration.ofMillis(500));
+        return Optional.of(s.vacant() ? LongVacancy.explained(s, waits) : waits);
     }
 
     private static String since(Duration waited) {

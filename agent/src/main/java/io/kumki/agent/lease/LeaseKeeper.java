@@ -37,6 +37,7 @@ public final class LeaseKeeper {
     private LeaseNotes notes = LeaseNotes.NONE;
     private OptionalLong leaseId = OptionalLong.empty();
     private OptionalLong sentNanos = OptionalLong.empty();
+    private OptionalLong provenNanos = OptionalLong.empty();
 
     /** Read on other threads, too: see {@link #unproven}. */
     private volatile OptionalLong leaderUntilNanos = OptionalLong.empty();
@@ -85,7 +86,8 @@ public final class LeaseKeeper {
     }
 
     public Situation.Lease facts() {
-        return new Situation.Lease(leaseId, sentNanos, leaderUntilNanos);
+        return new Situation.Lease(
+                leaseId, sentNanos, leaderUntilNanos, provenNanos, OptionalLong.empty());
     }
 
     /** Why leadership isn't proven at this instant; empty if it is. On any thread. */
@@ -106,6 +108,7 @@ public final class LeaseKeeper {
 
     /** A lease of another length is due at once: the keys that hang on the old one end with it. */
     public void ttlChanged() {
+        provenNanos = OptionalLong.empty();
         sentNanos = OptionalLong.empty();
     }
 
@@ -201,6 +204,7 @@ public final class LeaseKeeper {
     }
 
     private void lead(LeaseRenewal renewal) {
+        provenNanos = OptionalLong.of(renewal.sentAtNanos());
         keptUntilNanos = OptionalLong.empty();
         Duration margin = renewal.ttl().dividedBy(MARGIN_PART);
         leaderUntilNanos = OptionalLong.of(renewal.deadlineNanos() - margin.toNanos());

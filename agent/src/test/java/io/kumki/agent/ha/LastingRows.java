@@ -163,6 +163,10 @@ final class LastingRows {
                         lastingRace().heard("n3", peer(1001)),
                         "election.needs-person"),
                 row(
+                        "no member leads for a minute, and the server is still starting",
+                        lastingRace().mute(Postmaster.STARTING),
+                        "election.needs-person"),
+                row(
                         "no member leads for a minute, not synchronous",
                         lastingRace().set("synchronous_mode", true).sync(0, "n1", "n3"),
                         "election.needs-person"),

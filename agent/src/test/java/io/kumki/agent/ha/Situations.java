@@ -817,10 +817,10 @@ final class Situations {
     Situations resetIn(Duration left, Duration counts) {
         lease =
                 new Situation.Lease(
-                        lease.leaseId(),
-                        OptionalLong.of(NOW + left.minus(counts).toNanos()),
-                        lease.leaderUntilNanos(),
-                        OptionalLong.of(NOW + left.toNanos()));
+                                lease.leaseId(),
+                                OptionalLong.of(NOW + left.minus(counts).toNanos()),
+                                lease.leaderUntilNanos())
+                        .withResetAt(OptionalLong.of(NOW + left.toNanos()));
         return this;
     }
 

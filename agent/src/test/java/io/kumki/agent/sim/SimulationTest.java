@@ -201,6 +201,14 @@ class SimulationTest {
                         "a member with more WAL joined after the leader lost etcd",
                         Mode.FAILSAFE,
                         7_000_359L),
+                argumentSet(
+                        "the last member never started, and asked for no help",
+                        Mode.LASTING,
+                        7_000_279L),
+                argumentSet(
+                        "a new lease left no time to stop before the watchdog",
+                        Mode.LASTING,
+                        7_000_673L),
                 argumentSet("a view from before a freeze took the key", Mode.FAILSAFE, 2038L),
                 argumentSet("no alarm rang in the last turn of a lease", Mode.FAILSAFE, 5547L));
     }
