@@ -383,7 +383,7 @@ public record NodeSnapshot(
          *     replayed
          * @param paused whether replay is paused
          * @param receivedSinceStart whether any WAL has arrived since the start. Until then a
-         *     standby reports only the WAL that it has replayed
+         *     standby reports only the WAL that it has replayed. False during a promotion
          * @param confirmsCommits in quorum mode, whether the last leader may still get
          *     confirmations from it
          */

@@ -41,6 +41,16 @@ public final class FinalVotes {
         return standby.confirms() || s.otherLeads() || s.ongoing().isPresent();
     }
 
+    /**
+     * Whether this standby's position is the end of its WAL, so that it may vote. A member that was
+     * elected may have been promoted since it observed its server.
+     */
+    public static boolean reportsAllWal(Situation s, LocalServer.Answer.Standby standby) {
+        boolean elected = s.lease().leaderUntilNanos().isPresent() && !s.followsRemote();
+        boolean demoting = s.ongoing().filter(work -> work.operation().demotes()).isPresent();
+        return !standby.receivedLsn().isZero() && !elected && !demoting && !s.couldWrite();
+    }
+
     /** Whether a voter's position covers all that it will ever confirm to the former leader. */
     static boolean isFinal(Situation s, PeerAnswer.Reached voter) {
         return !voter.confirmsCommits() || formerPrimaryIsDown(s);

@@ -130,7 +130,7 @@ final class NodeBoard {
                             known(standby.replayedLsn()),
                             standby.replayedTimestamp().flatMap(WireTime::read),
                             standby.replayPaused(),
-                            !standby.receivedLsn().isZero(),
+                            FinalVotes.reportsAllWal(s, standby),
                             FinalVotes.confirmsCommits(s));
         };
     }

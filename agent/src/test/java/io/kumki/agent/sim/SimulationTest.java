@@ -209,6 +209,10 @@ class SimulationTest {
                         "a new lease left no time to stop before the watchdog",
                         Mode.LASTING,
                         7_000_673L),
+                argumentSet(
+                        "a member voted as a standby while it was promoted",
+                        Mode.UNFENCED,
+                        7_000_619L),
                 argumentSet("a view from before a freeze took the key", Mode.FAILSAFE, 2038L),
                 argumentSet("no alarm rang in the last turn of a lease", Mode.FAILSAFE, 5547L));
     }
