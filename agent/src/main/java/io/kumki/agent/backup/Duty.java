@@ -48,7 +48,7 @@ record Duty(
                             s.me(),
                             standby.orElse(s.me()),
                             s.timeline(),
-                            keepsAll(s.cluster().restore(), s.wallClock())));
+                            keepsAll(s)));
         }
         return s.otherLeads() && standby.equals(Optional.of(s.me()))
                 ? s.cluster()
@@ -61,8 +61,19 @@ record Duty(
                                         leader.name(),
                                         s.me(),
                                         leader.wal().timeline(),
-                                        keepsAll(s.cluster().restore(), s.wallClock())))
+                                        keepsAll(s)))
                 : Optional.empty();
+    }
+
+    /** The restore of an earlier cluster with this name can't be confirmed, so it doesn't count. */
+    private static boolean keepsAll(Situation s) {
+        RestoreState stored = s.cluster().restore();
+        return keepsAll(
+                new RestoreState(
+                        stored.currentOf(s.cluster().systemIdentifier()),
+                        stored.request(),
+                        stored.modRevision()),
+                s.wallClock());
     }
 
     static boolean keepsAll(RestoreState restore, Instant now) {

@@ -2,9 +2,11 @@ package io.kumki.agent.restore;
 
 import io.kumki.agent.postgres.files.AtomicFiles;
 import io.kumki.agent.postgres.files.ControlFile;
+import io.kumki.agent.postgres.files.DataDirectories;
 import io.kumki.agent.postgres.files.PostmasterPid;
 import io.kumki.agent.postgres.rejoin.ClusterLinks;
 import io.kumki.agent.postgres.rejoin.DataRemoval;
+import io.kumki.agent.postgres.rejoin.UnfinishedMarker;
 import io.kumki.agent.restore.RestoreFacts.Disk;
 import java.io.IOException;
 import java.nio.file.AtomicMoveNotSupportedException;
@@ -96,6 +98,17 @@ record DataShelf(Path live, Path shelf) {
                         .mapToLong(name -> Long.parseLong(name.substring(MARK.length())))
                         .max()
                         .orElse(0));
+    }
+
+    /**
+     * Whether the data can start without a backup or an archive. Its WAL may be on another volume.
+     */
+    static boolean complete(Path data) throws IOException {
+        return ControlFile.exists(data)
+                && !DataDirectories.backupLabel(data)
+                && UnfinishedMarker.read(data).isEmpty()
+                && names(data.resolve("pg_wal")).stream()
+                        .anyMatch(name -> name.matches("[0-9A-F]{24}"));
     }
 
     static boolean is(Path data, long number) throws IOException {

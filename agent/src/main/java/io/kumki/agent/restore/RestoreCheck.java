@@ -4,10 +4,8 @@ import io.kumki.agent.backup.PgBackRest;
 import io.kumki.agent.config.PostgresConfig;
 import io.kumki.agent.ha.Situation;
 import io.kumki.agent.postgres.files.ControlFile;
-import io.kumki.agent.postgres.files.DataDirectories;
 import io.kumki.agent.postgres.rejoin.ClusterLinks;
 import io.kumki.agent.postgres.rejoin.HistoryFile;
-import io.kumki.agent.postgres.rejoin.UnfinishedMarker;
 import io.kumki.agent.postgres.sql.PgConnections;
 import io.kumki.agent.time.Deadline;
 import io.kumki.dcs.cluster.RestoreState.Request;
@@ -83,10 +81,7 @@ record RestoreCheck(Situation s, PostgresConfig postgres, DataShelf shelf, PgBac
     String undo(Request request) throws IOException {
         long origin = s.cluster().restore().current().orElseThrow().origin().number();
         Path data = DataShelf.is(shelf.live(), origin) ? shelf.live() : shelf.kept(origin);
-        boolean whole =
-                ControlFile.exists(data)
-                        && !DataDirectories.backupLabel(data)
-                        && UnfinishedMarker.read(data).isEmpty();
+        boolean whole = DataShelf.complete(data);
         shelf.mustBeMovable();
         if (request.member().equals(s.me())) {
             if (!whole || s.self().unfit().isPresent()) {

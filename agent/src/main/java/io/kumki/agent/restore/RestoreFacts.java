@@ -1,6 +1,7 @@
 package io.kumki.agent.restore;
 
 import io.kumki.agent.ha.LocalServer;
+import io.kumki.agent.ha.Operation;
 import io.kumki.agent.ha.Situation;
 import io.kumki.dcs.cluster.RestoreState.Generation;
 import io.kumki.dcs.cluster.RestoreState.Report;
@@ -124,11 +125,25 @@ public record RestoreFacts(
         boolean arrived =
                 current.stage() == Stage.CONFIRMED
                         && live().getAsLong() <= current.origin().number()
-                        && s.server()
-                                .control()
-                                .filter(control -> control.timeline() >= current.timeline())
+                        && !onEarlierTimeline(s, current);
+        // a replica method may write the mark last
+        boolean copying =
+                current.stage() == Stage.CONFIRMED
+                        && s.ongoing()
+                                .filter(work -> work.operation() instanceof Operation.Clone)
                                 .isPresent();
-        return !has(current) && !arrived;
+        return !has(current) && !arrived && !copying;
+    }
+
+    /** A failed read proves nothing, and the usual rules don't start unreadable data. */
+    private static boolean onEarlierTimeline(Situation s, Generation current) {
+        if (s.server().data() instanceof LocalServer.DataDirectory.Unreadable) {
+            return s.server().answer().isPresent() && s.timeline() < current.timeline();
+        }
+        return s.server()
+                .control()
+                .filter(control -> control.timeline() >= current.timeline())
+                .isEmpty();
     }
 
     /** Only the former leader's data is sure to contain all that the other members kept. */

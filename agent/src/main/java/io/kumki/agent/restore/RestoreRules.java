@@ -133,7 +133,9 @@ public final class RestoreRules {
         String reason =
                 facts.failure(leadsFirst(s, wanted) ? Job.INSTALL : Job.FOLLOW, wanted.number())
                         .orElse(
-                                "a restore or undo has replaced this member's data; it waits for a leader with the new data");
+                                leadsFirst(s, wanted)
+                                        ? "this member installs the new data as soon as its volume is mounted"
+                                        : "a restore or undo has replaced this member's data; it waits for a leader with the new data");
         return Decision.of(
                         "restore.holds-replaced-data", reason, Interlocks.forOtherData(s.memory()))
                 .after(SOON);

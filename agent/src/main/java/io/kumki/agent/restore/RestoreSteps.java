@@ -79,8 +79,11 @@ public final class RestoreSteps {
                     current.number());
         }
         if (current.stage() == Stage.SWITCHING) {
+            // a failure undoes the restore, which a late volume must not cause
+            boolean mounted =
+                    facts.live().isPresent() || !facts.disk().orElseThrow().shelf().isEmpty();
             return when(
-                    RestoreFacts.atRest(s) && RestoreRules.leadsFirst(s, current),
+                    mounted && RestoreFacts.atRest(s) && RestoreRules.leadsFirst(s, current),
                     Job.INSTALL,
                     current.number());
         }
@@ -202,7 +205,12 @@ public final class RestoreSteps {
 
     private static Optional<Origin> origin(Situation s, RestoreFacts facts, Request request) {
         if (request.undoes()) {
-            return s.cluster().restore().current().map(Generation::origin);
+            // an earlier undo may have promoted the kept data of its member
+            return s.cluster()
+                    .restore()
+                    .current()
+                    .map(last -> last.undoes() ? last.withoutReuse() : last)
+                    .map(Generation::origin);
         }
         return s.cluster()
                 .systemIdentifier()

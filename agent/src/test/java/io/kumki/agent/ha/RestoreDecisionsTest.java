@@ -272,6 +272,26 @@ class RestoreDecisionsTest {
                         on(emptyStandby().vacant()).at(Stage.SWITCHING).data(EMPTY, "prepared"),
                         "restore.holds-replaced-data INSTALL"),
                 argumentSet(
+                        "but not before the volume is mounted",
+                        on(emptyStandby().vacant()).at(Stage.SWITCHING).data(EMPTY),
+                        "restore.holds-replaced-data"),
+                argumentSet(
+                        "a failed read doesn't retire unmarked data",
+                        on(standby().without(new LocalServer.DataDirectory.Unreadable("timeout")))
+                                .at(Stage.CONFIRMED),
+                        "usual"),
+                argumentSet(
+                        "a later copy may write its mark last",
+                        on(emptyStandby()
+                                        .doing(
+                                                new Operation.Clone(
+                                                        Optional.empty(),
+                                                        Optional.empty(),
+                                                        false,
+                                                        ClonePurpose.FILL)))
+                                .at(Stage.CONFIRMED),
+                        "usual"),
+                argumentSet(
                         "no start during the exchange",
                         on(lastLeader()).at(Stage.SWITCHING).data(NEW).runs(Job.INSTALL),
                         "restore.exchanges-data"),
@@ -427,6 +447,15 @@ class RestoreDecisionsTest {
                                                 next.current().orElseThrow().stage().name())));
 
         assertThat(String.join(" ", seen)).isEqualTo(expected);
+    }
+
+    @Test
+    void afterASecondUndoTheStandbysCopyTheLeader() {
+        Given given = on(stoppedLeader()).undo().at(Stage.SWITCHING).in(Phase.STOPPING).prepared();
+
+        RestoreState next = RestoreSteps.write(given.situation(), given.facts()).orElseThrow();
+
+        assertThat(next.current().orElseThrow().origin().reusable()).isFalse();
     }
 
     @Test

@@ -100,6 +100,19 @@ class DataShelfTest {
     }
 
     @Test
+    void keptDataIsIncompleteWithoutItsWalVolume(@TempDir Path kept, @TempDir Path volume)
+            throws IOException {
+        Files.createFile(Files.createDirectory(kept.resolve("global")).resolve("pg_control"));
+        Path wal = volume.resolve("wal");
+        Files.createSymbolicLink(kept.resolve("pg_wal"), wal);
+        assertThat(DataShelf.complete(kept)).isFalse();
+
+        Files.createFile(Files.createDirectory(wal).resolve("000000010000000000000003"));
+
+        assertThat(DataShelf.complete(kept)).isTrue();
+    }
+
+    @Test
     void configurationIsCarriedOverAndDataIsNot() throws IOException {
         Files.createDirectory(dataDir.resolve("tls"));
         List<String> carried = List.of("pg_hba.conf", "tls/server.key");
