@@ -68,7 +68,7 @@ record Trouble(Kind kind, String text) {
         String description = status.getDescription() == null ? "" : status.getDescription();
         if (description.startsWith(ANSWER_TOO_LARGE)) {
             return new Trouble(
-                    Kind.REFUSED,
+                    Kind.IN_DOUBT,
                     "the keys that were asked for have more than "
                             + (Channels.MAX_ANSWER_BYTES >> 20)
                             + " MiB; remove other programs' keys from /NAMESPACE/SCOPE/");

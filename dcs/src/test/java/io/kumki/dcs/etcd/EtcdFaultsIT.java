@@ -26,6 +26,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.stream.IntStream;
+import org.awaitility.Awaitility;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeAll;
@@ -266,9 +267,12 @@ class EtcdFaultsIT {
                                     store.path, "foreign" + i, "x".repeat(1 << 20), 0)));
         }
 
-        assertThatThrownBy(() -> StoreTests.await(store.read()))
-                .isInstanceOf(StoreUnavailableException.class)
-                .hasMessageContaining("more than 16 MiB; remove");
+        Future<ClusterView> read = store.read();
+
+        Awaitility.await()
+                .untilAsserted(
+                        () -> assertThat(store.describe()).contains("more than 16 MiB; remove"));
+        assertThat(read.succeeded()).isFalse();
     }
 
     @Test
