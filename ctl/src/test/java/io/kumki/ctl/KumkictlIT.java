@@ -224,7 +224,9 @@ class KumkictlIT {
         assertThat(kumkictl("failover", "--force", "--candidate", "postgresql2").out())
                 .contains(" Could not failover using Patroni api, falling back to DCS\n");
         assertThat(etcd.ctl("get", "--print-value-only", "/service/batman/failover"))
-                .isEqualTo("{\"member\":\"postgresql2\"}\n");
+                .isEqualTo(
+                        "{\"member\":\"postgresql2\",\"requested_by\":\"%s with kumkictl\"}\n",
+                        System.getProperty("user.name"));
         kumkictl.typing("batman", "Yes I am aware", "postgresql0");
         assertThat(kumkictl("remove", "batman").exitCode()).isZero();
         assertThat(etcd.ctl("get", "--prefix", "/service/batman/")).isEmpty();
