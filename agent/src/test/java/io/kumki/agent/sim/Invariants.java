@@ -77,6 +77,7 @@ final class Invariants {
     private long mishapsEnded = Long.MIN_VALUE / 2;
     private int mishapsNow;
     private boolean remote;
+    private boolean divergedStandbyLeader;
     private long remoteAt;
     private long requestedAt = Long.MIN_VALUE / 2;
     private int promotions;
@@ -428,6 +429,12 @@ final class Invariants {
             owed = null; // the one that was to take over is lost: what follows is a failover
         }
         heir = name;
+        if (remote
+                && winner != null
+                && newest != null
+                && !newest.continues(winner.server().branch(), winner.server().end())) {
+            divergedStandbyLeader = true;
+        }
         if (winner == null || newest == null || remote || winner.server().primary()) {
             owed = null;
             return;
@@ -453,6 +460,14 @@ final class Invariants {
                                         + newest);
             }
         }
+    }
+
+    /**
+     * A standby cluster judges WAL by its remote, which never answers here. So a diverged member
+     * can lead, and publish a position that no member reaches later.
+     */
+    boolean hadDivergedStandbyLeader() {
+        return divergedStandbyLeader;
     }
 
     private static String describe(SimServer server) {

@@ -140,6 +140,9 @@ final class Simulation {
                 if (mode == Mode.RESTORED || mode == Mode.COPIES) {
                     faults.operatorLooksAfterVacancies();
                 }
+                if (cluster.invariants().hadDivergedStandbyLeader()) {
+                    new Operator(cluster).begin();
+                }
                 BooleanSupplier hopeless =
                         mode == Mode.LASTING
                                 ? faults.onlyLastingOnesAreLeft()::nobodyIsLeft

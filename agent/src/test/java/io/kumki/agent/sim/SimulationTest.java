@@ -213,6 +213,10 @@ class SimulationTest {
                         "a member voted as a standby while it was promoted",
                         Mode.UNFENCED,
                         7_000_619L),
+                argumentSet(
+                        "a diverged standby leader left every member lagging",
+                        Mode.REMOTE,
+                        8_000_109L),
                 argumentSet("a view from before a freeze took the key", Mode.FAILSAFE, 2038L),
                 argumentSet("no alarm rang in the last turn of a lease", Mode.FAILSAFE, 5547L));
     }
