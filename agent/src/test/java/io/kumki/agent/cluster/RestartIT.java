@@ -278,6 +278,13 @@ class RestartIT {
         TestNode leader = cluster.leader().orElseThrow();
         isSynchronous(standby());
         patch(leader, "{\"primary_start_timeout\":0}");
+        // a turn that is under way would see the crash with the old setting
+        long turns = leader.turns();
+        Await.until(
+                "a whole turn with the new setting",
+                LIMIT,
+                () -> leader.turns() >= turns + 2,
+                cluster::describe);
 
         leader.killPostmaster();
 
