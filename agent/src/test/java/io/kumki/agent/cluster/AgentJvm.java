@@ -1,66 +1,68 @@
 package io.kumki.agent.cluster;
 
 import java.io.File;
+import java.nio.file.Files;
 import java.nio.file.Path;
-import java.time.Duration;
-import java.util.ArrayList;
 import java.util.List;
-import java.util.Optional;
 import java.util.UUID;
 import java.util.stream.Stream;
 
 /**
- * The JVM of the tests' agents. Like the distribution it has a class archive, which shortens each
- * start.
+ * The JVM of the tests' agents. Their starts take much of the suite's CPU time, so it has a class
+ * archive and compiles later than the distribution does.
  */
 final class AgentJvm {
 
+    private static final List<String> CLASS_PATH =
+            Stream.of(System.getProperty("java.class.path").split(File.pathSeparator, -1))
+                    .filter(entry -> !entry.isEmpty() && !entry.endsWith("test-classes"))
+                    .toList();
+
+    private static final List<String> JAVA =
+            List.of(
+                    Path.of(System.getProperty("java.home"), "bin", "java").toString(),
+                    "-XX:+UseSerialGC",
+                    "-Xmx48m",
+                    "-XX:TieredStopAtLevel=1",
+                    "-XX:CompileThresholdScaling=5",
+                    "-XX:+ExitOnOutOfMemoryError",
+                    "--sun-misc-unsafe-memory-access=allow",
+                    "--enable-native-access=ALL-UNNAMED",
+                    "-Dio.netty.jfr.enabled=false",
+                    "-Dio.netty.allocator.type=unpooled",
+                    "-Dvertx.disableDnsResolver=true",
+                    "-cp",
+                    String.join(File.pathSeparator, CLASS_PATH));
+
+    private static final Path ARCHIVE =
+            Path.of(System.getProperty("java.io.tmpdir"), "kumki-" + UUID.randomUUID() + ".jsa");
+
     private AgentJvm() {}
 
-    /** The command without its main class. Trains a new archive, so call it once. */
-    static List<String> prepare() {
-        List<String> classPath =
-                Stream.of(System.getProperty("java.class.path").split(File.pathSeparator, -1))
-                        .filter(entry -> !entry.isEmpty() && !entry.endsWith("test-classes"))
-                        .toList();
-        List<String> command =
-                new ArrayList<>(
-                        List.of(
-                                Path.of(System.getProperty("java.home"), "bin", "java").toString(),
-                                "-XX:+UseSerialGC",
-                                "-Xmx48m",
-                                "-XX:TieredStopAtLevel=1",
-                                "-XX:+ExitOnOutOfMemoryError",
-                                "--sun-misc-unsafe-memory-access=allow",
-                                "--enable-native-access=ALL-UNNAMED",
-                                "-cp",
-                                String.join(File.pathSeparator, classPath)));
+    /** The command without its main class. The first call trains the archive. */
+    static synchronized List<String> command() {
         // classes in directories, as in an IDE, can't be archived
-        if (classPath.stream().allMatch(entry -> entry.endsWith(".jar"))) {
-            archive(command).ifPresent(file -> command.add("-XX:SharedArchiveFile=" + file));
+        if (!CLASS_PATH.stream().allMatch(entry -> entry.endsWith(".jar"))) {
+            return JAVA;
         }
-        return List.copyOf(command);
+        if (Files.notExists(ARCHIVE)) {
+            train();
+        }
+        return with("-XX:SharedArchiveFile=" + ARCHIVE);
     }
 
-    private static Optional<Path> archive(List<String> java) {
-        Path file =
-                Path.of(
-                        System.getProperty("java.io.tmpdir"),
-                        "kumki-" + UUID.randomUUID() + ".jsa");
-        file.toFile().deleteOnExit();
-        List<String> command = new ArrayList<>(java);
-        command.addAll(
-                List.of(
-                        "-XX:ArchiveClassesAtExit=" + file,
-                        "-Xlog:cds=error",
-                        "-Xlog:aot=error",
-                        "io.kumki.agent.Main",
-                        "--self-test"));
-        Programs.Result trained = Programs.run(Duration.ofMinutes(3), command);
-        if (trained.exitCode() != 0) {
-            System.err.println("agents start without a class archive: " + trained.output());
-            return Optional.empty();
+    private static void train() {
+        ARCHIVE.toFile().deleteOnExit();
+        try (TestCluster cluster = TestCluster.prepare(1, TestCluster.Settings.USUAL)) {
+            TestNode node = cluster.nodes.getFirst();
+            node.startOn(with("-XX:ArchiveClassesAtExit=" + ARCHIVE));
+            Await.until(
+                    "the training node", TestCluster.HEALTHY, cluster::healthy, cluster::describe);
+            node.stop();
         }
-        return Optional.of(file);
+    }
+
+    private static List<String> with(String option) {
+        return Stream.concat(JAVA.stream(), Stream.of(option)).toList();
     }
 }

@@ -32,7 +32,7 @@ final class TestNode {
     static final String PASSWORD = "test-Passw0rd";
     private static final HttpClient HTTP =
             HttpClient.newBuilder().connectTimeout(Duration.ofSeconds(2)).build();
-    private static final List<String> JAVA = AgentJvm.prepare();
+
     private static final ObjectMapper JSON = new ObjectMapper();
 
     final String name;
@@ -95,7 +95,12 @@ final class TestNode {
     }
 
     void start() {
-        List<String> command = new ArrayList<>(JAVA);
+        startOn(AgentJvm.command());
+    }
+
+    /** Starts the agent on this JVM, given with its options. */
+    void startOn(List<String> java) {
+        List<String> command = new ArrayList<>(java);
         command.addAll(
                 List.of(
                         "-Dkumki.lease-guard=" + LeaseGuardProgram.PATH,
