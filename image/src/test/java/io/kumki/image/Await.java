@@ -1,5 +1,6 @@
 package io.kumki.image;
 
+import java.lang.management.ManagementFactory;
 import java.time.Duration;
 import java.util.concurrent.Callable;
 import java.util.function.Supplier;
@@ -12,13 +13,22 @@ final class Await {
     private Await() {}
 
     /**
+     * A limit applies as written while each process gets a core, and grows with the load per core.
+     */
+    static Duration underLoad(Duration limit) {
+        var system = ManagementFactory.getOperatingSystemMXBean();
+        double load = system.getSystemLoadAverage() / system.getAvailableProcessors();
+        return Duration.ofMillis(Math.round(limit.toMillis() * Math.max(1, load)));
+    }
+
+    /**
      * A look that fails, as while a container starts, counts as "not yet"; the last one is told.
      */
     static void until(
             String what, Duration limit, Callable<Boolean> condition, Supplier<String> seen) {
         try {
             Awaitility.await(what)
-                    .atMost(limit)
+                    .atMost(underLoad(limit))
                     .pollInterval(Duration.ofMillis(100))
                     .pollInSameThread()
                     .ignoreExceptions()

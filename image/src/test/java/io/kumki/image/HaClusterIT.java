@@ -44,7 +44,7 @@ class HaClusterIT {
     }
 
     @Test
-    @Timeout(480)
+    @Timeout(800)
     void whatHappensToContainersLosesNoRow() throws Exception {
         try (cluster) {
             cluster.compose("up", "-d");

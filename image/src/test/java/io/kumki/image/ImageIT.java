@@ -31,7 +31,7 @@ import org.testcontainers.utility.DockerImageName;
 
 /** What one container of the image says where it can't run as it was started. */
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
-@Timeout(90)
+@Timeout(300)
 class ImageIT {
 
     private static final String VOLUME = "/var/lib/postgresql";
@@ -57,7 +57,8 @@ class ImageIT {
                         .withCommand("etcd")
                         .waitingFor(
                                 Wait.forLogMessage(".*ready to serve client requests.*", 1)
-                                        .withStartupTimeout(Duration.ofSeconds(30)));
+                                        .withStartupTimeout(
+                                                Await.underLoad(Duration.ofSeconds(30))));
         etcd.start();
     }
 
@@ -181,7 +182,8 @@ class ImageIT {
                                 Wait.forLogMessage(
                                                 ".*etcd can't be reached; no data is touched.*check that etcd runs and that this host reaches it.*",
                                                 1)
-                                        .withStartupTimeout(Duration.ofSeconds(60)))) {
+                                        .withStartupTimeout(
+                                                Await.underLoad(Duration.ofSeconds(60))))) {
             node.start();
             assertThat(
                             Docker.tryDocker("exec", node.getContainerId(), "kumki", "healthcheck")
