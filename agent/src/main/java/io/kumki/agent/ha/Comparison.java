@@ -86,7 +86,10 @@ final class Comparison {
 
     static String whyUnknown(Divergence verdict) {
         return verdict instanceof Divergence.Unknown(String why, int times, _)
-                ? "; " + times + " comparisons of the WAL failed, the last with: " + why
+                ? (times == 1
+                                ? "; the comparison of the WAL failed: "
+                                : "; " + times + " comparisons of the WAL failed, the last with: ")
+                        + why
                 : "";
     }
 }

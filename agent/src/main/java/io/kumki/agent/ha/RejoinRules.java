@@ -63,6 +63,15 @@ final class RejoinRules {
                     fitsLeader ? target : Following.noUpstream(s),
                     "its data directory was rewound or copied");
         }
+        if (ordinary
+                && rejoin.failedStarts() > 0
+                && !control.backupLabel()
+                && !control.state().unclean()) {
+            Optional<Decision> again = comparesAgain(s, "it can't be started");
+            if (again.isPresent()) {
+                return again.get();
+            }
+        }
         if (ordinary) {
             return startsWhatFits(
                     s,
@@ -96,6 +105,18 @@ final class RejoinRules {
                             .or(() -> Repair.rewindOrClone(s, leader.orElseThrow(), why))
                             .orElseGet(() -> withoutRepair(s, target, why, unnoticed));
         };
+    }
+
+    /** A match expires, because the former upstream may have sent more WAL after the comparison. */
+    private static Optional<Decision> comparesAgain(Situation s, String why) {
+        Optional<Upstream> leader = Following.reference(s);
+        boolean expired =
+                Comparison.fits(s)
+                        && s.memory().rejoin().compareAtNanos().isPresent()
+                        && Comparison.mayCompare(s);
+        return expired && waitsForLeader(s, leader).isEmpty()
+                ? Optional.of(assess(s, leader.orElseThrow(), why))
+                : Optional.empty();
     }
 
     /** A standby cluster continues serving reads from the data that it has. */
@@ -409,7 +430,7 @@ final class RejoinRules {
             case Divergence.Unknown _ -> Optional.of(assess(s, leader.orElseThrow(), found));
             case Divergence.None _, Divergence.Stranded _ ->
                     rejoin.restartTried() || s.followsRemote()
-                            ? Optional.empty()
+                            ? comparesAgain(s, found)
                             : Optional.of(followsInStart(s, found));
             case Divergence.Diverged(String why, _) ->
                     Repair.rewindOrClone(s, leader.orElseThrow(), why);

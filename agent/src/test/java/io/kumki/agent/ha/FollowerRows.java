@@ -173,6 +173,16 @@ final class FollowerRows {
                                 .verdict(FITS),
                         "rejoin.starts-standby"),
                 row(
+                        "can't be started, and the last comparison is old",
+                        stoppedStandby()
+                                .verdict(FITS)
+                                .rejoining(r ->
+                                        r.withStart(1, OptionalLong.empty())
+                                                .withCompareAt(
+                                                        OptionalLong.of(
+                                                                standby().get().nowNanos()))),
+                        "rejoin.compares-logs"),
+                row(
                         "can't be started although it fits and has the leader's timeline",
                         stoppedStandby()
                                 .recoveredOn(2)

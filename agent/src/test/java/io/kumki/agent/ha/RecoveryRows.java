@@ -345,6 +345,18 @@ final class RecoveryRows {
                         standby().mute(Postmaster.STARTING).stalledFor(ofSeconds(31)),
                         "rejoin.compares-logs"),
                 row(
+                        "standby long in start, and the last comparison is old",
+                        standby()
+                                .mute(Postmaster.STARTING)
+                                .stalledFor(ofSeconds(61))
+                                .verdict(FITS)
+                                .rejoining(r ->
+                                        r.withRestartTried()
+                                                .withCompareAt(
+                                                        OptionalLong.of(
+                                                                standby().get().nowNanos()))),
+                        "rejoin.compares-logs"),
+                row(
                         "standby long in start, its log fits",
                         standby().mute(Postmaster.STARTING).stalledFor(ofSeconds(31)).verdict(FITS),
                         "rejoin.follows-in-start"),
