@@ -12,6 +12,7 @@ import java.util.Set;
 import java.util.concurrent.FutureTask;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.condition.EnabledIfSystemProperty;
 
 /** Restores that fail or are interrupted, and members that miss one. */
@@ -19,6 +20,7 @@ import org.junit.jupiter.api.condition.EnabledIfSystemProperty;
         named = "kumki.backup-check",
         matches = "true",
         disabledReason = "slow: make backup-check runs it")
+@Timeout(600)
 class RestoreFaultsIT {
 
     @Test
