@@ -130,6 +130,13 @@ public final class EtcdProcess implements AutoCloseable {
     /** Stops a member with SIGSTOP: connections stay, nothing answers. */
     public void freeze(int member) {
         signal("STOP", member);
+        // other threads keep answering until the one that got the signal is scheduled
+        await().pollDelay(Duration.ZERO).atMost(START_LIMIT).until(() -> stopped(member));
+    }
+
+    private boolean stopped(int member) throws IOException {
+        return Files.readString(Path.of("/proc/" + processes.get(member).pid() + "/stat"))
+                .contains(") T ");
     }
 
     public void thaw(int member) {
