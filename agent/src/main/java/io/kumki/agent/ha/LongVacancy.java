@@ -84,8 +84,7 @@ final class LongVacancy {
             case "election.server-silent" ->
                     "Restart its server with " + s.self().command("restart");
             case "server.starting", "server.stopping" ->
-                    "Read PostgreSQL's log, because recovery can take long. If it makes no progress, start another member or run "
-                            + s.self().command("restart");
+                    "Read PostgreSQL's log, because recovery can take long. If it makes no progress, start another member, or run \"pg_ctl stop -m immediate\" so that the agent starts it again";
             case "election.not-synchronous" ->
                     "According to the key \"sync\", only "
                             + names(RollbackMark.voters(s.cluster().sync()))
