@@ -4,6 +4,7 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
+import java.util.regex.Pattern;
 import java.util.stream.Stream;
 import javax.xml.parsers.DocumentBuilder;
 import javax.xml.parsers.DocumentBuilderFactory;
@@ -20,6 +21,10 @@ import org.xml.sax.SAXException;
  * 1. With 3 the last line has the classes to run again, separated by commas.
  */
 final class TestReports {
+
+    /** An agent gives this answer if etcd or the new leader doesn't confirm in time. */
+    private static final Pattern AGENT_TIMED_OUT =
+            Pattern.compile("but was: \"(Switchover|Failover) status unknown\"");
 
     private record Failure(String className, String test, boolean late, String message) {}
 
@@ -89,6 +94,7 @@ final class TestReports {
                                 .orElse(type);
                 boolean late =
                         message.startsWith("not within ")
+                                || AGENT_TIMED_OUT.matcher(failure.getAttribute("message")).find()
                                 || type.equals("java.util.concurrent.TimeoutException")
                                 || type.equals("org.awaitility.core.ConditionTimeoutException");
                 failures.add(
