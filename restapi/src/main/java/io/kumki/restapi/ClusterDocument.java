@@ -7,6 +7,9 @@ import io.kumki.dcs.cluster.FailoverRequest;
 import io.kumki.dcs.cluster.Lsn;
 import io.kumki.dcs.cluster.Member;
 import io.kumki.dcs.cluster.MemberName;
+import io.kumki.dcs.cluster.ParameterChange;
+import io.kumki.dcs.cluster.ScheduledRestart;
+import io.kumki.dcs.cluster.Tags;
 import io.kumki.dcs.cluster.TimelineHistory;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
@@ -14,6 +17,7 @@ import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 import java.util.Optional;
+import java.util.SortedMap;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
@@ -69,13 +73,39 @@ final class ClusterDocument {
         return members;
     }
 
-    /** The members without their WAL positions, which change constantly. */
-    static Map<MemberName, Map<String, @Nullable Object>> standing(
-            ClusterView view, ClusterSettings settings) {
-        ClusterDocument document = new ClusterDocument(view, settings);
-        Map<MemberName, Map<String, @Nullable Object>> members = new LinkedHashMap<>();
-        view.members().forEach((name, member) -> members.put(name, document.standing(member)));
-        return members;
+    /** What the document shows of a member, except the WAL positions, which change all the time. */
+    record Standing(
+            MemberName name,
+            String role,
+            String state,
+            Optional<String> apiUrl,
+            Optional<String> connUrl,
+            boolean restartPending,
+            SortedMap<String, ParameterChange> pendingRestart,
+            Optional<ScheduledRestart> scheduledRestart,
+            int timeline,
+            Tags tags) {
+        Map<String, @Nullable Object> fields() {
+            return ClusterDocument.fields(this);
+        }
+    }
+
+    static Standing standing(ClusterView view, ClusterSettings settings, Member member) {
+        String role = new ClusterDocument(view, settings).role(member.name());
+        Member.Status status = member.status();
+        return new Standing(
+                member.name(),
+                role,
+                role.equals("leader")
+                        ? status.state()
+                        : member.wal().replicationState().orElse(status.state()),
+                member.addresses().apiUrl(),
+                member.addresses().connUrl(),
+                status.restartPending(),
+                status.pendingRestart(),
+                status.scheduledRestart(),
+                member.wal().timeline(),
+                member.tags());
     }
 
     /** The finished timelines, oldest first; entries of old agents have no time or leader. */
@@ -102,7 +132,7 @@ final class ClusterDocument {
     }
 
     private Map<String, @Nullable Object> member(Member member) {
-        Map<String, @Nullable Object> fields = standing(member);
+        Map<String, @Nullable Object> fields = standing(view, settings, member).fields();
         Member.WalProgress wal = member.wal();
         if (!view.leadership().heldBy(member.name())) {
             putLag(fields, "receive_", wal.received());
@@ -112,32 +142,26 @@ final class ClusterDocument {
         return fields;
     }
 
-    private Map<String, @Nullable Object> standing(Member member) {
+    private static Map<String, @Nullable Object> fields(Standing member) {
         Map<String, @Nullable Object> fields = new LinkedHashMap<>();
-        String role = role(member.name());
-        Member.WalProgress wal = member.wal();
+
         fields.put("name", member.name().value());
-        fields.put("role", role);
-        fields.put(
-                "state",
-                wal.replicationState()
-                        .filter(_ -> !role.equals("leader"))
-                        .orElse(member.status().state()));
-        fields.put("api_url", member.addresses().apiUrl().orElse(null));
-        member.addresses().connUrl().ifPresent(url -> putHost(fields, url));
-        if (wal.timeline() != 0) {
-            fields.put("timeline", wal.timeline());
+        fields.put("role", member.role());
+        fields.put("state", member.state());
+        fields.put("api_url", member.apiUrl().orElse(null));
+        member.connUrl().ifPresent(url -> putHost(fields, url));
+        if (member.timeline() != 0) {
+            fields.put("timeline", member.timeline());
         }
-        if (member.status().restartPending()) {
+        if (member.restartPending()) {
             fields.put("pending_restart", true);
         }
-        if (!member.status().pendingRestart().isEmpty()) {
+        if (!member.pendingRestart().isEmpty()) {
             fields.put(
                     "pending_restart_reason",
-                    StatusDocument.pendingRestart(member.status().pendingRestart()));
+                    StatusDocument.pendingRestart(member.pendingRestart()));
         }
-        member.status()
-                .scheduledRestart()
+        member.scheduledRestart()
                 .ifPresent(restart ->
                         fields.put(
                                 "scheduled_restart",

@@ -2,10 +2,12 @@ package io.kumki.restapi;
 
 import io.kumki.dcs.cluster.ClusterView;
 import io.kumki.dcs.cluster.Leadership;
+import io.kumki.dcs.cluster.Member;
 import io.kumki.dcs.cluster.MemberName;
 import io.vertx.core.buffer.Buffer;
 import java.nio.charset.StandardCharsets;
 import java.time.Instant;
+import java.util.Iterator;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -36,7 +38,7 @@ public final class EventJournal {
     private volatile long last;
     private final List<Runnable> listeners = new CopyOnWriteArrayList<>();
     private @Nullable NodeSnapshot before;
-    private Map<MemberName, Map<String, @Nullable Object>> members = new LinkedHashMap<>();
+    private final Map<MemberName, ClusterDocument.Standing> members = new LinkedHashMap<>();
 
     /**
      * @param node the name of this node
@@ -105,25 +107,25 @@ public final class EventJournal {
     }
 
     private void members(Instant time, NodeSnapshot node, ClusterView view) {
-        Map<MemberName, Map<String, @Nullable Object>> now =
-                ClusterDocument.standing(view, node.settings());
-        members.keySet().stream()
-                .filter(name -> !now.containsKey(name))
-                .forEach(name ->
-                        add(
-                                time,
-                                new NodeEvent.MemberChanged(
-                                        NodeEvent.Membership.LEFT, Map.of("name", name.value()))));
-        for (Map.Entry<MemberName, Map<String, @Nullable Object>> entry : now.entrySet()) {
-            Map<String, @Nullable Object> member = entry.getValue();
-            Map<String, @Nullable Object> old = members.get(entry.getKey());
-            if (old == null) {
-                add(time, new NodeEvent.MemberChanged(NodeEvent.Membership.JOINED, member));
-            } else if (!old.equals(member)) {
-                add(time, new NodeEvent.MemberChanged(NodeEvent.Membership.CHANGED, member));
+        for (Iterator<MemberName> names = members.keySet().iterator(); names.hasNext(); ) {
+            MemberName name = names.next();
+            if (!view.members().containsKey(name)) {
+                names.remove();
+                add(
+                        time,
+                        new NodeEvent.MemberChanged(
+                                NodeEvent.Membership.LEFT, Map.of("name", name.value())));
             }
         }
-        members = now;
+        for (Member member : view.members().values()) {
+            ClusterDocument.Standing now = ClusterDocument.standing(view, node.settings(), member);
+            ClusterDocument.Standing old = members.put(member.name(), now);
+            if (old == null) {
+                add(time, new NodeEvent.MemberChanged(NodeEvent.Membership.JOINED, now.fields()));
+            } else if (!old.equals(now)) {
+                add(time, new NodeEvent.MemberChanged(NodeEvent.Membership.CHANGED, now.fields()));
+            }
+        }
     }
 
     /** The newest number; 0 before the first event. */

@@ -8,7 +8,9 @@ import io.micrometer.core.instrument.composite.CompositeMeterRegistry;
 import java.time.Duration;
 import java.util.Arrays;
 import java.util.List;
+import java.util.Map;
 import java.util.OptionalLong;
+import java.util.concurrent.ConcurrentHashMap;
 
 /**
  * The timers of the agent's loop. They record nothing until they are bound to a registry, which the
@@ -21,6 +23,7 @@ public final class LoopTimings implements MeterBinder {
             Timer leaseBudget,
             Timer lag,
             Meter.MeterProvider<Timer> storeRequests,
+            Map<String, Timer> byRequest,
             Meter.MeterProvider<Timer> failoverPhases) {}
 
     /** The meters of an empty composite registry do nothing. */
@@ -60,6 +63,7 @@ public final class LoopTimings implements MeterBinder {
                                 10)
                         .description("Duration of the loop's etcd requests, including failed ones")
                         .withRegistry(meters),
+                new ConcurrentHashMap<>(),
                 histogram("kumki.failover.phase", 0.1, 0.25, 0.5, 1, 2, 3, 5, 10, 20, 30, 60)
                         .description(
                                 "Time until the loss of a leader was detected, and from then until"
@@ -80,7 +84,9 @@ public final class LoopTimings implements MeterBinder {
     }
 
     public Timer storeRequest(String request) {
-        return timers.storeRequests().withTag("request", request);
+        Timers bound = timers;
+        return bound.byRequest()
+                .computeIfAbsent(request, _ -> bound.storeRequests().withTag("request", request));
     }
 
     public Timer failoverPhase(String phase) {

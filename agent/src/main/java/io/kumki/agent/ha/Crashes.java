@@ -86,10 +86,11 @@ public record Crashes(List<Long> atNanos, Optional<Life> up, boolean handOverTri
     /** How many of them count now. */
     public static int recent(Situation s) {
         Duration window = s.settings().crashLoop().window();
-        return (int)
-                s.memory().crashes().atNanos().stream()
-                        .filter(at -> s.since(at).compareTo(window) < 0)
-                        .count();
+        int recent = 0;
+        for (long at : s.memory().crashes().atNanos()) {
+            recent += s.since(at).compareTo(window) < 0 ? 1 : 0;
+        }
+        return recent;
     }
 
     /** Describes the crash loop; empty if there is none. */

@@ -83,6 +83,9 @@ public record LocalServer(
 
     /** The same with these logical slots. */
     public LocalServer withSlotsReady(SortedMap<String, Boolean> ready) {
+        if (ready.isEmpty() && slotsReady.isEmpty()) {
+            return this;
+        }
         return new LocalServer(
                 data, postmaster, answer, pendingRestart, ready, health, clientsHeldOff, refuses);
     }

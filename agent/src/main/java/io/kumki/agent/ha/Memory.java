@@ -216,7 +216,7 @@ public record Memory(
     }
 
     Memory withWasPrimary(boolean value) {
-        return edited(d -> d.wasPrimary = value);
+        return value == wasPrimary ? this : edited(d -> d.wasPrimary = value);
     }
 
     Memory withBootstrap(BootstrapStage value) {
@@ -224,7 +224,7 @@ public record Memory(
     }
 
     Memory withStepDown(Optional<StepDown> value) {
-        return edited(d -> d.stepDown = value);
+        return value.equals(stepDown) ? this : edited(d -> d.stepDown = value);
     }
 
     /** This member promised to leave leadership to another until then. */
@@ -234,14 +234,17 @@ public record Memory(
     }
 
     Memory withYieldUntil(OptionalLong value) {
-        return edited(d -> d.yieldUntilNanos = value);
+        return value.equals(yieldUntilNanos) ? this : edited(d -> d.yieldUntilNanos = value);
     }
 
     Memory withVacancy(Optional<Vacancy> value) {
-        return edited(d -> d.vacancy = value);
+        return value.equals(vacancy) ? this : edited(d -> d.vacancy = value);
     }
 
     Memory withCrashedSince(OptionalLong value) {
+        if (value.equals(crashedSinceNanos) && startLimit.isEmpty()) {
+            return this;
+        }
         return edited(d -> {
             d.crashedSinceNanos = value;
             d.startLimit = value.isEmpty() ? Optional.empty() : d.startLimit;
@@ -253,11 +256,11 @@ public record Memory(
     }
 
     Memory withRejoin(Rejoin value) {
-        return edited(d -> d.rejoin = value);
+        return value.equals(rejoin) ? this : edited(d -> d.rejoin = value);
     }
 
     Memory withSlotsSeen(SortedMap<String, Long> value) {
-        return edited(d -> d.slotsSeenNanos = value);
+        return value.equals(slotsSeenNanos) ? this : edited(d -> d.slotsSeenNanos = value);
     }
 
     Memory withAvoided(Avoided value) {
@@ -292,7 +295,7 @@ public record Memory(
     }
 
     Memory withStandstill(Optional<Standstill> value) {
-        return edited(d -> d.standstill = value);
+        return value.equals(standstill) ? this : edited(d -> d.standstill = value);
     }
 
     Memory withBegun(OptionalLong value) {
@@ -301,15 +304,15 @@ public record Memory(
 
     /** Also what an agent before this one has counted. */
     public Memory withCrashes(Crashes value) {
-        return edited(d -> d.crashes = value);
+        return value.equals(crashes) ? this : edited(d -> d.crashes = value);
     }
 
     Memory withLeavesSync(Optional<SyncLeave> value) {
-        return edited(d -> d.leavesSync = value);
+        return value.equals(leavesSync) ? this : edited(d -> d.leavesSync = value);
     }
 
     Memory withLineage(Optional<Lineage> value) {
-        return edited(d -> d.lineage = value);
+        return value.equals(lineage) ? this : edited(d -> d.lineage = value);
     }
 
     Memory withFailedWork(Optional<FailedWork> value) {
@@ -329,7 +332,7 @@ public record Memory(
     }
 
     Memory withTimelines(Timelines value) {
-        return edited(d -> d.timelines = value);
+        return value.equals(timelines) ? this : edited(d -> d.timelines = value);
     }
 
     Memory withRemoteSeen(Optional<RemoteSeen> value) {
@@ -357,7 +360,7 @@ public record Memory(
     }
 
     Memory withRequest(Optional<RequestSeen> value) {
-        return edited(d -> d.request = value);
+        return value.equals(request) ? this : edited(d -> d.request = value);
     }
 
     /** The checkpoint after a promotion is complete on this timeline. */

@@ -59,10 +59,7 @@ final class MemoryUpdate {
             memory = memory.withCrashedSince(OptionalLong.of(s.nowNanos()));
         }
         if (!s.iHoldKey() && !s.etcdSilent()) {
-            memory = memory.withStepDown(Optional.empty());
-        }
-        if (!s.iHoldKey() && !s.etcdSilent()) {
-            memory = memory.withSlotsSeen(new TreeMap<>());
+            memory = memory.withStepDown(Optional.empty()).withSlotsSeen(new TreeMap<>());
         }
         memory = memory.withStepDown(memory.stepDown().map(stepDown -> withShutdown(s, stepDown)));
         return memory.withStandstill(Standstill.look(s)).withRejoin(rejoin(s, memory.rejoin()));
@@ -89,13 +86,14 @@ final class MemoryUpdate {
 
     /** A leader without a live member key keeps the addresses it was last known by. */
     private static SortedMap<MemberName, Member> members(Situation s, MemberName holder) {
-        SortedMap<MemberName, Member> members = new TreeMap<>(s.cluster().members());
-        if (!members.containsKey(holder)) {
-            s.memory()
-                    .lastLocked()
-                    .map(last -> last.members().get(holder))
-                    .ifPresent(member -> members.put(holder, member));
+        if (s.cluster().members().containsKey(holder)) {
+            return s.cluster().members();
         }
+        SortedMap<MemberName, Member> members = new TreeMap<>(s.cluster().members());
+        s.memory()
+                .lastLocked()
+                .map(last -> last.members().get(holder))
+                .ifPresent(member -> members.put(holder, member));
         return members;
     }
 

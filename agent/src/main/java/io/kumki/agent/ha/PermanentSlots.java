@@ -19,7 +19,7 @@ final class PermanentSlots {
     static SortedSet<String> physical(Situation s) {
         SortedSet<String> names = new TreeSet<>();
         boolean standbyCluster = s.followsRemote();
-        if (s.self().tags().nofailover()) {
+        if (s.self().slots().permanent().isEmpty() || s.self().tags().nofailover()) {
             return names;
         }
         s.self()
@@ -44,7 +44,10 @@ final class PermanentSlots {
      */
     static SortedMap<String, PermanentSlot.Logical> logical(Situation s) {
         SortedMap<String, PermanentSlot.Logical> slots = new TreeMap<>();
-        if (s.self().tags().nofailover() || s.followsRemote() || withoutStream(s)) {
+        if (s.self().slots().permanent().isEmpty()
+                || s.self().tags().nofailover()
+                || s.followsRemote()
+                || withoutStream(s)) {
             return slots;
         }
         SortedSet<String> ofMembers = ofMembers(s);
@@ -59,6 +62,9 @@ final class PermanentSlots {
 
     /** Logical slots that can't be created, because a member's slot has the same name. */
     static List<SlotChange> conflicts(Situation s) {
+        if (s.self().slots().permanent().isEmpty()) {
+            return List.of();
+        }
         SortedSet<String> ofMembers = ofMembers(s);
         List<SlotChange> conflicts = new ArrayList<>();
         s.self()

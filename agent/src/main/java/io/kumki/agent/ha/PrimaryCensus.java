@@ -42,6 +42,8 @@ public record PrimaryCensus(SortedSet<MemberName> seen, SortedSet<MemberName> pr
             publishedPrimaries(s)
                     .forEach(name ->
                             s.cluster().member(name).ifPresent(member -> others.put(name, member)));
+        } else {
+            return List.of();
         }
         others.remove(s.me());
         return others.values().stream()
@@ -98,6 +100,6 @@ public record PrimaryCensus(SortedSet<MemberName> seen, SortedSet<MemberName> pr
 
     /** Names of {@link #primaries}. */
     public List<String> names() {
-        return primaries.stream().map(MemberName::value).toList();
+        return primaries.isEmpty() ? List.of() : primaries.stream().map(MemberName::value).toList();
     }
 }

@@ -74,6 +74,9 @@ public record Self(
 
     /** Why it must not be promoted, and why its primary must stop. */
     public Self withUnfit(Optional<String> promotion, Optional<String> primary) {
+        if (promotion.equals(unfit) && primary.equals(unguarded)) {
+            return this;
+        }
         return new Self(
                 name,
                 addresses,
@@ -112,6 +115,9 @@ public record Self(
 
     /** Another agent has this name. */
     public Self withNamesake(Optional<String> sign) {
+        if (sign.equals(namesake)) {
+            return this;
+        }
         return new Self(
                 name,
                 addresses,

@@ -16,14 +16,15 @@ public final class SlotNames {
      * becomes {@code u} and its code point in at least four decimal digits; cut to 63 characters.
      */
     public static String of(MemberName member) {
+        if (isSlotName(member.value())) {
+            return member.value();
+        }
         StringBuilder name = new StringBuilder();
         member.value()
                 .toLowerCase(Locale.ROOT)
                 .codePoints()
                 .forEach(point -> {
-                    if (point >= 'a' && point <= 'z'
-                            || point >= '0' && point <= '9'
-                            || point == '_') {
+                    if (isAllowed(point)) {
                         name.appendCodePoint(point);
                     } else if (point == '-' || point == '.') {
                         name.append('_');
@@ -32,5 +33,18 @@ public final class SlotNames {
                     }
                 });
         return name.length() > MAX_LENGTH ? name.substring(0, MAX_LENGTH) : name.toString();
+    }
+
+    private static boolean isSlotName(String name) {
+        for (int i = 0; i < name.length(); i++) {
+            if (!isAllowed(name.charAt(i))) {
+                return false;
+            }
+        }
+        return name.length() <= MAX_LENGTH;
+    }
+
+    private static boolean isAllowed(int point) {
+        return point >= 'a' && point <= 'z' || point >= '0' && point <= '9' || point == '_';
     }
 }

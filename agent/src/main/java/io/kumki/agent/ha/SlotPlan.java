@@ -175,8 +175,12 @@ final class SlotPlan {
     }
 
     private static boolean ignored(Situation s, LocalServer.Slot slot) {
-        return OF_CITUS.matcher(slot.name()).matches()
-                || s.self().slots().ignored().stream().anyMatch(element -> element.matches(slot));
+        for (IgnoredSlot ignored : s.self().slots().ignored()) {
+            if (ignored.matches(slot)) {
+                return true;
+            }
+        }
+        return slot.name().startsWith("citus_") && OF_CITUS.matcher(slot.name()).matches();
     }
 
     static boolean lost(LocalServer.Slot slot) {

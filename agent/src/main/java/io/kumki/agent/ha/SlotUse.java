@@ -2,6 +2,7 @@ package io.kumki.agent.ha;
 
 import io.kumki.dcs.cluster.Lsn;
 import java.util.Collections;
+import java.util.List;
 import java.util.Optional;
 import java.util.SortedMap;
 import java.util.SortedSet;
@@ -33,7 +34,9 @@ public record SlotUse(SortedSet<String> owned, SortedMap<String, Idle> idle) {
 
     static SlotUse refresh(Situation s) {
         SlotUse before = s.memory().slotUse();
-        if (s.server().answer().isEmpty() || s.cluster().config().isEmpty()) {
+        if (s.server().answer().isEmpty()
+                || s.cluster().config().isEmpty()
+                || before.ownsExactly(SlotPlan.slots(s))) {
             return before;
         }
         SortedSet<String> wanted = SlotPlan.listed(s);
@@ -54,6 +57,15 @@ public record SlotUse(SortedSet<String> owned, SortedMap<String, Idle> idle) {
             }
         }
         return new SlotUse(owned, idle);
+    }
+
+    private boolean ownsExactly(List<LocalServer.Slot> slots) {
+        for (LocalServer.Slot slot : slots) {
+            if (!owned.contains(slot.name())) {
+                return false;
+            }
+        }
+        return idle.isEmpty() && slots.size() == owned.size();
     }
 
     /**

@@ -10,7 +10,6 @@ import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;
-import java.util.stream.Stream;
 
 /**
  * Whose confirmation commits should wait for.
@@ -93,10 +92,10 @@ final class SyncStandbys {
      * another confirms.
      */
     private static List<Candidate> eligible(Situation s, Answer.Primary primary) {
-        List<Candidate> connected =
-                s.cluster().members().values().stream()
-                        .flatMap(member -> candidate(s, member, primary).stream())
-                        .toList();
+        List<Candidate> connected = new ArrayList<>();
+        for (Member member : s.cluster().members().values()) {
+            candidate(s, member, primary).ifPresent(connected::add);
+        }
         Lsn best =
                 connected.size() == 1
                         ? primary.flushedLsn()
@@ -153,9 +152,11 @@ final class SyncStandbys {
 
     /** PostgreSQL ignores case where members don't. */
     private static long namesakes(Situation s, Member member) {
-        return s.cluster().members().keySet().stream()
-                .filter(name -> same(name, member.name().value()))
-                .count();
+        long count = 0;
+        for (MemberName name : s.cluster().members().keySet()) {
+            count += same(name, member.name().value()) ? 1 : 0;
+        }
+        return count;
     }
 
     private static boolean same(MemberName name, String other) {
@@ -163,19 +164,23 @@ final class SyncStandbys {
     }
 
     private static Optional<Sender> sender(Situation s, Member member, Answer.Primary primary) {
-        List<Sender> named = named(primary, member.name()).toList();
+        List<Sender> named = named(primary, member.name());
         return named.size() == 1
-                ? named.stream()
+                ? Optional.of(named.getFirst())
                         .filter(one -> one.state().equals("streaming"))
                         .filter(one -> !one.flushedLsn().isZero())
                         .filter(one -> comesFrom(s, member, one))
-                        .findFirst()
                 : Optional.empty();
     }
 
-    private static Stream<Sender> named(Answer.Primary primary, MemberName name) {
-        return primary.info().senders().stream()
-                .filter(sender -> same(name, sender.applicationName()));
+    private static List<Sender> named(Answer.Primary primary, MemberName name) {
+        List<Sender> named = new ArrayList<>();
+        for (Sender sender : primary.info().senders()) {
+            if (same(name, sender.applicationName())) {
+                named.add(sender);
+            }
+        }
+        return named;
     }
 
     /** A slot serves one connection at a time, and only its member is configured to use it. */
@@ -221,7 +226,7 @@ final class SyncStandbys {
         return demand.names().stream()
                 .map(MemberName::new)
                 .filter(name -> {
-                    List<Sender> named = named(primary, name).toList();
+                    List<Sender> named = named(primary, name);
                     return named.size() == 1
                             && named.getFirst().flushedLsn().compareTo(position) >= 0;
                 })

@@ -137,8 +137,9 @@ public final class NameWatch {
 
     /** The lease of the member key, if no agent of this machine has had it. */
     private OptionalLong foreign(ClusterView view) {
-        return view.member(me).map(Member::leaseId).filter(id -> !lease.had(id)).stream()
-                .mapToLong(Long::longValue)
-                .findFirst();
+        Member stored = view.members().get(me);
+        return stored == null || lease.had(stored.leaseId())
+                ? OptionalLong.empty()
+                : OptionalLong.of(stored.leaseId());
     }
 }

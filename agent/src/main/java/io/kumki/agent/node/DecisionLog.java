@@ -7,12 +7,15 @@ import io.kumki.restapi.DecisionEntry;
 import io.kumki.restapi.NodeSnapshot;
 import java.time.Instant;
 import java.util.ArrayDeque;
+import java.util.ArrayList;
 import java.util.Collections;
 import java.util.Deque;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.SortedMap;
 import java.util.TreeMap;
+import java.util.concurrent.ConcurrentHashMap;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 import org.slf4j.event.Level;
@@ -30,10 +33,9 @@ final class DecisionLog {
 
     private final MemberName self;
     private final Deque<DecisionEntry> newestFirst = new ArrayDeque<>();
-    private final SortedMap<String, Long> byRule = new TreeMap<>();
+    private final Map<String, Long> byRule = new ConcurrentHashMap<>();
     private Optional<NodeSnapshot.Rejoin> rejoin = Optional.empty();
     private volatile List<DecisionEntry> published = List.of();
-    private volatile SortedMap<String, Long> publishedByRule = new TreeMap<>();
 
     DecisionLog(MemberName self) {
         this.self = self;
@@ -64,7 +66,7 @@ final class DecisionLog {
             Instant time, Decision decision, String outcome, String leader, long leaseLeftMs) {
         rejoin = step(time, decision);
         byRule.merge(decision.rule(), 1L, Long::sum);
-        publishedByRule = Collections.unmodifiableSortedMap(new TreeMap<>(byRule));
+
         List<String> actions = describe(decision.actions());
         DecisionEntry last = newestFirst.peekFirst();
         boolean repeats =
@@ -90,7 +92,7 @@ final class DecisionLog {
                     .addKeyValue("leaseLeftMs", leaseLeftMs > 0 ? leaseLeftMs : null)
                     .log(decision.reason());
         }
-        published = List.copyOf(newestFirst);
+        published = Collections.unmodifiableList(new ArrayList<>(newestFirst));
         return repeats ? Optional.empty() : Optional.of(newestFirst.getFirst());
     }
 
@@ -109,7 +111,7 @@ final class DecisionLog {
     }
 
     static List<String> describe(List<Action> actions) {
-        return actions.stream().map(DecisionLog::describe).toList();
+        return actions.isEmpty() ? List.of() : actions.stream().map(DecisionLog::describe).toList();
     }
 
     private static String describe(Action action) {
@@ -132,6 +134,6 @@ final class DecisionLog {
 
     /** On any thread. */
     SortedMap<String, Long> byRule() {
-        return publishedByRule;
+        return new TreeMap<>(byRule);
     }
 }

@@ -17,6 +17,7 @@ import io.kumki.restapi.WireTime;
 import java.time.Duration;
 import java.time.Instant;
 import java.time.OffsetDateTime;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.OptionalLong;
@@ -24,7 +25,13 @@ import java.util.OptionalLong;
 /** Makes the snapshot that the REST API serves out of a turn's facts. */
 final class NodeBoard {
 
-    private NodeBoard() {}
+    private final String scope;
+    private String startText = "";
+    private Optional<OffsetDateTime> started = Optional.empty();
+
+    NodeBoard(String scope) {
+        this.scope = scope;
+    }
 
     /**
      * @param lastGood the last view that etcd gave, and when it was asked for
@@ -32,8 +39,7 @@ final class NodeBoard {
      * @param failsafeUntil until when failsafe mode is in action here; empty if it isn't
      * @param primaries members seen to be primaries at the same time
      */
-    static NodeSnapshot snapshot(
-            String scope,
+    NodeSnapshot snapshot(
             Situation s,
             Optional<LastGood> lastGood,
             Optional<ScheduledRestart> scheduledRestart,
@@ -75,7 +81,7 @@ final class NodeBoard {
     /** The last answer of the store. */
     record LastGood(ClusterView view, long sentNanos, Instant wall) {}
 
-    private static NodeSnapshot.ServerStatus server(Situation s) {
+    private NodeSnapshot.ServerStatus server(Situation s) {
         Optional<NodeSnapshot.Answer> answer = s.server().answer().flatMap(a -> answer(s, a));
         String state = Published.state(s);
         String shown = state.equals("running") && answer.isEmpty() ? "unknown" : state;
@@ -101,9 +107,12 @@ final class NodeBoard {
                         + Standstill.leaderPosition(s));
     }
 
-    private static Optional<NodeSnapshot.Answer> answer(Situation s, LocalServer.Answer answer) {
+    private Optional<NodeSnapshot.Answer> answer(Situation s, LocalServer.Answer answer) {
         LocalServer.ServerInfo info = answer.info();
-        Optional<OffsetDateTime> started = WireTime.read(info.postmasterStartTime());
+        if (!startText.equals(info.postmasterStartTime())) {
+            startText = info.postmasterStartTime();
+            started = WireTime.read(startText);
+        }
         return started.map(start ->
                 new NodeSnapshot.Answer(
                         start,
@@ -114,7 +123,15 @@ final class NodeBoard {
                         answer instanceof LocalServer.Answer.Standby standby
                                 ? Published.replicationState(standby)
                                 : Optional.empty(),
-                        info.senders().stream().map(NodeBoard::sender).toList()));
+                        senders(info)));
+    }
+
+    private static List<NodeSnapshot.Sender> senders(LocalServer.ServerInfo info) {
+        List<NodeSnapshot.Sender> senders = new ArrayList<>();
+        for (LocalServer.Sender sender : info.senders()) {
+            senders.add(sender(sender));
+        }
+        return senders;
     }
 
     private static NodeSnapshot.Wal wal(Situation s, LocalServer.Answer answer) {

@@ -35,6 +35,7 @@ public final class NodePublisher {
     private final EventJournal events;
     private final DecisionLog decisions;
     private final PrimaryWatch primaries;
+    private final NodeBoard board;
 
     private Optional<NodeSnapshot.CloneProgress> reportedProgress = Optional.empty();
     private @Nullable Future<NodeSnapshot> refreshing;
@@ -56,6 +57,7 @@ public final class NodePublisher {
         this.knowledge = knowledge;
         this.own = own;
         this.look = look;
+        this.board = new NodeBoard(parts.scope());
         this.meter = records.meter();
         this.pace = records.pace();
         this.events = records.events();
@@ -63,8 +65,7 @@ public final class NodePublisher {
         Situation s = knowledge.now();
         this.decisions = new DecisionLog(s.me());
         this.snapshot =
-                NodeBoard.snapshot(
-                        parts.scope(),
+                board.snapshot(
                         s,
                         Optional.empty(),
                         Optional.empty(),
@@ -89,8 +90,7 @@ public final class NodePublisher {
         List<String> problems = new ArrayList<>(parts.config().parameterProblems());
         problems.addAll(parts.server().parameterProblems());
         snapshot =
-                NodeBoard.snapshot(
-                                parts.scope(),
+                board.snapshot(
                                 knowledge.now(),
                                 knowledge.lastGood(),
                                 own.restarts().waiting(),

@@ -45,8 +45,10 @@ final class QuietView {
 
     /** After a turn: what it did may have changed keys, or calls for another look. */
     void turnDid(List<Action> upkeep) {
-        if (!upkeep.stream().allMatch(Action.RefreshLease.class::isInstance)) {
-            disturbed();
+        for (Action action : upkeep) {
+            if (!(action instanceof Action.RefreshLease)) {
+                disturbed();
+            }
         }
     }
 

@@ -149,13 +149,13 @@ class NodeBoardTest {
                         server,
                         NOW,
                         SEEN);
-        return NodeBoard.snapshot(
-                "demo",
-                situation,
-                lastGood,
-                Optional.empty(),
-                NOW,
-                OptionalLong.empty(),
-                List.of());
+        return new NodeBoard("demo")
+                .snapshot(
+                        situation,
+                        lastGood,
+                        Optional.empty(),
+                        NOW,
+                        OptionalLong.empty(),
+                        List.of());
     }
 }

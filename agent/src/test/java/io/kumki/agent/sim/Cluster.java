@@ -145,12 +145,7 @@ final class Cluster {
             if (node != primary && node.toldRole().equals("primary")) {
                 return Optional.of("the callbacks of " + node.name() + " still know a primary");
             }
-            boolean streams =
-                    node.agentWorks()
-                            && node.replication()
-                                    .streamingFrom()
-                                    .filter(primary.name()::equals)
-                                    .isPresent();
+            boolean streams = node.agentWorks() && node.replication().streamsFrom(primary.name());
             boolean flagged = FLAGGED.contains(node.lastRule()) || keepsWhatOperatorGaveUp(node);
             if (node != primary && !streams && !flagged) {
                 return Optional.of(node.name() + " doesn't stream, its rule is " + node.lastRule());

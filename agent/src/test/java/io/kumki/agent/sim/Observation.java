@@ -7,6 +7,7 @@ import io.kumki.agent.ha.LocalServer.DataDirectory;
 import io.kumki.agent.sim.SimServer.Phase;
 import io.kumki.dcs.cluster.Lsn;
 import io.kumki.dcs.cluster.Volumes;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.TreeMap;
@@ -27,9 +28,15 @@ final class Observation {
                 answers && server.runs(Phase.RUNNING) && !server.hangs()
                         ? Optional.of(answer(node, server))
                         : Optional.empty();
-        return new LocalServer(data(node, server), postmaster(server), answer, new TreeMap<>())
-                .withHealth(health(server))
-                .withClientsHeldOff(server.gate());
+        return new LocalServer(
+                data(node, server),
+                postmaster(server),
+                answer,
+                new TreeMap<>(),
+                new TreeMap<>(),
+                health(server),
+                server.gate(),
+                false);
     }
 
     private static Health health(SimServer server) {
@@ -76,19 +83,17 @@ final class Observation {
     }
 
     private static Answer answer(SimNode node, SimServer server) {
-        List<LocalServer.Slot> slots =
-                server.slots().entrySet().stream()
-                        .map(slot ->
-                                LocalServer.Slot.physical(
-                                        slot.getKey(), false, slot.getValue(), false, ""))
-                        .toList();
+        List<LocalServer.Slot> slots = new ArrayList<>();
+        server.slots()
+                .forEach((name, lsn) ->
+                        slots.add(LocalServer.Slot.physical(name, false, lsn, false, "")));
         LocalServer.ServerInfo info =
                 new LocalServer.ServerInfo(
-                        startTime(server.startedAt()),
+                        server.startTime(),
                         VERSION,
                         senders(node, server),
                         new LocalServer.SyncSetting(server.syncNames(), true),
-                        startTime(server.memoryAt()));
+                        server.memoryTime());
         if (server.primary()) {
             return new Answer.Primary(info, server.branch().timeline(), server.position(), slots);
         }
@@ -113,7 +118,7 @@ final class Observation {
                 server.confirms());
     }
 
-    private static String startTime(long worldNanos) {
+    static String time(long worldNanos) {
         long micros = worldNanos / 1_000;
         return "2026-01-01 "
                 + digits(2, micros / 3_600_000_000L % 24)
@@ -133,19 +138,18 @@ final class Observation {
 
     /** The standbys that stream from here. */
     private static List<LocalServer.Sender> senders(SimNode node, SimServer server) {
-        return node.parts().cluster().nodes().stream()
-                .filter(other ->
-                        other.replication()
-                                .streamingFrom()
-                                .filter(server.name()::equals)
-                                .isPresent())
-                .map(other -> sender(server, other))
-                .toList();
+        List<LocalServer.Sender> senders = new ArrayList<>();
+        for (SimNode other : node.parts().cluster().nodes()) {
+            if (other.replication().streamsFrom(server.name())) {
+                senders.add(sender(server, other));
+            }
+        }
+        return senders;
     }
 
     private static LocalServer.Sender sender(SimServer server, SimNode other) {
         String name = other.server().confirms() ? other.name() : "voting/" + other.name();
-        String state = SimCommits.state(server.syncNames(), name);
+        String state = server.node().commits().state(name);
         return new LocalServer.Sender(
                 "replicator",
                 name,

@@ -44,6 +44,10 @@ final class Replication {
                 : Optional.empty();
     }
 
+    boolean streamsFrom(String upstream) {
+        return upstream.equals(connectedTo) && standby.runningStandby() && life == standby.life();
+    }
+
     /** Whether anything came since the start. */
     boolean received() {
         return received && life == standby.life();
@@ -184,7 +188,7 @@ final class Replication {
      * those that are silent.
      */
     boolean drained(SimServer primary) {
-        if (!streamingFrom().filter(primary.name()::equals).isPresent()) {
+        if (!streamsFrom(primary.name())) {
             return true;
         }
         boolean reachable =

@@ -1,10 +1,8 @@
 package io.kumki.agent.sim;
 
-import java.util.ArrayList;
+import java.util.ArrayDeque;
+import java.util.Deque;
 import java.util.List;
-import java.util.Locale;
-import java.util.SortedSet;
-import java.util.TreeSet;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
@@ -15,12 +13,11 @@ import java.util.regex.Pattern;
  */
 final class SimCommits {
 
-    private static final Pattern AROUND_NAMES = Pattern.compile("^(ANY )?\\d+ |[()]");
-
     private static final Pattern SEVERAL = Pattern.compile("(?:ANY )?(\\d+) \\((.*)\\)");
 
     private final SimNode node;
-    private final List<Long> waiting = new ArrayList<>();
+    private final Deque<Long> waiting = new ArrayDeque<>();
+    private Setting setting = Setting.parse("");
     private int life = -1;
 
     SimCommits(SimNode node) {
@@ -44,48 +41,51 @@ final class SimCommits {
         if (life != server.life() || !server.primary()) {
             return;
         }
-        waiting.removeIf(at -> {
-            boolean enough = confirmed(server, at);
-            if (enough) {
-                node.parts().cluster().invariants().acknowledged(server, at);
-            }
-            return enough;
-        });
+        while (!waiting.isEmpty() && confirmed(waiting.getFirst())) {
+            node.parts().cluster().invariants().acknowledged(server, waiting.removeFirst());
+        }
     }
 
-    private boolean confirmed(SimServer server, long at) {
-        String setting = server.syncNames();
-        if (setting.isEmpty()) {
-            return true;
+    private boolean confirmed(long at) {
+        Setting now = setting();
+        int missing = now.count();
+        for (SimNode other : node.parts().cluster().nodes()) {
+            if (missing > 0
+                    && other.server().end() >= at
+                    && other.replication().streamsFrom(node.name())
+                    && (now.names().contains("*")
+                            || now.names().contains(other.name()) && other.server().confirms())) {
+                missing--;
+            }
         }
-        Matcher several = SEVERAL.matcher(setting);
-        int count = several.matches() ? Integer.parseInt(several.group(1)) : 1;
-        String list = several.matches() ? several.group(2) : setting;
-        SortedSet<String> names = new TreeSet<>(List.of(list.split(",")));
-        return node.parts().cluster().nodes().stream()
-                        .filter(other ->
-                                other.replication()
-                                        .streamingFrom()
-                                        .filter(server.name()::equals)
-                                        .isPresent())
-                        .filter(other ->
-                                list.equals("*")
-                                        || names.contains(other.name())
-                                                && other.server().confirms())
-                        .filter(other -> other.server().end() >= at)
-                        .count()
-                >= count;
+        return missing == 0;
     }
 
     /** As {@code pg_stat_replication} shows a standby. */
-    static String state(String setting, String name) {
-        boolean named =
-                setting.contains("*")
-                        || List.of(AROUND_NAMES.matcher(setting).replaceAll("").split(","))
-                                .contains(name);
-        if (!named) {
+    String state(String name) {
+        Setting now = setting();
+        if (!now.names().contains("*") && !now.names().contains(name)) {
             return "async";
         }
-        return setting.toUpperCase(Locale.ROOT).startsWith("ANY") ? "quorum" : "sync";
+        return now.text().startsWith("ANY") ? "quorum" : "sync";
+    }
+
+    private Setting setting() {
+        if (!setting.text().equals(node.server().syncNames())) {
+            setting = Setting.parse(node.server().syncNames());
+        }
+        return setting;
+    }
+
+    private record Setting(String text, int count, List<String> names) {
+        static Setting parse(String text) {
+            Matcher several = SEVERAL.matcher(text);
+            return several.matches()
+                    ? new Setting(
+                            text,
+                            Integer.parseInt(several.group(1)),
+                            List.of(several.group(2).split(",")))
+                    : new Setting(text, text.isEmpty() ? 0 : 1, List.of(text.split(",")));
+        }
     }
 }

@@ -17,14 +17,22 @@ final class SimConfig implements ConfigurationSource {
 
     private final Scenario scenario;
     private final String name;
+    private final Self withRewind;
+    private final Self withoutRewind;
 
     SimConfig(Scenario scenario, String name) {
         this.scenario = scenario;
         this.name = name;
+        this.withRewind = configured(true);
+        this.withoutRewind = configured(false);
     }
 
     @Override
     public Self self(boolean canRewind) {
+        return canRewind ? withRewind : withoutRewind;
+    }
+
+    private Self configured(boolean canRewind) {
         return new Self(
                 new MemberName(name),
                 new Member.Addresses(

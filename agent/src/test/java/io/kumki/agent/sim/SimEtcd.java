@@ -12,11 +12,13 @@ import io.kumki.dcs.cluster.SyncState;
 import io.kumki.dcs.cluster.TimelineHistory;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.SortedMap;
 import java.util.TreeMap;
+import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -31,10 +33,11 @@ final class SimEtcd {
 
     private final SimWorld world;
     private final Chance chance;
-    private final SortedMap<String, Entry> keys = new TreeMap<>();
+    private final Map<String, Entry> keys = new LinkedHashMap<>();
     private final SortedMap<Long, Lease> leases = new TreeMap<>();
     private final List<Watcher> watchers = new ArrayList<>();
     private long revision = 1;
+    private ClusterView view = ClusterView.EMPTY;
     private long nextLease = 100;
     private boolean down;
     private long disturbedAt = Long.MIN_VALUE / 2;
@@ -114,6 +117,13 @@ final class SimEtcd {
     }
 
     ClusterView view() {
+        if (view.revision() != revision) {
+            view = read();
+        }
+        return view;
+    }
+
+    private ClusterView read() {
         SortedMap<MemberName, Member> members = new TreeMap<>();
         keys.forEach((key, entry) -> {
             if (key.startsWith(MEMBERS)) {
@@ -146,6 +156,9 @@ final class SimEtcd {
         if (entry == null) {
             return Optional.empty();
         }
+        if (view.config().isPresent() && view.config().get().modRevision() == entry.modRevision()) {
+            return view.config();
+        }
         @SuppressWarnings("unchecked")
         Map<String, Object> values = (Map<String, Object>) entry.value();
         return Optional.of(new DynamicConfig(values, entry.modRevision()));
@@ -155,6 +168,9 @@ final class SimEtcd {
         Entry entry = keys.get("sync");
         if (entry == null) {
             return SyncState.NONE;
+        }
+        if (view.sync().modRevision() == entry.modRevision()) {
+            return view.sync();
         }
         SyncState state = (SyncState) entry.value();
         return new SyncState(
@@ -220,7 +236,7 @@ final class SimEtcd {
     }
 
     long deleteAll() {
-        List.copyOf(keys.keySet()).forEach(this::delete);
+        new TreeSet<>(keys.keySet()).forEach(this::delete);
         return revision;
     }
 
@@ -280,6 +296,7 @@ final class SimEtcd {
                 keys.entrySet().stream()
                         .filter(key -> key.getValue().leaseId() == id)
                         .map(Map.Entry::getKey)
+                        .sorted()
                         .toList();
         gone.forEach(this::delete);
     }
@@ -330,6 +347,7 @@ final class SimEtcd {
         leases.clear();
         revision = backup.revision;
         restoredAt = revision;
+        view = ClusterView.EMPTY;
         backup.leases.forEach((id, ttl) -> {
             Lease lease = new Lease(ttl);
             lease.expiresAt = world.now() + ttl.toNanos();

@@ -1,7 +1,7 @@
 package io.kumki.agent.sim;
 
-import java.util.SortedMap;
-import java.util.TreeMap;
+import java.util.LinkedHashMap;
+import java.util.Map;
 
 /**
  * The network between the machines, and between them and the store. A link is one-way and can be
@@ -14,11 +14,13 @@ final class SimNetwork {
 
     private final SimWorld world;
     private final Chance chance;
-    private final SortedMap<String, Integer> cuts = new TreeMap<>();
-    private final SortedMap<String, Long> changed = new TreeMap<>();
+    private final Map<Link, Integer> cuts = new LinkedHashMap<>();
+    private final Map<Link, Long> changed = new LinkedHashMap<>();
     private double loss;
     private double late;
     private long lastDisturbed = Long.MIN_VALUE / 2;
+
+    private record Link(String from, String to) {}
 
     SimNetwork(SimWorld world, Chance chance) {
         this.world = world;
@@ -26,22 +28,22 @@ final class SimNetwork {
     }
 
     void cut(String from, String to) {
-        cuts.merge(from + ">" + to, 1, Integer::sum);
+        cuts.merge(new Link(from, to), 1, Integer::sum);
         touch(from, to);
     }
 
     void mend(String from, String to) {
-        cuts.merge(from + ">" + to, -1, (a, b) -> a + b == 0 ? null : a + b);
+        cuts.merge(new Link(from, to), -1, (a, b) -> a + b == 0 ? null : a + b);
         touch(from, to);
     }
 
     private void touch(String from, String to) {
-        changed.put(from + ">" + to, world.now());
+        changed.put(new Link(from, to), world.now());
         world.trace(() -> "network " + from + " > " + to + (open(from, to) ? " open" : " cut"));
     }
 
     boolean open(String from, String to) {
-        return cuts.isEmpty() || !cuts.containsKey(from + ">" + to);
+        return cuts.isEmpty() || !cuts.containsKey(new Link(from, to));
     }
 
     boolean openBothWays(String a, String b) {
@@ -50,8 +52,8 @@ final class SimNetwork {
 
     /** Since when the link in both directions is as it is. */
     long stableSince(String a, String b) {
-        long there = changed.getOrDefault(a + ">" + b, Long.MIN_VALUE / 2);
-        long back = changed.getOrDefault(b + ">" + a, Long.MIN_VALUE / 2);
+        long there = changed.getOrDefault(new Link(a, b), Long.MIN_VALUE / 2);
+        long back = changed.getOrDefault(new Link(b, a), Long.MIN_VALUE / 2);
         return Math.max(lastDisturbed, Math.max(there, back));
     }
 

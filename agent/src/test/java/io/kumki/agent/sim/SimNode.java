@@ -440,7 +440,7 @@ final class SimNode {
     }
 
     boolean has(Lasting fault) {
-        return lasting.filter(fault::equals).isPresent();
+        return lasting.orElse(null) == fault;
     }
 
     void lasts(Lasting fault) {

@@ -63,7 +63,8 @@ final class SimServer {
     private boolean plannedStop;
     private int life;
     private long startedAt;
-    private long memoryAt;
+    private String startTime = "";
+    private String memoryTime = "";
     private long changedAt;
     private long movedAt;
 
@@ -274,21 +275,26 @@ final class SimServer {
         closed = false;
         plannedStop = false;
         startedAt = world.now();
-        memoryAt = world.now();
+        startTime = Observation.time(startedAt);
+        memoryTime = startTime;
         become(Phase.STARTING);
     }
 
     /** A backend crashed: the same postmaster starts all its processes anew. */
     void beginAnew(long recovery) {
         life++;
-        memoryAt = world.now();
+        memoryTime = Observation.time(world.now());
         become(Phase.STARTING);
         later(recovery, this::accept);
     }
 
     /** When its processes began. */
-    long memoryAt() {
-        return memoryAt;
+    String memoryTime() {
+        return memoryTime;
+    }
+
+    String startTime() {
+        return startTime;
     }
 
     /** Whether it was started so that it looks for no later timeline, and follows to none. */

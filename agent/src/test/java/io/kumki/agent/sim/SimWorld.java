@@ -19,7 +19,13 @@ final class SimWorld {
     /** More events than any sane run has: something turns without end. */
     private static final int MAX_EVENTS = 600_000;
 
-    private final PriorityQueue<Event> queue = new PriorityQueue<>();
+    /**
+     * Most waiting events are timeouts. They have their own queue, which keeps the busy one short.
+     */
+    private static final long SOON = 400 * MILLI;
+
+    private final PriorityQueue<Event> soon = new PriorityQueue<>();
+    private final PriorityQueue<Event> later = new PriorityQueue<>();
     private final @Nullable List<String> trace;
     private long now;
     private long sequence;
@@ -78,7 +84,7 @@ final class SimWorld {
 
     Event after(long delayNanos, @Nullable Owner owner, Runnable action) {
         Event event = new Event(now + Math.max(0, delayNanos), sequence++, owner, action);
-        queue.add(event);
+        (delayNanos < SOON ? soon : later).add(event);
         return event;
     }
 
@@ -92,7 +98,7 @@ final class SimWorld {
         for (Event event : deferred) {
             if (!event.cancelled) {
                 Event again = new Event(now, sequence++, event.owner, () -> rerun(event));
-                queue.add(again);
+                soon.add(again);
             }
         }
     }
@@ -110,7 +116,16 @@ final class SimWorld {
 
     /** Runs until a time, or until a violation. */
     void runUntil(long end) {
-        while (violation == null && !queue.isEmpty() && queue.peek().at <= end) {
+        while (violation == null) {
+            PriorityQueue<Event> queue =
+                    later.isEmpty()
+                                    || !soon.isEmpty()
+                                            && soon.element().compareTo(later.element()) < 0
+                            ? soon
+                            : later;
+            if (queue.isEmpty() || queue.element().at > end) {
+                break;
+            }
             step(queue.remove());
         }
         now = violation == null ? Math.max(now, end) : now;

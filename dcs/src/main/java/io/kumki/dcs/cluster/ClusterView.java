@@ -4,7 +4,6 @@ import java.util.Collections;
 import java.util.Optional;
 import java.util.SortedMap;
 import java.util.TreeMap;
-import java.util.regex.Pattern;
 
 /**
  * All of a cluster's keys at one moment.
@@ -33,7 +32,7 @@ public record ClusterView(
         RestoreState restore,
         long revision) {
 
-    private static final Pattern IDENTIFIER = Pattern.compile("[0-9]{10,}");
+    private static final int IDENTIFIER_DIGITS = 10;
 
     public ClusterView {
         members = Collections.unmodifiableSortedMap(new TreeMap<>(members));
@@ -153,7 +152,7 @@ public record ClusterView(
 
     /** The leader's member entry; one without addresses if it published none. */
     public Optional<Member> leaderMember() {
-        return leader().map(name -> members.getOrDefault(name, Member.nameOnly(name)));
+        return leader().map(name -> member(name).orElseGet(() -> Member.nameOnly(name)));
     }
 
     public Optional<Member> member(MemberName name) {
@@ -165,6 +164,15 @@ public record ClusterView(
      * characters, all digits.
      */
     public Optional<String> systemIdentifier() {
-        return initialize.filter(text -> IDENTIFIER.matcher(text).matches());
+        return initialize.filter(ClusterView::isIdentifier);
+    }
+
+    private static boolean isIdentifier(String text) {
+        for (int i = 0; i < text.length(); i++) {
+            if (text.charAt(i) < '0' || text.charAt(i) > '9') {
+                return false;
+            }
+        }
+        return text.length() >= IDENTIFIER_DIGITS;
     }
 }

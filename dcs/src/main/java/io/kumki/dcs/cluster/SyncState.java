@@ -47,7 +47,12 @@ public record SyncState(
     }
 
     public boolean namesStandby(MemberName name) {
-        return standbys.stream().anyMatch(other -> same(other, name));
+        for (MemberName standby : standbys) {
+            if (same(standby, name)) {
+                return true;
+            }
+        }
+        return false;
     }
 
     private static boolean same(MemberName a, MemberName b) {
