@@ -54,8 +54,8 @@ final class CrashRules {
     static Optional<Decision> handsOverWhileUp(Situation s) {
         Crashes crashes = s.memory().crashes();
         Optional<String> loop = Crashes.loop(s);
-        List<Member> asked = Candidates.toAsk(s, Optional.empty());
-        if (s.paused() || loop.isEmpty() || crashes.handOverTried() || asked.isEmpty()) {
+        List<Member> asked = loop.isEmpty() ? List.of() : Candidates.toAsk(s, Optional.empty());
+        if (s.paused() || crashes.handOverTried() || asked.isEmpty()) {
             return Optional.empty();
         }
         if (s.peers().isEmpty()) {

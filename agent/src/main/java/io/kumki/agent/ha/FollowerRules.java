@@ -92,10 +92,13 @@ final class FollowerRules {
      * a change of leader.
      */
     private static Optional<Decision> copiesSlots(Situation s, StandbyTarget target) {
-        Optional<Upstream> primary = Following.leader(s.self(), s.cluster());
+
         SortedMap<String, PermanentSlot.Logical> missing = LogicalSlots.missing(s);
-        if (missing.isEmpty()
-                || primary.isEmpty()
+        if (missing.isEmpty()) {
+            return Optional.empty();
+        }
+        Optional<Upstream> primary = Following.leader(s.self(), s.cluster());
+        if (primary.isEmpty()
                 || s.paused()
                 || s.cluster().failover().present()
                 || !s.reached(s.memory().slotsCopied())) {

@@ -1,9 +1,5 @@
 package io.kumki.agent.ha;
 
-import io.kumki.dcs.cluster.Member;
-import io.kumki.dcs.cluster.MemberName;
-import java.util.Optional;
-
 /**
  * The leader key names this member, but this machine never had its lease. Either the previous agent
  * was another program or lost its notes, or another node has the same name.
@@ -18,27 +14,27 @@ public final class Inheritance {
      * maintenance mode one without standbys may be the leader's, too.
      */
     public static boolean isOurs(Situation s) {
-        Optional<LocalServer.Answer> answer =
-                s.server().answer().filter(_ -> s.server().primary() || s.followsRemote());
-        if (answer.isEmpty()) {
+        if (!s.server().primary() && !(s.server().standby() && s.followsRemote())) {
             return false;
         }
-        boolean feeds =
-                answer.get().info().senders().stream()
-                        .filter(sender -> sender.state().equals("streaming"))
-                        .map(LocalServer.Sender::applicationName)
-                        .anyMatch(name -> isOther(s, name));
         boolean anotherStreams =
                 s.cluster().members().values().stream()
                         .filter(member -> !member.name().equals(s.me()))
-                        .map(Member::status)
-                        .anyMatch(status -> status.state().equals("streaming"));
-        return feeds || s.paused() && !anotherStreams;
+                        .anyMatch(DataDirectoryRules::streams);
+        return feedsMember(s) || s.paused() && !anotherStreams;
+    }
+
+    /** Whether another member streams from the local server. */
+    static boolean feedsMember(Situation s) {
+        return s.server().answer().stream()
+                .flatMap(answer -> answer.info().senders().stream())
+                .filter(sender -> sender.state().equals("streaming"))
+                .anyMatch(sender -> isOther(s, sender.applicationName()));
     }
 
     private static boolean isOther(Situation s, String name) {
-        return !name.isEmpty()
-                && !name.equals(s.me().value())
-                && s.cluster().members().containsKey(new MemberName(name));
+        return !name.equals(s.me().value())
+                && s.cluster().members().keySet().stream()
+                        .anyMatch(member -> member.value().equals(name));
     }
 }

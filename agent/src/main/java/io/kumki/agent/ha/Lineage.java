@@ -93,11 +93,21 @@ public record Lineage(MemberName leader, int timeline) {
         Optional<Lineage> known = known(s, own);
         if (known.isPresent()) {
             MemberName writer = known.get().leader;
-            return !s.cluster().leader().equals(Optional.of(writer))
-                    && (writer.equals(s.me()) || own > FIRST);
+            return !stillWrites(s, known.get()) && (writer.equals(s.me()) || own > FIRST);
         }
         // a former primary that an earlier agent started without an upstream
         return s.server().control().filter(LocalServer.ControlData::alone).isPresent();
+    }
+
+    /** A member that leads again may have been rewound since, and so have lost what it wrote. */
+    private static boolean stillWrites(Situation s, Lineage line) {
+        int timeline = Comparison.leaderTimeline(s);
+        return s.cluster().leadership().heldBy(line.leader)
+                && (timeline == 0 || timeline == line.timeline)
+                && s.cluster()
+                        .member(line.leader)
+                        .filter(leader -> leader.status().role().equals("replica"))
+                        .isEmpty();
     }
 
     /**

@@ -4,6 +4,7 @@ import io.kumki.dcs.cluster.Member;
 import io.kumki.dcs.cluster.MemberName;
 import java.time.Duration;
 import java.util.List;
+import java.util.Optional;
 import java.util.OptionalLong;
 
 /**
@@ -77,6 +78,10 @@ final class LongVacancy {
     }
 
     private static String advice(Situation s, String rule) {
+        Optional<String> unable = PromotionTries.unable(s);
+        if (unable.isPresent()) {
+            return unable.get() + ". Fix that, or start another member";
+        }
         return switch (rule) {
             case "election.tagged-nofailover" ->
                     "Start another member, or remove the tag nofailover from this one";

@@ -51,6 +51,8 @@ import java.util.function.Consumer;
  * @param voteRetryAtNanos the earliest time at which this standby tries again to stop confirming
  *     commits
  * @param announcedSinceNanos when this member began to announce a new base backup
+ * @param earlierCopy whether the running primary was seen with less WAL than the last leader
+ *     published
  */
 public record Memory(
         Optional<LastLocked> lastLocked,
@@ -83,7 +85,8 @@ public record Memory(
         PromotionTries promotions,
         OptionalLong leaderlessSinceNanos,
         OptionalLong voteRetryAtNanos,
-        OptionalLong announcedSinceNanos) {
+        OptionalLong announcedSinceNanos,
+        boolean earlierCopy) {
 
     public static final Memory FRESH =
             new Memory(
@@ -117,7 +120,8 @@ public record Memory(
                     PromotionTries.NONE,
                     OptionalLong.empty(),
                     OptionalLong.empty(),
-                    OptionalLong.empty());
+                    OptionalLong.empty(),
+                    false);
 
     public Memory {
         slotsSeenNanos = Collections.unmodifiableSortedMap(new TreeMap<>(slotsSeenNanos));
@@ -359,6 +363,10 @@ public record Memory(
                 : edited(d -> d.announcedSinceNanos = value);
     }
 
+    Memory withEarlierCopy(boolean value) {
+        return value == earlierCopy ? this : edited(d -> d.earlierCopy = value);
+    }
+
     Memory withRequest(Optional<RequestSeen> value) {
         return value.equals(request) ? this : edited(d -> d.request = value);
     }
@@ -401,6 +409,7 @@ public record Memory(
         OptionalLong leaderlessSinceNanos;
         OptionalLong voteRetryAtNanos;
         OptionalLong announcedSinceNanos;
+        boolean earlierCopy;
 
         Draft(Memory from) {
             lastLocked = from.lastLocked;
@@ -434,6 +443,7 @@ public record Memory(
             leaderlessSinceNanos = from.leaderlessSinceNanos;
             voteRetryAtNanos = from.voteRetryAtNanos;
             announcedSinceNanos = from.announcedSinceNanos;
+            earlierCopy = from.earlierCopy;
         }
     }
 
@@ -471,6 +481,7 @@ public record Memory(
                 d.promotions,
                 d.leaderlessSinceNanos,
                 d.voteRetryAtNanos,
-                d.announcedSinceNanos);
+                d.announcedSinceNanos,
+                d.earlierCopy);
     }
 }

@@ -36,6 +36,7 @@ final class MemoryUpdate {
                         .withLineage(Lineage.refresh(s))
                         .withSlotUse(SlotUse.refresh(s))
                         .withTimelines(Timelines.refresh(s))
+                        .withEarlierCopy(StaleData.isEarlierCopy(s))
                         .withRemoteSeen(RemoteSeen.refresh(s));
         memory = memory.withLeaderlessSince(LongVacancy.since(s));
         memory = memory.withPromotions(PromotionTries.refresh(s.withMemory(memory)));

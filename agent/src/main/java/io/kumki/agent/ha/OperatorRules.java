@@ -89,7 +89,7 @@ final class OperatorRules {
                     ? Optional.empty()
                     : Optional.of(SyncTakeover.whyItMayLack(s));
         }
-        Optional<String> stale = PausedPrimary.whyStale(s, Comparison.newestTimeline(s));
+        Optional<String> stale = StaleData.why(s, Comparison.newestTimeline(s));
         if (stale.isPresent()) {
             return stale;
         }

@@ -3,7 +3,6 @@ package io.kumki.agent.ha;
 import io.kumki.agent.ha.LocalServer.Answer;
 import io.kumki.dcs.cluster.Member;
 import io.kumki.dcs.cluster.MemberName;
-import io.kumki.dcs.cluster.TimelineHistory;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -30,7 +29,7 @@ final class PausedPrimary {
                     "a " + s.cluster().failover().actionName() + " names this member");
         }
         int clusterTimeline = s.cluster().history().clusterTimeline();
-        Optional<String> stale = whyStale(s, primary.timeline());
+        Optional<String> stale = StaleData.why(s, primary.timeline());
         if (stale.isPresent()) {
             return waits(s, "pause.primary-is-stale", stale.get());
         }
@@ -62,32 +61,9 @@ final class PausedPrimary {
                                         + " answers has newer data"));
     }
 
-    /**
-     * Why data that a primary wrote on this timeline isn't the cluster's. If two members began
-     * timelines with one number, the history shows which of them led.
-     */
-    static Optional<String> whyStale(Situation s, int timeline) {
-        int cluster = s.cluster().history().clusterTimeline();
-        if (timeline < cluster) {
-            return Optional.of("it is on timeline " + timeline + ", the cluster on " + cluster);
-        }
-        List<TimelineHistory.Entry> entries = s.cluster().history().entries();
-        return timeline > cluster || entries.isEmpty()
-                ? Optional.empty()
-                : entries.getLast()
-                        .newLeader()
-                        .filter(leader -> !leader.equals(s.me().value()))
-                        .map(leader ->
-                                leader
-                                        + " began the cluster's timeline "
-                                        + cluster
-                                        + ", not this member");
-    }
-
     /** A member whose data may be newer than this server's. */
     private static Optional<String> newer(Situation s, Answer.Primary primary, int cluster) {
-        boolean ledLast =
-                s.memory().lastLocked().filter(last -> last.leader().equals(s.me())).isPresent();
+
         for (Map.Entry<MemberName, PeerAnswer> entry :
                 s.peers().orElse(new TreeMap<>()).entrySet()) {
             if (!(entry.getValue() instanceof PeerAnswer.Reached other)) {
@@ -97,12 +73,12 @@ final class PausedPrimary {
                 return Optional.of(entry.getKey() + " is on timeline " + other.timeline());
             }
             // one that is behind the cluster's timeline is barred itself
-            if (other.primary() && other.timeline() >= cluster && !ledLast) {
+            if (other.primary() && other.timeline() >= cluster && !StaleData.ledLast(s)) {
                 return Optional.of(
                         entry.getKey() + " is a primary too, and this one didn't lead last");
             }
         }
-        return Optional.empty();
+        return StaleData.unpublishedPromotion(s, primary.timeline());
     }
 
     private static Decision waits(Situation s, String rule, String why) {

@@ -9,6 +9,7 @@ import io.kumki.dcs.cluster.Member;
 import io.kumki.dcs.cluster.MemberName;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 
 /** The leader key is free, and the local server is a primary: it takes the key or stops. */
 final class PrimaryElection {
@@ -29,6 +30,14 @@ final class PrimaryElection {
                             + primary.timeline()
                             + ", the cluster on "
                             + clusterTimeline);
+        }
+        Optional<String> stale =
+                StaleData.earlierCopy(s)
+                        .or(() ->
+                                StaleData.begunByAnother(s, primary.timeline())
+                                        .filter(_ -> !mayBeRenamedLeader(s)));
+        if (stale.isPresent() && !SyncTakeover.askedForByHand(s)) {
+            return fence(s, "election.stale-primary-stops", stale.get());
         }
         boolean onlyMarked = RollbackMark.is(s.cluster().sync()) && s.leadsByClock();
         if (!onlyMarked && !SyncTakeover.hasEveryCommit(s)) {
@@ -57,6 +66,11 @@ final class PrimaryElection {
             }
         }
         return take(s, "election.primary-takes-key-back", "no member has seen another primary");
+    }
+
+    /** The history keeps the name that a leader had at its promotion. */
+    private static boolean mayBeRenamedLeader(Situation s) {
+        return StaleData.ledLast(s) || Inheritance.feedsMember(s) || electorate(s).isEmpty();
     }
 
     private static Decision fence(Situation s, String rule, String reason) {

@@ -36,7 +36,10 @@ final class RecoveryRules {
                                     s.memory())
                             .after(Duration.ofMillis(500)));
         }
-        return Optional.of(s.otherLeads() ? RejoinRules.startsAgain(s, control) : alone(s));
+        return Optional.of(
+                s.otherLeads()
+                        ? RejoinRules.startsAgain(s, control)
+                        : LongVacancy.explained(s, alone(s)));
     }
 
     /** For a switchover or a rewind, whose last step is a start. */

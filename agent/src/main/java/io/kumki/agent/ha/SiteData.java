@@ -42,7 +42,7 @@ final class SiteData {
         }
         return isLastCopy(s)
                 ? Optional.of(
-                        "no other member has data, so this one isn't rewound: run \"kumkictl reinit "
+                        "no other running member has data, so this one isn't rewound. Start one, or run \"kumkictl reinit "
                                 + s.self().cluster()
                                 + " MEMBER\" for another member first")
                 : Optional.empty();
@@ -82,7 +82,12 @@ final class SiteData {
                 s.cluster().members().values().stream()
                         .filter(member -> !member.name().equals(s.me()))
                         .toList();
-        return !others.isEmpty()
+        // a member that is down has no key, but its slot is retained
+        boolean hasOthers =
+                !others.isEmpty()
+                        || s.cluster().status().retainSlots().stream()
+                                .anyMatch(slot -> !slot.equals(SlotNames.of(s.me())));
+        return hasOthers
                 && others.stream()
                         .allMatch(member -> member.status().role().equals("uninitialized"));
     }

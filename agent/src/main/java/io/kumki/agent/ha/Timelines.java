@@ -49,7 +49,8 @@ public record Timelines(int newest, boolean ownBelonged, long term, boolean told
                 leader.isPresent()
                         || (term == before.term
                                 ? before.told
-                                : (before.term == 0 || !isToBePromoted(s)));
+                                : (before.term == 0 && s.memory().lastLocked().isEmpty()
+                                        || !isToBePromoted(s)));
         return new Timelines(newest, before.ownBelonged || belongs, term, told);
     }
 
@@ -146,8 +147,10 @@ public record Timelines(int newest, boolean ownBelonged, long term, boolean told
                 s.server().answer().orElse(null) instanceof LocalServer.Answer.Standby standby
                         && standby.restoreCommand();
         boolean newer = newest > 0 && s.timeline() > newest && !mayBeLastLeaders(s);
-        boolean skipped = Histories.skipped(s.cluster().history(), s.timeline());
-        return archive && !s.followsRemote() && (newer || skipped)
+
+        return archive
+                        && !s.followsRemote()
+                        && (newer || Histories.skipped(s.cluster().history(), s.timeline()))
                 ? Optional.of(
                         "timeline "
                                 + s.timeline()

@@ -494,7 +494,7 @@ public final class HaLoop {
     }
 
     private void leaseComesToItsEnd() {
-        if (!running) {
+        if (!running || own.lease().facts().leaderUntilNanos().isEmpty()) {
             return;
         }
         if (!turning) {

@@ -94,6 +94,13 @@ final class FollowerRows {
                                 .verdict(new Divergence.Unknown("no pg_hba entry", 9, true)),
                         "rejoin.compares-logs"),
                 row(
+                        "streamed from a member that now leads on a later timeline",
+                        standby()
+                                .followsAnother()
+                                .wrote("n1", 2)
+                                .streams("n1", Optional.empty(), 4),
+                        "rejoin.compares-logs"),
+                row(
                         "streamed this timeline from the leader",
                         standby().followsAnother().wrote("n1", 2),
                         "follower.changes-upstream"),

@@ -7,7 +7,6 @@ import io.kumki.agent.ha.LocalServer.Answer;
 import io.kumki.agent.ha.LocalServer.Sender;
 import io.kumki.agent.ha.LocalServer.ServerInfo;
 import io.kumki.dcs.cluster.Lsn;
-import io.kumki.dcs.cluster.Member;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -28,12 +27,15 @@ class InheritanceTest {
                         true),
                 argumentSet("no standby does", primary("n2", "startup"), false),
                 argumentSet("a copy of itself does", primary("n1", "streaming"), false),
+                argumentSet("a voter does", primary("voting/n2", "streaming"), false),
                 argumentSet("a stranger does", primary("pg_receivewal", "streaming"), false),
                 argumentSet(
-                        "the standbys are down for maintenance", primary("", "").paused(), true),
+                        "the standbys are down for maintenance",
+                        alone(primary("", "")).paused(),
+                        true),
                 argumentSet(
                         "in maintenance mode a standby streams, but not from here",
-                        streams(primary("", "").paused(), "n3"),
+                        primary("", "").paused(),
                         false),
                 argumentSet("a standby", Situations.standby().named("n1").paused(), false),
                 argumentSet(
@@ -78,16 +80,7 @@ class InheritanceTest {
         return Situations.leader().answers(new Answer.Primary(info, 2, new Lsn(1000), List.of()));
     }
 
-    private static Situations streams(Situations situation, String name) {
-        return situation.change(
-                name,
-                member ->
-                        new Member(
-                                member.name(),
-                                member.addresses(),
-                                Member.Status.of("streaming", "replica", "4.1.4"),
-                                member.wal(),
-                                member.tags(),
-                                member.leaseId()));
+    private static Situations alone(Situations situation) {
+        return situation.without("n2").without("n3");
     }
 }

@@ -9,6 +9,7 @@ import static io.kumki.agent.ha.Situations.standbyAnswer;
 
 import io.kumki.agent.ha.LocalServer.Answer;
 import io.kumki.agent.ha.LocalServer.ClusterState;
+import io.kumki.dcs.cluster.ClusterStatus;
 import io.kumki.dcs.cluster.Lsn;
 import io.kumki.dcs.cluster.ScheduledRestart.Conditions;
 import io.kumki.dcs.cluster.SyncState;
@@ -17,6 +18,7 @@ import io.kumki.dcs.cluster.TimelineHistory;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
+import java.util.TreeMap;
 import java.util.stream.Stream;
 import org.junit.jupiter.params.provider.Arguments;
 
@@ -39,6 +41,16 @@ final class PauseRows {
     }
 
     /** n1 is a primary on timeline 2, and no member leads. */
+    private static Situations earlierCopy() {
+        return primary()
+                .status(new ClusterStatus(Optional.of(new Lsn(1001)), new TreeMap<>(), List.of()));
+    }
+
+    private static Situations afterElectionOf(String successor) {
+        Memory seen = Rules.decide(primary().ledBy("n1").held(successor).get()).memory();
+        return primary().memory(_ -> seen);
+    }
+
     private static Situations primary() {
         return leader().vacant().noLease().paused();
     }
@@ -71,6 +83,45 @@ final class PauseRows {
                         "primary in pause, another began the timeline of that number",
                         primary().history(begunBy("n2")).heardNobody(),
                         "pause.primary-is-stale"),
+                row(
+                        "primary in pause, an earlier copy of the leader's data",
+                        earlierCopy().heardNobody(),
+                        "pause.primary-is-stale"),
+                row(
+                        "primary in pause, an earlier copy that has written past the leader's position",
+                        primary()
+                                .memory(_ -> Rules.decide(earlierCopy().get()).memory())
+                                .heardNobody(),
+                        "pause.primary-is-stale"),
+                row(
+                        "after the pause, an earlier copy of the leader's data",
+                        earlierCopy().set("pause", false).heardNobody(),
+                        "election.stale-primary-stops"),
+                row(
+                        "after the pause, another began the timeline of that number",
+                        primary()
+                                .set("pause", false)
+                                .history(begunBy("n2"))
+                                .answers(
+                                        new LocalServer.Answer.Primary(
+                                                Situations.info(List.of()),
+                                                2,
+                                                Situations.POSITION,
+                                                List.of()))
+                                .heardNobody(),
+                        "election.stale-primary-stops"),
+                row(
+                        "after the pause, a renamed leader that the standbys stream from",
+                        primary().set("pause", false).history(begunBy("old")).heardNobody(),
+                        "election.primary-takes-key-back"),
+                row(
+                        "primary in pause, its successor was lost before it published a timeline",
+                        afterElectionOf("n2").heard("n2", AWAY),
+                        "pause.primary-meets-newer"),
+                row(
+                        "primary in pause, its successor was never promoted",
+                        afterElectionOf("n2").heard("n2", peer(1000)),
+                        "pause.primary-takes-free-key"),
                 row(
                         "primary in pause, it began the cluster's timeline",
                         primary().history(begunBy("n1")).heardNobody(),

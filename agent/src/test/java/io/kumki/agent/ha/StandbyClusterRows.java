@@ -274,6 +274,19 @@ final class StandbyClusterRows {
                         compared(withoutOthersData(confirmed()), DIVERGED),
                         "rejoin.starts-with-own-data"),
                 row(
+                        "demoted, discards what it wrote, but the other members are down",
+                        compared(
+                                confirmed()
+                                        .without("n2")
+                                        .without("n3")
+                                        .status(
+                                                new ClusterStatus(
+                                                        Optional.empty(),
+                                                        new TreeMap<>(),
+                                                        List.of("n1", "n2"))),
+                                DIVERGED),
+                        "rejoin.starts-with-own-data"),
+                row(
                         "demoted, and pg_rewind can't be used",
                         compared(confirmed().rejoin(false, false, false), DIVERGED),
                         "rejoin.starts-with-own-data"),

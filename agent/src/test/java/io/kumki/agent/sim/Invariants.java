@@ -487,6 +487,7 @@ final class Invariants {
         boolean able =
                 other.agentWorks()
                         && other.lasting().isEmpty()
+                        && !other.failsToPromote()
                         && server.runningStandby()
                         && !SimArchive.isOfCopy(server.branch())
                         && !cluster.scenario()

@@ -19,6 +19,7 @@ final class Operator {
 
     private final Cluster cluster;
     private long waitsUntil;
+    private boolean told;
 
     Operator(Cluster cluster) {
         this.cluster = cluster;
@@ -29,6 +30,7 @@ final class Operator {
         world.after(
                 LOOKS_EACH,
                 () -> {
+                    told = nobodyWrites() && (told || asked(""));
                     if (nobodyWrites() && world.now() >= waitsUntil && asked("")) {
                         waitsUntil =
                                 world.now() + cluster.scenario().ttl().multipliedBy(2).toNanos();
@@ -50,7 +52,7 @@ final class Operator {
 
     /** A person was told, and no member is left that may lead and has a whole copy. */
     boolean nobodyIsLeft() {
-        return asked("") && most().isEmpty();
+        return (told || asked("")) && most().isEmpty();
     }
 
     private void helps() {

@@ -7,6 +7,7 @@ import io.kumki.agent.lease.Guards;
 import io.kumki.agent.lease.LeaseNotes;
 import io.kumki.agent.node.HaLoop;
 import io.kumki.agent.node.LoopParts;
+import io.kumki.agent.postgres.programs.OperationResult;
 import io.kumki.agent.watchdog.Watchdog;
 import java.util.ArrayList;
 import java.util.List;
@@ -34,6 +35,7 @@ final class SimNode {
     private String lastRule = "";
     private Optional<String> asksPerson = Optional.empty();
     private long decidedAt = -1;
+    private int failedPromotions;
     private Optional<Lasting> lasting = Optional.empty();
 
     /** As on tmpfs: it outlives the agent, and ends with the machine. */
@@ -218,9 +220,24 @@ final class SimNode {
         return inMaintenance;
     }
 
+    /** Whether maintenance mode was on in the last answer of etcd, which may be outdated. */
+    boolean readMaintenance() {
+        HaLoop loop = loop();
+        return loop != null && loop.settings().pause();
+    }
+
     /** When the agent learnt that maintenance mode is over. */
     long maintenanceEnded() {
         return maintenanceEnded;
+    }
+
+    void promotionEnded(OperationResult result) {
+        failedPromotions = result.done() ? 0 : failedPromotions + 1;
+    }
+
+    /** No member waits for one whose promotions failed twice in a row. */
+    boolean failsToPromote() {
+        return failedPromotions >= 2;
     }
 
     /** The rule that decided last. */

@@ -350,6 +350,10 @@ final class SimPostgres implements PostgresServer {
 
     @Override
     public Future<OperationResult> promote(Duration limit, Cancellation cancellation) {
+        return promote(limit).onSuccess(node::promotionEnded);
+    }
+
+    private Future<OperationResult> promote(Duration limit) {
         if (server.runs(Phase.RUNNING) && server.primary()) {
             return afterwards(chance.millis(0, 5), () -> done("is primary already"));
         }

@@ -54,7 +54,9 @@ final class SimWatchdog implements WatchdogDevice {
 
     private void disarmed() {
         firesAt = OptionalLong.empty();
-        if (node.server().writable() && !node.parts().etcd().isPaused()) {
+        if (node.server().writable()
+                && !node.parts().etcd().isPaused()
+                && !node.readMaintenance()) {
             node.world()
                     .violate(
                             "a watchdog counts while its server takes writes: "

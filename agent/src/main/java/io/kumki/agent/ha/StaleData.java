@@ -1,0 +1,97 @@
+package io.kumki.agent.ha;
+
+import io.kumki.dcs.cluster.Lsn;
+import io.kumki.dcs.cluster.TimelineHistory;
+import java.util.Optional;
+
+/** The signs that a primary without the leader key doesn't have the cluster's newest data. */
+final class StaleData {
+    private StaleData() {}
+
+    /** Why data that a primary wrote on this timeline isn't the cluster's. */
+    static Optional<String> why(Situation s, int timeline) {
+        int cluster = s.cluster().history().clusterTimeline();
+        if (timeline < cluster) {
+            return Optional.of("it is on timeline " + timeline + ", the cluster on " + cluster);
+        }
+        return begunByAnother(s, timeline).or(() -> earlierCopy(s));
+    }
+
+    /** If two members began timelines with one number, the history shows which of them led. */
+    static Optional<String> begunByAnother(Situation s, int timeline) {
+        TimelineHistory history = s.cluster().history();
+        return timeline != history.clusterTimeline() || history.entries().isEmpty()
+                ? Optional.empty()
+                : history.entries()
+                        .getLast()
+                        .newLeader()
+                        .filter(leader -> !leader.equals(s.me().value()))
+                        .map(leader ->
+                                leader
+                                        + " began the cluster's timeline "
+                                        + timeline
+                                        + ", not this member");
+    }
+
+    /**
+     * A snapshot of the leader has its name and timeline, but less WAL than the leader published.
+     */
+    static Optional<String> earlierCopy(Situation s) {
+        boolean stoppedBehind =
+                s.server().postmaster() == LocalServer.Postmaster.STOPPED
+                        && s.server()
+                                .control()
+                                .filter(control ->
+                                        control.state() == LocalServer.ClusterState.SHUT_DOWN)
+                                .filter(control ->
+                                        isBehind(s, control.timeline(), control.checkpointLsn()))
+                                .isPresent();
+        return s.memory().earlierCopy() || stoppedBehind
+                ? Optional.of(
+                        "its data is an earlier copy, because it lacks WAL before the last leader's position "
+                                + s.cluster().status().leaderLsn().orElse(Lsn.ZERO))
+                : Optional.empty();
+    }
+
+    /**
+     * What this turn shows. A finding lasts until the server stops, because new writes soon hide
+     * the gap.
+     */
+    static boolean isEarlierCopy(Situation s) {
+        if (s.iHoldKey()
+                || s.leadsByClock()
+                || s.followsRemote()
+                || s.server().standby()
+                || s.server().postmaster() == LocalServer.Postmaster.STOPPED) {
+            return false;
+        }
+        return s.memory().earlierCopy()
+                || s.server().primary() && isBehind(s, s.timeline(), s.position());
+    }
+
+    private static boolean isBehind(Situation s, int timeline, Lsn end) {
+        return timeline == Math.max(1, s.cluster().history().clusterTimeline())
+                && Candidates.lag(s.cluster(), end) > 0;
+    }
+
+    /**
+     * The last leader was elected as a standby, and may have taken writes before it published its
+     * timeline.
+     */
+    static Optional<String> unpublishedPromotion(Situation s, int timeline) {
+        if (s.memory().timelines().told()
+                || ledLast(s)
+                || timeline > Math.max(1, s.cluster().history().clusterTimeline())) {
+            return Optional.empty();
+        }
+        return Election.formerLeader(s)
+                .filter(last -> !(Election.answers(s).get(last) instanceof PeerAnswer.Reached))
+                .map(last ->
+                        last
+                                + " led last and may have been promoted, but its server doesn't answer");
+    }
+
+    static boolean ledLast(Situation s) {
+        return Election.formerLeader(s).filter(s.me()::equals).isPresent();
+    }
+}
