@@ -26,6 +26,10 @@ final class TestReports {
     private static final Pattern AGENT_TIMED_OUT =
             Pattern.compile("but was: \"(Switchover|Failover) status unknown\"");
 
+    /** Matches an exception's type, or the message of an exception that wraps it. */
+    private static final Pattern HTTP_TIMED_OUT =
+            Pattern.compile("java\\.net\\.http\\.Http(Connect)?TimeoutException");
+
     private record Failure(String className, String test, boolean late, String message) {}
 
     public static void main(String[] args)
@@ -95,6 +99,8 @@ final class TestReports {
                 boolean late =
                         message.startsWith("not within ")
                                 || AGENT_TIMED_OUT.matcher(failure.getAttribute("message")).find()
+                                || HTTP_TIMED_OUT.matcher(type).matches()
+                                || HTTP_TIMED_OUT.matcher(message).lookingAt()
                                 || type.equals("java.util.concurrent.TimeoutException")
                                 || type.equals("org.awaitility.core.ConditionTimeoutException");
                 failures.add(

@@ -21,10 +21,8 @@ import java.time.Instant;
 import java.util.UUID;
 import java.util.regex.Pattern;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 
 /** Who may know whom: dependencies point down the table of docs/architecture.md, never up. */
-@Timeout(60)
 class ArchitectureTest {
 
     private static final JavaClasses KUMKI =

@@ -7,11 +7,13 @@ import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
 import io.kumki.ctl.CommandLineUnderTest.Result;
 import io.kumki.ctl.session.EtcdStores;
+import io.kumki.dcs.TimeLimit;
 import io.kumki.dcs.etcd.EtcdProcess;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
@@ -242,7 +244,10 @@ class KumkictlIT {
             Result result = kumkictl.env("PATRONI_ETCD3_HOST", address).run("list");
             assertThat(result.exitCode()).isEqualTo(1);
             assertThat(result.err()).startsWith("Error: ").contains(address);
-            assertThat(System.nanoTime() - start).isLessThan(TimeUnit.SECONDS.toNanos(20));
+            TimeLimit.assertWithin(
+                    "the command",
+                    Duration.ofNanos(System.nanoTime() - start),
+                    Duration.ofSeconds(20));
         }
     }
 }

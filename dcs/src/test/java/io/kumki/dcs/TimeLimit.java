@@ -8,13 +8,37 @@ import java.time.Duration;
  * busier machine it grows with the load per core.
  */
 public final class TimeLimit {
+    /** The load per core that the tests cause by themselves. */
+    private static final double OWN_LOAD = 3;
+
     private TimeLimit() {}
+
+    /** The limit at the current load. */
+    public static Duration scaled(Duration limit) {
+        return times(limit, loadPerCore());
+    }
+
+    /**
+     * For a time that a test waits out in full, such as a lease. It grows only if other programs
+     * load the machine too.
+     */
+    public static Duration stretched(Duration time) {
+        return times(time, loadPerCore() / OWN_LOAD);
+    }
+
+    private static Duration times(Duration time, double factor) {
+        return Duration.ofMillis(Math.round(time.toMillis() * Math.max(1, factor)));
+    }
+
+    private static double loadPerCore() {
+        var system = ManagementFactory.getOperatingSystemMXBean();
+        return system.getSystemLoadAverage() / system.getAvailableProcessors();
+    }
 
     /** Fails with the words that {@code tools/run-tests} counts as a missed time limit. */
     public static void assertWithin(String what, Duration took, Duration limit) {
-        var system = ManagementFactory.getOperatingSystemMXBean();
-        double load = system.getSystemLoadAverage() / system.getAvailableProcessors();
-        long allowedMillis = Math.round(limit.toMillis() * Math.max(1, load));
+        double load = loadPerCore();
+        long allowedMillis = times(limit, load).toMillis();
         if (took.toMillis() > allowedMillis) {
             throw new AssertionError(
                     "not within %d ms: %s took %d ms at a load of %.1f per core"

@@ -12,7 +12,6 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.condition.EnabledIfEnvironmentVariable;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
@@ -21,7 +20,6 @@ import org.junit.jupiter.api.extension.RegisterExtension;
         named = "KUMKI_TEST_SLOW",
         matches = "yes",
         disabledReason = "slow: make containers runs it")
-@Timeout(600)
 class BackupContainersIT {
 
     private static final String NAME = Docker.RUN + "-backup";

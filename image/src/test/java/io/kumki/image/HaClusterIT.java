@@ -17,9 +17,9 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.TreeSet;
+import org.awaitility.Awaitility;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 
 /**
  * {@code compose/ha.yml} as users start it: what happens to containers, their network and their
@@ -44,7 +44,6 @@ class HaClusterIT {
     }
 
     @Test
-    @Timeout(800)
     void whatHappensToContainersLosesNoRow() throws Exception {
         try (cluster) {
             cluster.compose("up", "-d");
@@ -115,15 +114,26 @@ class HaClusterIT {
     private void aStoppedPrimaryHandsOverFirst() throws IOException {
         String old = leader(NODES.getFirst());
         String witness = otherThan(old);
+        int witnessPort = rest(witness);
         long begin = System.nanoTime();
         docker("stop", "-t", "60", container(old));
         Duration stop = Duration.ofNanos(System.nanoTime() - begin);
-        assertThat(stop).as("docker stop").isLessThan(Duration.ofSeconds(30));
+        // not scaled, because a longer wait would also pass when the lease runs out
+        Awaitility.await("the release of the leader key")
+                .atMost(TTL.dividedBy(2))
+                .pollInSameThread()
+                .ignoreExceptions()
+                .until(() ->
+                        !Members.seenFrom(witnessPort)
+                                .all
+                                .getOrDefault(old, "")
+                                .startsWith("leader"));
+        assertThat(stop).as("docker stop").isLessThan(Await.underLoad(Duration.ofSeconds(30)));
         assertThat(docker("inspect", "-f", "{{.State.ExitCode}}", container(old))).isEqualTo("0");
         awaitMoreRows("writes after the stop of " + old, Duration.ofSeconds(15));
         assertThat(writer.longestGapSince(begin))
-                .as("without waiting for the lease's end")
-                .isLessThan(Duration.ofSeconds(10));
+                .as("the longest wait for a commit")
+                .isLessThan(Await.underLoad(Duration.ofSeconds(10)));
         String next = leader(witness);
         assertThat(next).isNotEqualTo(old);
         report("docker stop of the primary", stop, begin);

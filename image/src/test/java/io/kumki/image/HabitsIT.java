@@ -14,7 +14,6 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.condition.EnabledIfEnvironmentVariable;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.api.io.TempDir;
@@ -24,7 +23,6 @@ import org.junit.jupiter.api.io.TempDir;
         named = "KUMKI_TEST_SLOW",
         matches = "yes",
         disabledReason = "slow: make containers runs it")
-@Timeout(600)
 class HabitsIT {
 
     private static final String NAME = Docker.RUN + "-habits";

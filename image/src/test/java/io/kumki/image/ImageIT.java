@@ -17,7 +17,6 @@ import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestInstance;
-import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.Arguments;
@@ -31,7 +30,6 @@ import org.testcontainers.utility.DockerImageName;
 
 /** What one container of the image says where it can't run as it was started. */
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
-@Timeout(300)
 class ImageIT {
 
     private static final String VOLUME = "/var/lib/postgresql";
@@ -196,7 +194,7 @@ class ImageIT {
                     .withTimeout(30)
                     .exec();
             assertThat(Duration.ofNanos(System.nanoTime() - begin))
-                    .isLessThan(Duration.ofSeconds(10));
+                    .isLessThan(Await.underLoad(Duration.ofSeconds(10)));
             assertThat(node.getCurrentContainerInfo().getState().getExitCodeLong()).isZero();
         }
     }

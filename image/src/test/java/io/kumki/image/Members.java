@@ -45,7 +45,7 @@ final class Members {
         URI uri = URI.create("http://127.0.0.1:" + restPort + path);
         try {
             return CLIENT.send(
-                            HttpRequest.newBuilder(uri).timeout(LIMIT).build(),
+                            HttpRequest.newBuilder(uri).timeout(Await.underLoad(LIMIT)).build(),
                             HttpResponse.BodyHandlers.ofString())
                     .body();
         } catch (InterruptedException e) {

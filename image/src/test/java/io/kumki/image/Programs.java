@@ -30,13 +30,15 @@ final class Programs {
             long begin = System.nanoTime();
             Process process = builder.start();
             process.getOutputStream().close();
-            boolean ended = process.waitFor(limit.toMillis(), TimeUnit.MILLISECONDS);
+            Duration allowed = Await.underLoad(limit);
+            boolean ended = process.waitFor(allowed.toMillis(), TimeUnit.MILLISECONDS);
             Duration took = Duration.ofNanos(System.nanoTime() - begin);
             String text = Files.readString(output).stripTrailing();
             Files.delete(output);
             if (!ended) {
                 process.destroyForcibly();
-                throw new AssertionError(command + " took longer than " + limit + ": " + text);
+                throw new AssertionError(
+                        "not within " + allowed.toSeconds() + " s: " + command + ": " + text);
             }
             return new Result(process.exitValue(), text, took);
         } catch (IOException e) {

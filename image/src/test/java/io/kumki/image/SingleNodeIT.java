@@ -12,7 +12,6 @@ import java.time.Instant;
 import java.util.List;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 
 /** {@code compose/single.yml}: start, health, children, stop. */
 class SingleNodeIT {
@@ -28,7 +27,6 @@ class SingleNodeIT {
     }
 
     @Test
-    @Timeout(400)
     void itIsSoonHealthyAndStopsCleanly() throws Exception {
         try (ComposeProject single = new ComposeProject("single", "single.yml")) {
             single.compose("up", "-d");
@@ -63,7 +61,7 @@ class SingleNodeIT {
             long begin = System.nanoTime();
             docker("stop", "-t", "60", node);
             Duration stop = Duration.ofNanos(System.nanoTime() - begin);
-            assertThat(stop).as("stop").isLessThan(LIMIT);
+            assertThat(stop).as("stop").isLessThan(Await.underLoad(LIMIT));
             assertThat(state(node, ".ExitCode")).isEqualTo("0");
             assertThat(controlData(node))
                     .contains("Database cluster state:               shut down");
@@ -117,7 +115,8 @@ class SingleNodeIT {
                     List<String> lines = bash(node, script).lines().toList();
                     return lines.size() == 2
                             && lines.getFirst().startsWith(answer)
-                            && 1000 * Long.parseLong(lines.getLast()) < limit.toNanos();
+                            && 1000 * Long.parseLong(lines.getLast())
+                                    < Await.underLoad(limit).toNanos();
                 },
                 () -> bash(node, script));
     }

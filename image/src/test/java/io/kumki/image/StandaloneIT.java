@@ -14,12 +14,10 @@ import java.nio.file.Path;
 import java.nio.file.attribute.PosixFilePermissions;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Containers that are started as users of other images start theirs: without etcd at first. */
-@Timeout(300)
 class StandaloneIT {
 
     private static final String NAME = Docker.RUN + "-alone";

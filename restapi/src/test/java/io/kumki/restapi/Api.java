@@ -1,5 +1,6 @@
 package io.kumki.restapi;
 
+import io.kumki.dcs.TimeLimit;
 import io.vertx.core.Vertx;
 import io.vertx.core.VertxOptions;
 import java.io.IOException;
@@ -79,7 +80,7 @@ final class Api implements AutoCloseable {
     Reply call(String method, String path, @Nullable String body, String... headers) {
         HttpRequest.Builder request =
                 HttpRequest.newBuilder(uri(path))
-                        .timeout(Duration.ofSeconds(10))
+                        .timeout(TimeLimit.scaled(Duration.ofSeconds(10)))
                         .method(
                                 method,
                                 body == null

@@ -15,12 +15,10 @@ import java.util.Random;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 
 /**
  * Whatever a stranger sends: an answer that says what is wrong with it, never a failure of ours.
  */
-@Timeout(90)
 class DamagedRequestsTest {
 
     private static final int RUNS = 3_000;

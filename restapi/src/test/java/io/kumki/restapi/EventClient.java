@@ -1,5 +1,6 @@
 package io.kumki.restapi;
 
+import io.kumki.dcs.TimeLimit;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.net.URI;
@@ -7,6 +8,7 @@ import java.net.http.HttpClient;
 import java.net.http.HttpRequest;
 import java.net.http.HttpResponse;
 import java.net.http.HttpResponse.BodyHandlers;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -108,9 +110,10 @@ final class EventClient implements AutoCloseable {
     /** The next event; fails if none comes. */
     Event next() {
         try {
-            Event event = events.poll(PATIENCE_SECONDS, TimeUnit.SECONDS);
+            long seconds = TimeLimit.scaled(Duration.ofSeconds(PATIENCE_SECONDS)).toSeconds();
+            Event event = events.poll(seconds, TimeUnit.SECONDS);
             if (event == null) {
-                throw new AssertionError("no event within " + PATIENCE_SECONDS + " s");
+                throw new AssertionError("not within " + seconds + " s: an event");
             }
             return event;
         } catch (InterruptedException e) {

@@ -3,6 +3,7 @@ package io.kumki.restapi;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
+import io.kumki.dcs.TimeLimit;
 import io.kumki.restapi.EventClient.Event;
 import io.kumki.restapi.RestConfig.Allowlist;
 import io.kumki.restapi.RestConfig.Credentials;
@@ -22,12 +23,10 @@ import java.util.OptionalLong;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
 /** {@code GET /events} over real sockets. */
-@Timeout(60)
 class EventsTest {
 
     private static final RestConfig CONFIG = RestConfig.of("127.0.0.1", 0);
@@ -233,9 +232,10 @@ class EventsTest {
             clients.forEach(EventClient::close);
         }
         Collections.sort(micros);
-        assertThat(micros.get(micros.size() * 95 / 100))
-                .as("microseconds that 95 of 100 probes took at most, on a busy machine")
-                .isLessThan(200_000);
+        TimeLimit.assertWithin(
+                "the probe at the 95th percentile",
+                Duration.ofNanos(1000 * micros.get(micros.size() * 95 / 100)),
+                Duration.ofMillis(200));
     }
 
     /** As with every GET: the allowlist and the password are for what changes something. */

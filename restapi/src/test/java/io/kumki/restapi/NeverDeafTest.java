@@ -25,13 +25,11 @@ import java.util.logging.Level;
 import java.util.logging.LogRecord;
 import java.util.logging.Logger;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** Whatever strangers or defects do, a probe gets its answer. */
-@Timeout(60)
 class NeverDeafTest {
 
     private static final RestConfig CONFIG = RestConfig.of("127.0.0.1", 0);

@@ -266,8 +266,10 @@ public final class ChaosMain {
         for (ChaosNode standby : cluster.others(leader)) {
             try {
                 String behind = "SELECT pg_last_wal_replay_lsn() >= '" + end + "'::pg_lsn";
-                ChaosCluster.await(PATIENCE, () -> reached(standby, behind));
-                if (!ChaosCluster.table(standby).equals(table)) {
+                if (!ChaosCluster.await(WHOLE, () -> reached(standby, behind))) {
+                    violations.add(
+                            standby.name + " didn't catch up within " + WHOLE.toSeconds() + " s");
+                } else if (!ChaosCluster.table(standby).equals(table)) {
                     violations.add(standby.name + " holds other rows than " + leader.name);
                 }
             } catch (SQLException unreadable) {

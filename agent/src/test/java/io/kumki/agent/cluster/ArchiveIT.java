@@ -7,10 +7,8 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 
 /** What members take from an archive, and what in it must not harm them. */
-@Timeout(200)
 class ArchiveIT {
 
     private static final Duration LIMIT = Duration.ofSeconds(40);

@@ -1,9 +1,12 @@
 package io.kumki.agent.cluster;
 
+import io.kumki.dcs.TimeLimit;
 import java.time.Duration;
 import java.util.function.Supplier;
 
-/** Waits for a condition with a deadline, and says what was seen instead. */
+/**
+ * Waits for a condition with a deadline that grows with the load, and says what was seen instead.
+ */
 final class Await {
 
     private Await() {}
@@ -14,7 +17,7 @@ final class Await {
     }
 
     static void until(String what, Duration limit, Condition condition, Supplier<String> seen) {
-        long deadline = System.nanoTime() + limit.toNanos();
+        long start = System.nanoTime();
         Exception last = null;
         while (true) {
             long began = System.nanoTime();
@@ -26,9 +29,15 @@ final class Await {
             } catch (Exception e) {
                 last = e;
             }
-            if (System.nanoTime() - deadline > 0) {
+            Duration allowed = TimeLimit.scaled(limit);
+            if (System.nanoTime() - start > allowed.toNanos()) {
                 throw new AssertionError(
-                        "not within " + limit.toSeconds() + " s: " + what + "; seen: " + seen.get(),
+                        "not within "
+                                + allowed.toSeconds()
+                                + " s: "
+                                + what
+                                + "; seen: "
+                                + seen.get(),
                         last);
             }
             try {

@@ -17,13 +17,11 @@ import java.util.TreeMap;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 
 /**
  * What an agent does with bad input, as a process: a clear message, no stack trace as the answer,
  * no data touched.
  */
-@Timeout(150)
 class BadInputIT {
 
     private static final Duration LIMIT = Duration.ofSeconds(60);

@@ -10,10 +10,8 @@ import java.nio.file.attribute.PosixFilePermissions;
 import java.time.Duration;
 import java.util.List;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 
 /** What the configured callbacks are told in the life of a cluster, and in which order. */
-@Timeout(200)
 class CallbacksIT {
 
     private static final Duration LIMIT = Duration.ofSeconds(60);

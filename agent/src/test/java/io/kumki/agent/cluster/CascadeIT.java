@@ -5,10 +5,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import java.sql.SQLException;
 import java.time.Duration;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 
 /** A standby that streams from another standby. */
-@Timeout(200)
 class CascadeIT {
 
     private static final Duration SOON = Duration.ofSeconds(60);

@@ -7,7 +7,6 @@ import java.nio.file.Files;
 import java.time.Duration;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.condition.EnabledIfSystemProperty;
 
 /** A Citus cluster grows and shrinks through kumkictl. */
@@ -18,7 +17,6 @@ import org.junit.jupiter.api.condition.EnabledIfSystemProperty;
 class CitusCtlIT {
 
     @Test
-    @Timeout(600)
     void aGroupIsAddedDrainedAndRemoved() throws Exception {
         try (CitusCluster citus = new CitusCluster()) {
             citus.startGroup(0, 1);

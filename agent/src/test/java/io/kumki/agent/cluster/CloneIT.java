@@ -12,12 +12,10 @@ import java.nio.file.attribute.PosixFilePermissions;
 import java.time.Duration;
 import java.util.Optional;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 
 /**
  * How members come to their data: replica methods, reinitialize, bootstraps that fail, adoption.
  */
-@Timeout(150)
 class CloneIT {
 
     private static final Duration LIMIT = Duration.ofSeconds(60);

@@ -10,14 +10,12 @@ import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestInstance;
-import org.junit.jupiter.api.Timeout;
 
 /**
  * Three real agents, PostgreSQL and etcd: what users do to a healthy cluster, and what happens to
  * it.
  */
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
-@Timeout(180)
 class ClusterIT {
 
     private static final Duration FAILOVER = Duration.ofSeconds(60);
@@ -122,9 +120,7 @@ class ClusterIT {
             awaitRows(writer, writer.acknowledgedRows() + 50);
             writer.stop();
             assertThat(writer.missingOn(candidate)).isEmpty();
-            assertThat(writer.longestGapMs())
-                    .as("longest time without an acknowledged row")
-                    .isLessThan(15_000);
+            writer.assertGapsWithin(Duration.ofSeconds(15));
         }
         cluster.awaitHealthy();
         assertThat(cluster.leader().orElseThrow()).isSameAs(candidate);

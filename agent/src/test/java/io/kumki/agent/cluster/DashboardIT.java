@@ -7,10 +7,8 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 
 /** The page at {@code /ui} of a real cluster in a real browser; pictures in target/dashboard. */
-@Timeout(180)
 class DashboardIT {
 
     private static final Duration LIMIT = Duration.ofSeconds(30);

@@ -5,14 +5,13 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.kumki.dcs.etcd.EtcdProcess;
 import java.time.Duration;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 
 /** A member of a standby cluster with a delay of its own, which may not lead. */
-@Timeout(200)
 class DelayedMemberIT {
 
     private static final Duration SOON = Duration.ofSeconds(60);
-    private static final TestCluster.Settings MAIN = new TestCluster.Settings(8, 1, 3, "", "");
+    private static final TestCluster.Settings MAIN =
+            new TestCluster.Settings(TestCluster.shortTtl(8), 1, 3, "", "");
     private static final String DELAY_RULE = "rejoin.delayed";
     private static final String DELAYED =
             """
@@ -35,7 +34,9 @@ class DelayedMemberIT {
                     "standby_cluster: {host: 127.0.0.1, port: %d}".formatted(primary.pgPort);
             site =
                     TestCluster.prepare(
-                            2, new TestCluster.Settings(8, 1, 3, remote, ""), EtcdProcess.single());
+                            2,
+                            new TestCluster.Settings(TestCluster.shortTtl(8), 1, 3, remote, ""),
+                            EtcdProcess.single());
             try (TestCluster _ = site) {
                 follow(primary, site.nodes.get(0), site.nodes.get(1));
             }

@@ -94,9 +94,8 @@ class EtcdFaultsClusterIT {
     }
 
     @Test
-    @Timeout(300)
     void silentEtcdStopsThePrimaryBeforeItsLeaseEnds() throws Exception {
-        int ttl = 6;
+        int ttl = TestCluster.shortTtl(6);
         try (TestCluster cluster = TestCluster.start(2, STRICT.withTtl(ttl))) {
             TestNode leader = cluster.leader().orElseThrow();
             int timeline = leader.json("/patroni").path("timeline").asInt();

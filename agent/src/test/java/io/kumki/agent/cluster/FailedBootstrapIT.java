@@ -9,10 +9,8 @@ import java.nio.file.Path;
 import java.nio.file.attribute.PosixFilePermissions;
 import java.time.Duration;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 
 /** A member that can't create the cluster leaves the right to others, however it fails. */
-@Timeout(200)
 class FailedBootstrapIT {
 
     private static final Duration LIMIT = Duration.ofSeconds(60);
@@ -24,7 +22,9 @@ class FailedBootstrapIT {
     void theNextOneSucceeds() throws Exception {
         cluster =
                 TestCluster.prepare(
-                        2, new TestCluster.Settings(8, 1, 3, "", ""), EtcdProcess.single());
+                        2,
+                        new TestCluster.Settings(TestCluster.shortTtl(8), 1, 3, "", ""),
+                        EtcdProcess.single());
         try (TestCluster _ = cluster) {
             n1 = cluster.nodes.get(0);
             aMethodThatPrintsMegabytesAndFails();

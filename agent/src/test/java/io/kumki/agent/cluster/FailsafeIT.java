@@ -4,7 +4,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import java.time.Duration;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 
 /** {@code failsafe_mode}, commits confirmed by a quorum: etcd is away for longer than a lease. */
 class FailsafeIT {
@@ -13,7 +12,6 @@ class FailsafeIT {
     private static final Duration LIMIT = Duration.ofSeconds(60);
 
     @Test
-    @Timeout(240)
     void aPrimaryGoesOnWithoutEtcdWhileAllMembersAgreeAndNoLonger() throws Exception {
         TestCluster.Settings settings =
                 new TestCluster.Settings(
@@ -49,6 +47,7 @@ class FailsafeIT {
 
                 // one member that doesn't agree is enough
                 other.freezeAgent();
+                long silent = System.nanoTime();
                 Await.until(
                         "the primary to stop taking writes",
                         Duration.ofSeconds(2L * TTL),
@@ -56,6 +55,9 @@ class FailsafeIT {
                                 System.nanoTime() - writer.lastAckNanos() > 2_000_000_000L
                                         && leader.status("/primary") == 503,
                         cluster::describe);
+                assertThat(Duration.ofNanos(writer.lastAckNanos() - silent))
+                        .as("writing after a member fell silent, at any load")
+                        .isLessThan(Duration.ofSeconds(2L * TTL - 2));
 
                 other.thawAgent();
 

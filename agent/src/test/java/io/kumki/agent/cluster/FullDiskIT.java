@@ -10,7 +10,6 @@ import java.sql.SQLException;
 import java.time.Duration;
 import java.util.Optional;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 
 /**
  * A primary whose storage takes no more log, and one that crashes again and again: each hands over
@@ -33,7 +32,6 @@ class FullDiskIT {
     private static final int BALLAST_BYTES = 128 << 20;
 
     @Test
-    @Timeout(300)
     void aLeaderWithoutRoomAndOneInACrashLoopHandOver() throws Exception {
         Optional<Path> volume = Optional.ofNullable(System.getenv("SMALL_VOLUME")).map(Path::of);
         assumeTrue(

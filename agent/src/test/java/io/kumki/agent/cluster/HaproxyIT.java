@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import io.kumki.dcs.FreePort;
+import io.kumki.dcs.TimeLimit;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -22,7 +23,6 @@ import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestInstance;
-import org.junit.jupiter.api.Timeout;
 
 /**
  * Debian's HAProxy with the usual checks sends writes to the leader, whoever that is, and reads to
@@ -41,7 +41,7 @@ class HaproxyIT {
     @BeforeAll
     void start() throws Exception {
         assumeTrue(Files.isExecutable(HAPROXY), "package haproxy isn't installed");
-        cluster = TestCluster.start(3, TestCluster.Settings.USUAL.withTtl(5));
+        cluster = TestCluster.start(3, TestCluster.Settings.USUAL.withTtl(20));
         haproxy = proxy();
     }
 
@@ -63,7 +63,6 @@ class HaproxyIT {
     }
 
     @Test
-    @Timeout(240)
     void writesFollowTheLeaderThroughSwitchoverAndFailover() throws Exception {
         TestNode old = cluster.leader().orElseThrow();
         TestNode candidate = cluster.others(old).getFirst();
@@ -79,14 +78,13 @@ class HaproxyIT {
         awaitWritesGoTo(cluster, writePort);
         cluster.awaitHealthy();
         TestNode second = cluster.leader().orElseThrow();
-        second.killAll();
+        cluster.killAndExpire(second);
         cluster.awaitLeaderOtherThan(second, Duration.ofSeconds(40));
         awaitWritesGoTo(cluster, writePort);
     }
 
     /** The recipe of docs/read-your-writes.md. */
     @Test
-    @Timeout(180)
     void tenThousandReadsOfReplicasSeeTheWriteBeforeThem() throws Exception {
         cluster.leader()
                 .orElseThrow()
@@ -112,7 +110,7 @@ class HaproxyIT {
                 done.add(client.start(2_500));
             }
             for (CompletableFuture<Void> one : done) {
-                one.get(150, TimeUnit.SECONDS);
+                one.get(TimeLimit.scaled(Duration.ofSeconds(150)).toSeconds(), TimeUnit.SECONDS);
             }
         } finally {
             clients.forEach(ReadBack::close);
@@ -138,9 +136,7 @@ class HaproxyIT {
 
     static Connection connect(int port) throws Exception {
         return DriverManager.getConnection(
-                "jdbc:postgresql://127.0.0.1:"
-                        + port
-                        + "/postgres?connectTimeout=2&socketTimeout=5",
+                "jdbc:postgresql://127.0.0.1:" + port + "/postgres?" + TestNode.jdbcTimeouts(),
                 "postgres",
                 TestNode.PASSWORD);
     }

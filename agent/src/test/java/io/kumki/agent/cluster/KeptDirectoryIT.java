@@ -10,10 +10,8 @@ import java.util.Map;
 import java.util.TreeMap;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 
 /** A data directory whose log went its own way is removed only where a setting allows it. */
-@Timeout(200)
 class KeptDirectoryIT {
 
     private static final Duration LIMIT = Duration.ofSeconds(60);

@@ -9,7 +9,6 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 
 /** An agent that doesn't work any more leaves no primary behind its lease. */
 class LeaseGuardIT {
@@ -22,9 +21,10 @@ class LeaseGuardIT {
 
     /** Half of the rounds freeze the agent, half kill it, under load. */
     @Test
-    @Timeout(600)
     void serverIsDownBeforeTheLeaseEnds() throws Exception {
-        try (TestCluster cluster = TestCluster.prepare(2, TestCluster.Settings.USUAL.withTtl(5))) {
+        try (TestCluster cluster =
+                TestCluster.prepare(
+                        2, TestCluster.Settings.USUAL.withTtl(TestCluster.shortTtl(5)))) {
             renameServer(cluster, cluster.nodes.getFirst());
             cluster.nodes.getFirst().start();
             cluster.awaitLeader(LIMIT);
@@ -41,6 +41,8 @@ class LeaseGuardIT {
                             LIMIT,
                             () -> writer.acknowledgedRows() > rows + 20,
                             cluster::describe);
+                    // also opens the connection for the check below, which has little time
+                    assertThat(cluster.etcd.holds("/service/it/leader", old.name)).isTrue();
                     if (freeze) {
                         old.freezeAgent();
                     } else {
@@ -51,9 +53,9 @@ class LeaseGuardIT {
                             LIMIT,
                             () -> old.postmaster().isEmpty(),
                             () -> old.logTail());
-                    assertThat(cluster.etcd.ctl("get", "--print-value-only", "/service/it/leader"))
-                            .as("holder of the leader key when the server was down, round " + round)
-                            .contains(old.name);
+                    assertThat(cluster.etcd.holds("/service/it/leader", old.name))
+                            .as("it held the leader key when its server was down, round " + round)
+                            .isTrue();
                     long down = System.nanoTime();
                     TestNode next = cluster.awaitLeaderOtherThan(old, LIMIT);
                     Await.until(
@@ -87,9 +89,10 @@ class LeaseGuardIT {
     }
 
     @Test
-    @Timeout(180)
     void guardIsSmallComesBackAndIsOffInPause() throws Exception {
-        try (TestCluster cluster = TestCluster.prepare(1, TestCluster.Settings.USUAL.withTtl(5))) {
+        try (TestCluster cluster =
+                TestCluster.prepare(
+                        1, TestCluster.Settings.USUAL.withTtl(TestCluster.shortTtl(5)))) {
             TestNode node = cluster.nodes.getFirst();
             node.writeConfig(cluster.yaml(node) + "lease_guard: required\n");
             node.start();
@@ -121,7 +124,6 @@ class LeaseGuardIT {
     }
 
     @Test
-    @Timeout(60)
     void requiredGuardThatIsNotInstalledKeepsTheAgentFromStarting() throws Exception {
         try (TestCluster cluster = TestCluster.prepare(1, TestCluster.Settings.USUAL)) {
             TestNode node = cluster.nodes.getFirst();

@@ -10,7 +10,6 @@ import java.time.Duration;
 import java.util.List;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 
 /**
  * One node runs Patroni, two run Kumki: leadership moves between them, and WAL piles up on neither
@@ -27,7 +26,6 @@ class MixedClusterIT {
     private static final int MAX_SEGMENTS = 16;
 
     @Test
-    @Timeout(280)
     void leadMovesBothWaysAndWalDoesNotPileUp() throws Exception {
         assumeTrue(
                 Files.isExecutable(PATRONI),

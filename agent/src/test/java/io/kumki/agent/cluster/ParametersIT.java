@@ -13,13 +13,11 @@ import java.util.List;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 
 /**
  * Parameters changed in a running cluster: wrong ones, those that wait for a restart, and those
  * whose order of restarts counts.
  */
-@Timeout(150)
 class ParametersIT {
 
     private static final Duration SOON = Duration.ofSeconds(40);

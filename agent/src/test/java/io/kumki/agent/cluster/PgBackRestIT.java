@@ -2,6 +2,7 @@ package io.kumki.agent.cluster;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.kumki.dcs.TimeLimit;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -11,13 +12,11 @@ import java.util.List;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 
 /**
  * pgBackRest as docs/replica-creation.md configures it: a replica made from the repository, and a
  * new cluster bootstrapped from it at a point in time.
  */
-@Timeout(170)
 class PgBackRestIT {
 
     private static final Duration LIMIT = Duration.ofSeconds(60);
@@ -35,9 +34,10 @@ class PgBackRestIT {
                         .redirectErrorStream(true)
                         .redirectOutput(ProcessBuilder.Redirect.appendTo(output.toFile()))
                         .start();
-        if (!process.waitFor(60, TimeUnit.SECONDS)) {
+        long seconds = TimeLimit.scaled(Duration.ofSeconds(60)).toSeconds();
+        if (!process.waitFor(seconds, TimeUnit.SECONDS)) {
             process.destroyForcibly();
-            throw new AssertionError(command + " didn't end");
+            throw new AssertionError("not within " + seconds + " s: " + command);
         }
         return process.exitValue();
     }

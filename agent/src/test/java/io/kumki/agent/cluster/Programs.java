@@ -1,5 +1,6 @@
 package io.kumki.agent.cluster;
 
+import io.kumki.dcs.TimeLimit;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Files;
@@ -28,11 +29,13 @@ final class Programs {
                             .redirectOutput(output.toFile())
                             .start();
             process.getOutputStream().close();
-            boolean ended = process.waitFor(limit.toMillis(), TimeUnit.MILLISECONDS);
+            Duration allowed = TimeLimit.scaled(limit);
+            boolean ended = process.waitFor(allowed.toMillis(), TimeUnit.MILLISECONDS);
             String text = Files.readString(output);
             if (!ended) {
                 process.destroyForcibly();
-                throw new AssertionError(command + " took longer than " + limit + ": " + text);
+                throw new AssertionError(
+                        "not within " + allowed.toSeconds() + " s: " + command + ": " + text);
             }
             Files.delete(output);
             return new Result(process.exitValue(), text);

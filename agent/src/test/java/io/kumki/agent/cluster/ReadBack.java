@@ -1,5 +1,6 @@
 package io.kumki.agent.cluster;
 
+import io.kumki.dcs.TimeLimit;
 import java.net.URI;
 import java.net.http.HttpClient;
 import java.net.http.HttpRequest;
@@ -97,7 +98,7 @@ final class ReadBack implements AutoCloseable {
                                 URI.create(
                                         node.url("/replica?min_lsn=" + position + "&timeout=1s")))
                         .method("HEAD", HttpRequest.BodyPublishers.noBody())
-                        .timeout(Duration.ofSeconds(5))
+                        .timeout(TimeLimit.scaled(Duration.ofSeconds(5)))
                         .build();
         return http.send(request, HttpResponse.BodyHandlers.discarding()).statusCode() == 200;
     }

@@ -13,7 +13,6 @@ import org.junit.jupiter.api.Order;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestInstance;
 import org.junit.jupiter.api.TestMethodOrder;
-import org.junit.jupiter.api.Timeout;
 
 /**
  * The primary's machine dies again and again; what was dead comes back as a streaming replica by
@@ -30,7 +29,7 @@ class RepeatedFailoverIT {
 
     @BeforeAll
     void start() {
-        cluster = TestCluster.start(3, TestCluster.Settings.USUAL.withTtl(5));
+        cluster = TestCluster.start(3, TestCluster.Settings.USUAL.withTtl(TestCluster.shortTtl(8)));
     }
 
     @AfterAll
@@ -40,7 +39,6 @@ class RepeatedFailoverIT {
 
     @Test
     @Order(1)
-    @Timeout(600)
     void tenKilledPrimariesLeaveNoNodeBehind() throws Exception {
         cluster.leader().orElseThrow().execute("CREATE TABLE rows (id bigint PRIMARY KEY)");
         try (RowWriter writer = new RowWriter(cluster.nodes)) {
@@ -52,7 +50,7 @@ class RepeatedFailoverIT {
                         () -> writer.acknowledgedRows() >= rows + 20,
                         cluster::describe);
                 TestNode old = cluster.leader().orElseThrow();
-                old.killAll();
+                cluster.killAndExpire(old);
                 TestNode next = cluster.awaitLeaderOtherThan(old, SOON);
                 assertThat(next).isNotSameAs(old);
                 old.start();
@@ -76,7 +74,6 @@ class RepeatedFailoverIT {
      */
     @Test
     @Order(2)
-    @Timeout(180)
     void whoWasPromotedToTheLeadersTimelineNumberIsComparedBeforeItFollows() throws Exception {
         TestNode dead = cluster.leader().orElseThrow();
         TestNode former = cluster.others(dead).getFirst();

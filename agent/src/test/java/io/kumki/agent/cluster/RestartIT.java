@@ -3,6 +3,7 @@ package io.kumki.agent.cluster;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.fasterxml.jackson.databind.JsonNode;
+import io.kumki.dcs.TimeLimit;
 import java.net.http.HttpResponse;
 import java.sql.Connection;
 import java.sql.ResultSet;
@@ -20,10 +21,8 @@ import org.junit.jupiter.api.MethodOrderer;
 import org.junit.jupiter.api.Order;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestMethodOrder;
-import org.junit.jupiter.api.Timeout;
 
 /** Restarts with conditions, at a time, with limits; and the stop of a primary that won't end. */
-@Timeout(120)
 @TestMethodOrder(MethodOrderer.OrderAnnotation.class)
 class RestartIT {
 
@@ -102,7 +101,8 @@ class RestartIT {
     void aScheduledRestartOutlivesItsAgent() throws Exception {
         TestNode standby = standby();
         String started = standby.query(STARTED);
-        Instant at = Instant.now().plusSeconds(35).truncatedTo(ChronoUnit.SECONDS);
+        Duration delay = TimeLimit.stretched(Duration.ofSeconds(35));
+        Instant at = Instant.now().plus(delay).truncatedTo(ChronoUnit.SECONDS);
         String wish = "\"role\":\"replica\",\"timeout\":30,\"schedule\":\"" + at + "\"";
         assertThat(restart(standby, wish).body()).isEqualTo("Restart scheduled");
         JsonNode noted = awaitNoted(standby);
@@ -116,7 +116,10 @@ class RestartIT {
                 () -> standby.json("/patroni").path("scheduled_restart").has("schedule"),
                 cluster::describe);
         assertThat(awaitNoted(standby)).isEqualTo(noted);
-        assertThat(Instant.now()).as("the test was too slow").isBefore(at);
+        if (!Instant.now().isBefore(at)) {
+            throw new AssertionError(
+                    "not within " + delay.toSeconds() + " s: the new agent's start");
+        }
         assertThat(restart(standby, wish).statusCode()).isEqualTo(409);
         Await.until(
                 "the restart",
@@ -154,7 +157,11 @@ class RestartIT {
                                 clock.now().getEpochSecond() - 10,
                                 clock.now().getEpochSecond() + 10);
                 String started = standby.query(STARTED);
-                restart(standby, "\"schedule\":\"" + clock.now().plusSeconds(3) + "\"");
+                restart(
+                        standby,
+                        "\"schedule\":\""
+                                + clock.now().plus(TimeLimit.stretched(Duration.ofSeconds(3)))
+                                + "\"");
                 Await.until(
                         "the restart that was scheduled by the stepped clock",
                         LIMIT,
@@ -164,7 +171,7 @@ class RestartIT {
                 assertThat(leader.status("/primary")).as(cluster.describe()).isEqualTo(200);
             }
             writer.stop();
-            assertThat(writer.longestGapMs()).as("ms without a commit").isLessThan(20_000);
+            writer.assertGapsWithin(Duration.ofSeconds(20));
             assertThat(writer.missingOn(leader)).isEmpty();
         }
         assertThat(leader.postmaster()).as("never stopped").contains(postmaster);
@@ -176,7 +183,7 @@ class RestartIT {
     void aScheduledRestartWhoseConditionFailsIsTriedOnce() throws Exception {
         TestNode standby = standby();
         String started = standby.query(STARTED);
-        Instant at = Instant.now().plusSeconds(3);
+        Instant at = Instant.now().plus(TimeLimit.stretched(Duration.ofSeconds(3)));
         restart(standby, "\"role\":\"primary\",\"schedule\":\"" + at + "\"");
         awaitNoted(standby);
 

@@ -12,7 +12,6 @@ import java.util.Set;
 import java.util.concurrent.FutureTask;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.condition.EnabledIfSystemProperty;
 
 /** Restores that fail or are interrupted, and members that miss one. */
@@ -20,7 +19,6 @@ import org.junit.jupiter.api.condition.EnabledIfSystemProperty;
         named = "kumki.backup-check",
         matches = "true",
         disabledReason = "slow: make backup-check runs it")
-@Timeout(600)
 class RestoreFaultsIT {
 
     @Test

@@ -7,10 +7,8 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 
 /** A restore_command that never returns holds up its server, and nothing else. */
-@Timeout(150)
 class RestoreHangsIT {
 
     private static final Duration LIMIT = Duration.ofSeconds(60);

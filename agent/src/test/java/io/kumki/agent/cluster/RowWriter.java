@@ -45,7 +45,7 @@ final class RowWriter implements AutoCloseable {
 
     private void write(TestNode node) {
         while (running) {
-            try (Connection connection = node.connect();
+            try (Connection connection = node.connectWithFixedTimeouts();
                     Statement statement = connection.createStatement()) {
                 while (running) {
                     insert(statement);

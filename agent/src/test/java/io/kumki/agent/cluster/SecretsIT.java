@@ -18,13 +18,11 @@ import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.locks.LockSupport;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 
 /**
  * Every password of a cluster is a word that stands nowhere else, and after a bootstrap, a clone, a
  * rewind, refused and mistaken input, all that others can read is searched for these words.
  */
-@Timeout(200)
 class SecretsIT {
 
     private static final String SUPERUSER = "kanari-superuser";

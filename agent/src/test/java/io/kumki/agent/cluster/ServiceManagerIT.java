@@ -11,7 +11,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.UUID;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Signals, and what a service manager such as systemd is told. */
@@ -22,7 +21,6 @@ class ServiceManagerIT {
     @TempDir Path directory;
 
     @Test
-    @Timeout(60)
     void socketsWithAPathAndWithAnAbstractNameAreReached() throws Exception {
         for (String name :
                 List.of(directory.resolve("notify").toString(), "@kumki-" + UUID.randomUUID())) {
@@ -39,7 +37,6 @@ class ServiceManagerIT {
     }
 
     @Test
-    @Timeout(240)
     void oneLifeOfAnAgentAsSystemdSeesIt() throws Exception {
         String socket = directory.resolve("notify").toString();
         try (TestCluster cluster = TestCluster.prepare(2, TestCluster.Settings.USUAL);

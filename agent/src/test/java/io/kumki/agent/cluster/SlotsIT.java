@@ -13,11 +13,9 @@ import java.util.concurrent.atomic.AtomicInteger;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Consumers of permanent logical slots, and slots of others, on real servers. */
-@Timeout(300)
 class SlotsIT {
 
     private static final Duration SOON = Duration.ofSeconds(60);

@@ -6,10 +6,8 @@ import com.fasterxml.jackson.databind.JsonNode;
 import io.kumki.dcs.etcd.EtcdProcess;
 import java.time.Duration;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 
 /** A cluster that follows another one: from its first copy to its promotion, and back. */
-@Timeout(400)
 class StandbyClusterIT {
 
     private static final Duration SOON = Duration.ofSeconds(90);
@@ -213,7 +211,7 @@ class StandbyClusterIT {
     }
 
     private static TestCluster.Settings settings(String extraDcs) {
-        return new TestCluster.Settings(8, 1, 3, extraDcs, "");
+        return new TestCluster.Settings(TestCluster.shortTtl(8), 1, 3, extraDcs, "");
     }
 
     private static String remote(TestNode primary) {

@@ -4,10 +4,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import java.time.Duration;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 
 /** A standby that gets nothing is copied anew only with the proof that nothing else can help. */
-@Timeout(300)
 class StrandedIT {
 
     private static void keepsLog(TestNode leader, String size, String slots) throws Exception {

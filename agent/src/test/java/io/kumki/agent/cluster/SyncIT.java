@@ -23,14 +23,12 @@ import org.junit.jupiter.api.Order;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestInstance;
 import org.junit.jupiter.api.TestMethodOrder;
-import org.junit.jupiter.api.Timeout;
 
 /**
  * Synchronous replication on a real cluster: who confirms, who takes over, and when commits wait.
  */
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
 @TestMethodOrder(MethodOrderer.OrderAnnotation.class)
-@Timeout(180)
 class SyncIT {
 
     private static final Duration SOON = Duration.ofSeconds(50);
@@ -154,7 +152,7 @@ class SyncIT {
                     .as("PostgreSQL hasn't missed it yet")
                     .isEqualTo("streaming");
             writer.stop();
-            assertThat(writer.longestGapMs()).as("ms without a commit").isLessThan(20_000);
+            writer.assertGapsWithin(Duration.ofSeconds(20));
             assertThat(writer.missingOn(other)).isEmpty();
         } finally {
             TestNode.signal("CONT", receiver);
@@ -471,7 +469,7 @@ class SyncIT {
             node.execute(sql);
             return true;
         } catch (SQLException waitedTooLong) {
-            return false; // the client gives up after 5 s; the commit goes on waiting
+            return false; // the client gives up; the commit goes on waiting
         }
     }
 

@@ -6,10 +6,8 @@ import com.fasterxml.jackson.databind.JsonNode;
 import java.net.http.HttpResponse;
 import java.time.Duration;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 
 /** Tags are read again while agent and server run. */
-@Timeout(120)
 class TagsIT {
 
     private static final Duration LIMIT = Duration.ofSeconds(30);

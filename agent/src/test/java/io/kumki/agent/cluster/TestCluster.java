@@ -1,6 +1,7 @@
 package io.kumki.agent.cluster;
 
 import com.fasterxml.jackson.databind.JsonNode;
+import io.kumki.dcs.TimeLimit;
 import io.kumki.dcs.etcd.EtcdProcess;
 import java.io.IOException;
 import java.io.UncheckedIOException;
@@ -35,6 +36,14 @@ final class TestCluster implements AutoCloseable {
         Settings withTtl(int seconds) {
             return new Settings(seconds, 1, 3, extraDcs, tags);
         }
+    }
+
+    /** A short ttl, which grows on a busy machine so that a stall doesn't demote the leader. */
+    static int shortTtl(int seconds) {
+        return (int)
+                Math.min(
+                        TimeLimit.stretched(Duration.ofSeconds(seconds)).toSeconds(),
+                        Settings.USUAL.ttl());
     }
 
     private TestCluster(EtcdProcess etcd, Path home, Settings settings) {
@@ -234,6 +243,12 @@ final class TestCluster implements AutoCloseable {
                 },
                 this::describe);
         return leaderOtherThan(old).orElseThrow();
+    }
+
+    /** Kills a node and ends its lease, so that the test needn't wait for the ttl. */
+    void killAndExpire(TestNode node) {
+        node.killAll();
+        etcd.expireLeaseOf("/service/it/members/" + node.name);
     }
 
     List<TestNode> others(TestNode node) {

@@ -3,6 +3,7 @@ package io.kumki.agent.cluster;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
 import io.kumki.dcs.FreePort;
+import io.kumki.dcs.TimeLimit;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.net.URI;
@@ -145,8 +146,15 @@ final class TestNode {
     int stop() {
         agent.destroy();
         try {
-            if (!agent.waitFor(60, TimeUnit.SECONDS)) {
-                throw new AssertionError(name + " didn't end within 60 s of SIGTERM\n" + logTail());
+            long seconds = TimeLimit.scaled(Duration.ofSeconds(60)).toSeconds();
+            if (!agent.waitFor(seconds, TimeUnit.SECONDS)) {
+                throw new AssertionError(
+                        "not within "
+                                + seconds
+                                + " s: the exit of "
+                                + name
+                                + " after SIGTERM\n"
+                                + logTail());
             }
             return agent.exitValue();
         } catch (InterruptedException e) {
@@ -332,11 +340,26 @@ final class TestNode {
     }
 
     Connection connect(String role, String password) throws SQLException {
+        return connect(role, password, jdbcTimeouts());
+    }
+
+    /** For a client that must give up on a silent server after 5 s, at any load. */
+    Connection connectWithFixedTimeouts() throws SQLException {
+        return connect("postgres", PASSWORD, "connectTimeout=2&socketTimeout=5&loginTimeout=3");
+    }
+
+    /** URL options with timeouts that grow with the load. */
+    static String jdbcTimeouts() {
+        return "connectTimeout=%d&socketTimeout=%d&loginTimeout=%d"
+                .formatted(
+                        TimeLimit.scaled(Duration.ofSeconds(2)).toSeconds(),
+                        TimeLimit.scaled(Duration.ofSeconds(5)).toSeconds(),
+                        TimeLimit.scaled(Duration.ofSeconds(3)).toSeconds());
+    }
+
+    private Connection connect(String role, String password, String timeouts) throws SQLException {
         return DriverManager.getConnection(
-                "jdbc:postgresql://127.0.0.1:"
-                        + pgPort
-                        + "/postgres?connectTimeout=2&socketTimeout=5&loginTimeout=3"
-                        + jdbcOptions,
+                "jdbc:postgresql://127.0.0.1:" + pgPort + "/postgres?" + timeouts + jdbcOptions,
                 role,
                 password);
     }

@@ -11,14 +11,12 @@ import java.sql.DriverManager;
 import java.sql.SQLException;
 import java.time.Duration;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 
 /**
  * Two nodes whose servers let nobody in without a client certificate: superuser, standby and
  * rewinder each show one of their own, with keys in three forms. The agents, too, answer only each
  * other and whoever shows a certificate.
  */
-@Timeout(150)
 class TlsIT {
 
     @Test

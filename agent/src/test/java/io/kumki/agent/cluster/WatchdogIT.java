@@ -6,7 +6,6 @@ import java.net.http.HttpResponse;
 import java.nio.file.Path;
 import java.time.Duration;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 
 /** The watchdog through a cluster's life; its device is a named pipe, see docs/watchdog.md. */
 class WatchdogIT {
@@ -22,7 +21,6 @@ class WatchdogIT {
     }
 
     @Test
-    @Timeout(180)
     void isArmedWhereTheLeaderIsAndNowhereElse() throws Exception {
         try (TestCluster cluster = TestCluster.prepare(2, TestCluster.Settings.USUAL);
                 WatchdogPipe first = WatchdogPipe.at(device(cluster.nodes.getFirst()));
@@ -65,7 +63,6 @@ class WatchdogIT {
     }
 
     @Test
-    @Timeout(180)
     void aMemberWithoutItsRequiredWatchdogDoesNotLead() throws Exception {
         try (TestCluster cluster = TestCluster.prepare(1, TestCluster.Settings.USUAL)) {
             TestNode node = cluster.nodes.getFirst();

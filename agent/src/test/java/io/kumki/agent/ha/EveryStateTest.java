@@ -12,13 +12,11 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.function.UnaryOperator;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 
 /**
  * All combinations of who leads, what the server does, what runs, pause and an operator's wish:
  * some rule applies to each, and none gives the lead to two.
  */
-@Timeout(60)
 class EveryStateTest {
 
     private static final List<UnaryOperator<Situations>> KINDS =

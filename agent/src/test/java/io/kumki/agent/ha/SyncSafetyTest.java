@@ -7,15 +7,12 @@ import io.kumki.agent.ha.LocalServer.Answer;
 import io.kumki.dcs.cluster.SyncState;
 import java.util.List;
 import java.util.Optional;
-import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 
 /**
  * Whatever happens between any two steps, whoever the sync key lets take over has every
  * acknowledged commit. Some defects are put in to show that this test would find them.
  */
-@Timeout(value = 60, unit = TimeUnit.SECONDS)
 class SyncSafetyTest {
 
     private static final int SEEDS = 500;

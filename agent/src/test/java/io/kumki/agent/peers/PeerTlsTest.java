@@ -8,6 +8,7 @@ import io.kumki.agent.ha.PeerAnswer;
 import io.kumki.agent.postgres.TestKeys;
 import io.kumki.agent.time.LoopClock;
 import io.kumki.agent.time.VertxClock;
+import io.kumki.dcs.TimeLimit;
 import io.kumki.dcs.cluster.Member;
 import io.kumki.dcs.cluster.MemberName;
 import io.kumki.restapi.NodeControl.FailsafeCall;
@@ -38,11 +39,9 @@ import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestInstance;
-import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /** The calls between members against a server that asks for certificates. */
-@Timeout(60)
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
 class PeerTlsTest {
 
@@ -257,10 +256,11 @@ class PeerTlsTest {
     }
 
     private static <T> T await(Future<T> future) {
+        long seconds = TimeLimit.scaled(Duration.ofSeconds(20)).toSeconds();
         try {
-            return Objects.requireNonNull(future.await(20, TimeUnit.SECONDS));
+            return Objects.requireNonNull(future.await(seconds, TimeUnit.SECONDS));
         } catch (TimeoutException e) {
-            throw new AssertionError("no answer", e);
+            throw new AssertionError("not within " + seconds + " s: an answer", e);
         }
     }
 

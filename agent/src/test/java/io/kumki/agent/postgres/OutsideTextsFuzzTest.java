@@ -21,7 +21,6 @@ import java.util.Random;
 import java.util.TreeSet;
 import java.util.function.Consumer;
 import java.util.stream.Stream;
-import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.Arguments;
@@ -119,7 +118,6 @@ class OutsideTextsFuzzTest {
 
     @ParameterizedTest
     @MethodSource("texts")
-    @Timeout(60)
     void isReadOrRefused(String text, Consumer<String> reader) {
         reader.accept(text);
         for (int seed = 0; seed < RUNS; seed++) {

@@ -12,6 +12,7 @@ import io.kumki.agent.postgres.programs.OperationResult;
 import io.kumki.agent.postgres.sql.PgConnections;
 import io.kumki.agent.time.Deadline;
 import io.kumki.dcs.FreePort;
+import io.kumki.dcs.TimeLimit;
 import io.kumki.dcs.cluster.MemberName;
 import io.vertx.core.Future;
 import java.io.IOException;
@@ -222,10 +223,11 @@ public final class ServerFixture implements AutoCloseable {
     }
 
     public static <T> T await(Future<T> future) {
+        long seconds = TimeLimit.scaled(Duration.ofSeconds(90)).toSeconds();
         try {
-            return future.await(90, TimeUnit.SECONDS);
+            return future.await(seconds, TimeUnit.SECONDS);
         } catch (TimeoutException e) {
-            throw new AssertionError("no answer after 90 s", e);
+            throw new AssertionError("not within " + seconds + " s: an answer", e);
         }
     }
 
@@ -243,14 +245,19 @@ public final class ServerFixture implements AutoCloseable {
 
     /** Looks until it is so; an {@link AssertionError} shows what was seen last. */
     public LocalServer observeUntil(Predicate<LocalServer> condition) {
-        Deadline deadline = Deadline.in(Duration.ofSeconds(20));
+        Duration limit = TimeLimit.scaled(Duration.ofSeconds(20));
+        Deadline deadline = Deadline.in(limit);
         while (true) {
             LocalServer seen = observe();
             if (condition.test(seen)) {
                 return seen;
             }
             if (deadline.passed()) {
-                throw new AssertionError("still not after 20 s: " + seen);
+                throw new AssertionError(
+                        "not within "
+                                + limit.toSeconds()
+                                + " s: the expected state; seen: "
+                                + seen);
             }
         }
     }

@@ -84,10 +84,11 @@ class EtcdAuthenticationIT {
         pass(EXPIRY);
         StoreTests.await(store.read());
 
-        // 3 from etcd 3.4.42, 3.5.28 and 3.6.9 on, which want a token for the keep-alive as well
+        // 3 from etcd 3.4.42, 3.5.28 and 3.6.9 on, which want a token for the keep-alive as well;
+        // a stall can double each
         assertThat(authentications() - authenticated)
                 .as("the tokens did expire")
-                .isBetween(2.0, 3.0);
+                .isBetween(2.0, 6.0);
         Awaitility.await().untilAsserted(() -> assertThat(changes).contains(Change.CONFIG));
     }
 

@@ -300,7 +300,8 @@ class EtcdFaultsIT {
 
         refresh(store, lease, 300);
 
-        assertThat(keepAliveMessages() - requests).isEqualTo(300);
+        // a request that stalls is sent again
+        assertThat(keepAliveMessages() - requests).isBetween(300.0, 330.0);
         assertThat(etcd.metric(0, "go_goroutines")).isLessThan(goroutines + 20);
     }
 

@@ -4,6 +4,7 @@ import static org.awaitility.Awaitility.await;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import io.kumki.dcs.FreePort;
+import io.kumki.dcs.TimeLimit;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.net.ConnectException;
@@ -16,6 +17,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.Base64;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;
@@ -131,7 +133,9 @@ public final class EtcdProcess implements AutoCloseable {
     public void freeze(int member) {
         signal("STOP", member);
         // other threads keep answering until the one that got the signal is scheduled
-        await().pollDelay(Duration.ZERO).atMost(START_LIMIT).until(() -> stopped(member));
+        await().pollDelay(Duration.ZERO)
+                .atMost(TimeLimit.scaled(START_LIMIT))
+                .until(() -> stopped(member));
     }
 
     private boolean stopped(int member) throws IOException {
@@ -147,7 +151,7 @@ public final class EtcdProcess implements AutoCloseable {
     public void kill(int member) {
         Process process = processes.get(member);
         process.destroyForcibly();
-        await().atMost(START_LIMIT).until(() -> !process.isAlive());
+        await().atMost(TimeLimit.scaled(START_LIMIT)).until(() -> !process.isAlive());
     }
 
     /** Starts a killed member again with its data; returns when it answers. */
@@ -202,7 +206,7 @@ public final class EtcdProcess implements AutoCloseable {
                                     // otherwise a removal waits until the members have been
                                     // connected for 5 s
                                     "--strict-reconfig-check=false"));
-            await().atMost(START_LIMIT)
+            await().atMost(TimeLimit.scaled(START_LIMIT))
                     .ignoreExceptionsInstanceOf(UncheckedIOException.class)
                     .until(() ->
                             get(endpoint() + "/metrics").contains("\netcd_server_has_leader 1"));
@@ -214,7 +218,7 @@ public final class EtcdProcess implements AutoCloseable {
 
         /** Makes it a voter. etcd refuses that until it has caught up. */
         public void promote() {
-            await().atMost(START_LIMIT)
+            await().atMost(TimeLimit.scaled(START_LIMIT))
                     .ignoreExceptionsInstanceOf(IllegalStateException.class)
                     .until(() -> ctl("member", "promote", id).contains("promoted"));
             promoted = true;
@@ -285,7 +289,7 @@ public final class EtcdProcess implements AutoCloseable {
 
     /** Which member leads this etcd cluster. */
     public int leader() {
-        return await().atMost(START_LIMIT)
+        return await().atMost(TimeLimit.scaled(START_LIMIT))
                 .until(
                         () ->
                                 IntStream.range(0, processes.size())
@@ -305,6 +309,19 @@ public final class EtcdProcess implements AutoCloseable {
                 .filter(line -> line.startsWith(name))
                 .mapToDouble(line -> Double.parseDouble(line.substring(line.lastIndexOf(' ') + 1)))
                 .sum();
+    }
+
+    /** Whether a key has this value. It starts no program, so it takes only milliseconds. */
+    public boolean holds(String key, String value) {
+        var body = HttpRequest.BodyPublishers.ofString("{\"key\":\"" + base64(key) + "\"}");
+        return send(
+                        endpoint(0) + "/v3/kv/range",
+                        HttpRequest.newBuilder().version(HttpClient.Version.HTTP_1_1).POST(body))
+                .contains("\"value\":\"" + base64(value) + "\"");
+    }
+
+    private static String base64(String text) {
+        return Base64.getEncoder().encodeToString(text.getBytes(StandardCharsets.UTF_8));
     }
 
     /** Runs etcdctl against the first member; returns its standard output. */
@@ -400,7 +417,7 @@ public final class EtcdProcess implements AutoCloseable {
     }
 
     private void awaitHealthy(int member) {
-        await().atMost(START_LIMIT)
+        await().atMost(TimeLimit.scaled(START_LIMIT))
                 .pollInterval(Duration.ofMillis(50))
                 .ignoreExceptionsInstanceOf(UncheckedIOException.class)
                 .until(() -> get(metricsUrl(member) + "/health").contains("\"true\""));
@@ -411,9 +428,15 @@ public final class EtcdProcess implements AutoCloseable {
     }
 
     private String get(String url) {
+        return send(url, HttpRequest.newBuilder());
+    }
+
+    private String send(String url, HttpRequest.Builder request) {
         try {
             return http.send(
-                            HttpRequest.newBuilder(URI.create(url)).timeout(HTTP_LIMIT).build(),
+                            request.uri(URI.create(url))
+                                    .timeout(TimeLimit.scaled(HTTP_LIMIT))
+                                    .build(),
                             HttpResponse.BodyHandlers.ofString())
                     .body();
         } catch (ConnectException e) {

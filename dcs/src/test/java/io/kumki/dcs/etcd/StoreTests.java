@@ -3,6 +3,7 @@ package io.kumki.dcs.etcd;
 import io.kumki.dcs.ClusterStore;
 import io.kumki.dcs.ClusterStore.Change;
 import io.kumki.dcs.LeaseRenewal;
+import io.kumki.dcs.TimeLimit;
 import io.kumki.dcs.cluster.ClusterSettings.Timing;
 import io.kumki.dcs.cluster.MemberName;
 import io.kumki.dcs.etcd.EtcdConfig.Tls;
@@ -40,10 +41,11 @@ final class StoreTests {
 
     /** The future's result; its failure is thrown. */
     static <T> T await(Future<T> future) {
+        long seconds = TimeLimit.scaled(Duration.ofSeconds(LIMIT_SECONDS)).toSeconds();
         try {
-            return future.await(LIMIT_SECONDS, TimeUnit.SECONDS);
+            return future.await(seconds, TimeUnit.SECONDS);
         } catch (TimeoutException e) {
-            throw new AssertionError("no result in " + LIMIT_SECONDS + " s", e);
+            throw new AssertionError("not within " + seconds + " s: a result", e);
         }
     }
 

@@ -8,7 +8,6 @@ import io.kumki.dcs.fuzz.Mutations;
 import java.util.Random;
 import java.util.function.Function;
 import java.util.stream.Stream;
-import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.Arguments;
 import org.junit.jupiter.params.provider.MethodSource;
@@ -96,7 +95,6 @@ class StoredValuesFuzzTest {
 
     @ParameterizedTest
     @MethodSource("values")
-    @Timeout(60)
     void isReadAsFarAsItMakesSense(String text, Form<?> form) {
         form.survives(text);
         for (int seed = 0; seed < RUNS; seed++) {

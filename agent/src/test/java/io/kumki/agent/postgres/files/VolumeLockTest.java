@@ -13,11 +13,9 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /** An open file of its own has a lock of its own: so this process plays both containers. */
-@Timeout(20)
 class VolumeLockTest {
 
     @TempDir private Path volume;

@@ -1,6 +1,7 @@
 package io.kumki.agent.postgres.rejoin;
 
 import io.kumki.agent.time.Deadline;
+import io.kumki.dcs.TimeLimit;
 import java.time.Duration;
 import java.util.concurrent.Callable;
 import java.util.function.Predicate;
@@ -13,11 +14,13 @@ final class Await {
     private Await() {}
 
     static <T> T until(String what, Callable<T> look, Predicate<T> wanted) throws Exception {
-        Deadline deadline = Deadline.in(LIMIT);
+        Duration limit = TimeLimit.scaled(LIMIT);
+        Deadline deadline = Deadline.in(limit);
         T seen = look.call();
         while (!wanted.test(seen)) {
             if (deadline.passed()) {
-                throw new AssertionError(what + ": not within " + LIMIT + ", but " + seen);
+                throw new AssertionError(
+                        "not within " + limit.toSeconds() + " s: " + what + "; seen: " + seen);
             }
             deadline.pause(Duration.ofMillis(50));
             seen = look.call();
