@@ -67,9 +67,10 @@
 
     <!-- JVM of the tests: as small as the product's, so that memory mistakes show here -->
     <test.jvm.args>-Xmx256m -XX:+UseSerialGC -XX:TieredStopAtLevel=1 --enable-native-access=ALL-UNNAMED --sun-misc-unsafe-memory-access=allow</test.jvm.args>
-    <!-- limit of a test method that sets none itself (@Timeout) -->
-    <test.timeout>60 s</test.timeout>
-    <it.timeout>5 m</it.timeout>
+    <!-- ends a test method that hangs; generous, because a busy machine is several times slower -->
+    <test.timeout>5 m</test.timeout>
+    <it.timeout>20 m</it.timeout>
+    <it.forks>3</it.forks>
   </properties>
 
   <dependencyManagement>
@@ -348,7 +349,7 @@
             <!-- PostgreSQL refuses root: as root this runs the tests as the user postgres -->
             <jvm>${maven.multiModuleProjectDirectory}/tools/test-jvm/bin/java-as-postgres</jvm>
             <!-- they wait most of the time: two classes at once take 0.8 of a core -->
-            <forkCount>3</forkCount>
+            <forkCount>${it.forks}</forkCount>
             <environmentVariables>
               <TEST_JAVA>${java.home}/bin/java</TEST_JAVA>
             </environmentVariables>

@@ -13,6 +13,13 @@
   <name>Kumki agent</name>
   <description>The daemon beside a PostgreSQL server</description>
 
+  <properties>
+    <!-- JVMs for the unit tests -->
+    <forkCount>2</forkCount>
+    <!-- full compilation saves a third of the simulation's time; the other tests are faster with 1 -->
+    <test.jit.level>4</test.jit.level>
+  </properties>
+
   <dependencies>
     <dependency>
       <groupId>io.kumki</groupId>
@@ -60,8 +67,7 @@
       <plugin>
         <artifactId>maven-surefire-plugin</artifactId>
         <configuration>
-          <!-- the simulation runs for minutes: it takes two thirds of the time once it is fully compiled -->
-          <argLine>${test.jvm.args} -XX:TieredStopAtLevel=4</argLine>
+          <argLine>${test.jvm.args} -XX:TieredStopAtLevel=${test.jit.level}</argLine>
         </configuration>
       </plugin>
       <plugin>

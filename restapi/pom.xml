@@ -13,6 +13,11 @@
   <name>Kumki REST API</name>
   <description>Probes, control and metrics over HTTP</description>
 
+  <properties>
+    <!-- JVMs for the unit tests -->
+    <forkCount>2</forkCount>
+  </properties>
+
   <dependencies>
     <dependency>
       <groupId>io.kumki</groupId>
