@@ -116,11 +116,16 @@ final class NextLog {
             return new Divergence.Stranded(gone + ", and there is no restore_command");
         }
         Source.Archiving archiving = source.archiving();
-        Optional<String> hope = archiveAway(command.get(), archiving);
+        List<String> recent =
+                LongStream.of(current - 1, current - 2)
+                        .mapToObj(number ->
+                                LastSegment.name(leader.timeline(), new Lsn(number * size), size))
+                        .toList();
+        Optional<String> hope = archiveAway(command.get(), archiving, recent);
         for (String name : names) {
             hope = hope.or(() -> inArchive(command.get(), name));
         }
-        hope = hope.or(() -> archiveAway(command.get(), archiving));
+        hope = hope.or(() -> archiveAway(command.get(), archiving, recent));
         return hope.isPresent()
                 ? new Divergence.None(fits + "; " + gone + "; " + hope.get())
                 : new Divergence.Stranded(gone + ", and restore_command doesn't find it");
@@ -129,13 +134,23 @@ final class NextLog {
     /**
      * A command fails alike for a file that doesn't exist and for an archive that isn't mounted or
      * can't be reached. So it must find the last file that the leader archived, before it failed to
-     * find the others and after. A leader that archives nothing has no such file.
+     * find the others and after.
      *
+     * @param recent the leader's last complete segments. One of them must be found instead if the
+     *     leader doesn't archive, because pg_receivewal or another server may fill the archive
      * @return why the archive's answers prove nothing; empty if they do
      */
-    private Optional<String> archiveAway(String command, Source.Archiving archiving) {
+    private Optional<String> archiveAway(
+            String command, Source.Archiving archiving, List<String> recent) {
         if (!archiving.archives()) {
-            return Optional.empty();
+            return recent.stream().anyMatch(name -> fetch(command, name).succeeded())
+                    ? Optional.empty()
+                    : Optional.of(
+                            "whether restore_command can reach the archive isn't known: it doesn't find the recent segment "
+                                    + recent.getFirst()
+                                    + " either, and the leader has archive_mode off. Check the archive, or run \""
+                                    + config.reinitCommand()
+                                    + "\"");
         }
         if (archiving.last().isEmpty()) {
             return Optional.of(

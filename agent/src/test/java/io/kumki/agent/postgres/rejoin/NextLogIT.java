@@ -121,17 +121,29 @@ class NextLogIT {
                     "no restore_command");
 
             restoreBy(b, "exit 1");
+            reads(b.check().assess(a.asUpstream()), Divergence.None.class, "archive_mode off");
+            // an archive that pg_receivewal fills, and that has only recent WAL
+            String recent = a.ask("SELECT pg_walfile_name(pg_current_wal_flush_lsn() - 16777216)");
+            String onlyRecent = "test %f = " + recent;
+            restoreBy(b, onlyRecent);
             reads(
                     b.check().assess(a.asUpstream()),
                     Divergence.Stranded.class,
                     "restore_command doesn't find it");
             // what a shell says of a missing program; PostgreSQL itself ends on it, so only we see
             // it
-            restoreBy(b, "test %p != pg_wal/KUMKI_PROBE || exit 127; exit 1");
+            restoreBy(
+                    b, onlyRecent + " && exit; test %p != pg_wal/KUMKI_PROBE || exit 127; exit 1");
             reads(b.check().assess(a.asUpstream()), Divergence.None.class, "isn't known", "127");
-            restoreBy(b, "test %p != pg_wal/KUMKI_PROBE || sleep 600; exit 1");
+            restoreBy(
+                    b, onlyRecent + " && exit; test %p != pg_wal/KUMKI_PROBE || sleep 600; exit 1");
             reads(b.check().assess(a.asUpstream()), Divergence.None.class, "isn't known", "limit");
-            restoreBy(b, "test %p != pg_wal/KUMKI_PROBE || cp " + archive + "/%f %p");
+            restoreBy(
+                    b,
+                    onlyRecent
+                            + " && exit; test %p != pg_wal/KUMKI_PROBE || cp "
+                            + archive
+                            + "/%f %p");
             reads(b.check().assess(a.asUpstream()), Divergence.None.class, "restore_command finds");
             anArchiveThatIsAwayProvesNothing(a, b);
             assertThat(b.dataDir.resolve("pg_wal/KUMKI_PROBE")).doesNotExist();
