@@ -79,12 +79,11 @@ final class Basebackup {
         CopyTargets targets =
                 CopyTargets.of(ClusterLinks.of(dataDir), locations(), options.arguments());
         try (PgPass.Temporary passwords = source.replicationPasswords()) {
-            boolean readable = major >= HAS_BLACKHOLE || targets.tablespaces().isEmpty();
-            if (oldGoesFirst && readable && WorkPlace.systemIdentifier(dataDir).isPresent()) {
-                ProgramRun read = rehearse(passwords, options.arguments());
-                if (!read.succeeded()) {
-                    return read;
-                }
+            // unfinished data isn't worth a refusal where the source can't be read on trial
+            if (oldGoesFirst
+                    && WorkPlace.systemIdentifier(dataDir).isPresent()
+                    && (canRehearse(targets) || UnfinishedMarker.isWhole(dataDir))) {
+                mustReadSource();
             }
             CopyBeside copy = CopyBeside.begin(config, targets, oldGoesFirst, major);
             List<String> arguments = new ArrayList<>(List.of("-X", "stream"));
@@ -118,10 +117,35 @@ final class Basebackup {
     }
 
     /** Local data must not be removed if the source has an unreadable page. */
+    void mustReadSource() throws IOException {
+        Path dataDir = config.files().dataDir();
+        List<String> options =
+                ToolOptions.basebackup(config.replicaMethods().get(NAME), major).arguments();
+        String advice =
+                ". The old data stays. Make room for a base backup beside it, or stop the agent and empty "
+                        + dataDir
+                        + " if that data isn't needed";
+        if (!canRehearse(CopyTargets.of(ClusterLinks.of(dataDir), locations(), options))) {
+            throw new IOException(
+                    "a trial read of a source with tablespaces needs PostgreSQL 15 or later"
+                            + advice);
+        }
+        try (PgPass.Temporary passwords = source.replicationPasswords()) {
+            ProgramRun read = rehearse(passwords, options);
+            if (!read.succeeded()) {
+                throw new IOException(
+                        "the trial read of the source failed: " + read.summary() + advice);
+            }
+        }
+    }
+
+    /** pg_basebackup can't write more than one tablespace to its standard output. */
+    private boolean canRehearse(CopyTargets targets) {
+        return major >= HAS_BLACKHOLE || targets.tablespaces().isEmpty();
+    }
+
     private ProgramRun rehearse(PgPass.Temporary passwords, List<String> options) {
-        LOG.atInfo()
-                .addKeyValue("source", source)
-                .log("reading the source once before the old data is removed");
+        LOG.atInfo().log("reading the source once before the old data is removed");
         List<String> arguments =
                 new ArrayList<>(
                         options.stream()

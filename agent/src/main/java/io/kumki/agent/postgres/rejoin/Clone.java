@@ -36,6 +36,7 @@ public final class Clone {
     private final PgPrograms programs;
     private final Function<String, List<String>> words;
     private final CloneMeter meter = new CloneMeter();
+    private final ArchiveWait archive = new ArchiveWait();
     private final ReentrantLock directory = new ReentrantLock();
     private volatile Optional<Prepared> prepared = Optional.empty();
     private volatile Optional<WorkPlace> copied = Optional.empty();
@@ -71,12 +72,27 @@ public final class Clone {
         prepared = Optional.empty();
         ClonePreparation preparation = new ClonePreparation(config.get(), cluster.get());
         try {
+            if (purpose == ClonePurpose.REPLACE_LAST_STANDBY && onlyOverwrites(config.get())) {
+                return new OperationResult.Failed(MethodCopy.refusal(config.get()));
+            }
             prepared = Optional.of(preparation.prepare(source, purpose));
         } catch (IOException e) {
             return new OperationResult.Failed(String.valueOf(e.getMessage()));
         }
         follows.ifPresent(preparation::reserveSlot);
         return new OperationResult.Done("prepared");
+    }
+
+    /** Whether every method would work on intact data in place. */
+    private boolean onlyOverwrites(PostgresConfig current) throws IOException {
+        return UnfinishedMarker.isWhole(current.files().dataDir())
+                && current.createReplicaMethods().stream()
+                        .allMatch(name ->
+                                !name.equals(Basebackup.NAME) && method(name, current).keepData());
+    }
+
+    private ReplicaMethod method(String name, PostgresConfig current) {
+        return ReplicaMethod.of(name, current.replicaMethods().get(name), words);
     }
 
     /** The data that the last copy created, for a caller that needs to discard it. */
@@ -156,12 +172,18 @@ public final class Clone {
         copied = Optional.empty();
         StrayCopies.end(dataDir);
         settle();
+        if (waitsForArchive(current, cancellation) && !cancellation.cancelled()) {
+            return new OperationResult.Failed(
+                    "the archive doesn't accept WAL that only this member has, and a new base backup"
+                            + " would remove it: see archive_command");
+        }
         for (String name : methods) {
             if (cancellation.cancelled()) {
                 return new OperationResult.Cancelled();
             }
             try {
                 CopyBeside.mustBeSettled(dataDir);
+                KeptData.mustBeSettled(dataDir);
                 if (prepared.isPresent()) {
                     prepared.get().check(dataDir);
                 }
@@ -172,6 +194,10 @@ public final class Clone {
                 }
             } catch (IOException e) {
                 failures.add(name + ": " + e.getMessage());
+                LOG.atWarn()
+                        .addKeyValue("method", name)
+                        .addKeyValue("error", e.getMessage())
+                        .log("replica method failed");
             }
         }
         if (cancellation.cancelled()) {
@@ -183,6 +209,27 @@ public final class Clone {
                         : "clone: " + String.join("; ", failures));
     }
 
+    /** Archives the old data's pending WAL. A copy that an operator requested doesn't wait. */
+    private boolean waitsForArchive(PostgresConfig current, Cancellation cancellation) {
+        Path dataDir = current.files().dataDir();
+        Optional<String> expected = cluster.get();
+        try {
+            boolean ours =
+                    UnfinishedMarker.isWhole(dataDir)
+                            && (expected.isEmpty()
+                                    || expected.equals(WorkPlace.systemIdentifier(dataDir)));
+            return ours
+                    && archive.lacksSegments(programs, current, cancellation)
+                    && prepared.filter(known -> known.purpose().requested()).isEmpty();
+        } catch (IOException e) {
+            LOG.atError()
+                    .addKeyValue("error", e.toString())
+                    .log(
+                            "the old data's WAL can't be archived; the copy may leave a hole in the archive");
+            return false;
+        }
+    }
+
     private Optional<OperationResult> tryMethod(
             String name,
             PostgresConfig current,
@@ -190,7 +237,7 @@ public final class Clone {
             Cancellation cancellation,
             List<String> failures)
             throws IOException {
-        ReplicaMethod method = ReplicaMethod.of(name, current.replicaMethods().get(name), words);
+        ReplicaMethod method = method(name, current);
         boolean basebackup = name.equals(Basebackup.NAME);
         if (source.isEmpty() && (basebackup || !method.noLeader())) {
             return Optional.empty();
@@ -208,10 +255,11 @@ public final class Clone {
                             ? new Basebackup(current, programs, source.orElseThrow(), cancellation)
                                     .run(!room, expected())
                             : new MethodCopy(current, programs, method, cancellation)
-                                    .run(source, room, mayGoFirst);
+                                    .run(source, room, mayGoFirst, expected());
         }
         if (run.succeeded()) {
             Path dataDir = current.files().dataDir();
+            archive.reset();
             copied = Optional.of(WorkPlace.of(dataDir).afterwards(dataDir));
             return Optional.of(
                     new OperationResult.Done(

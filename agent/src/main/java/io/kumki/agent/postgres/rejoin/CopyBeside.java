@@ -185,7 +185,13 @@ final class CopyBeside {
      */
     void takePlace(Optional<String> cluster) throws IOException {
         place.mustBe(dataDir);
-        Optional<String> found = WorkPlace.systemIdentifier(staging());
+        mustBeCopyOf(cluster, staging());
+        finish(config, renaming());
+    }
+
+    /** Checks a finished copy, whichever method made it. */
+    static void mustBeCopyOf(Optional<String> cluster, Path copy) throws IOException {
+        Optional<String> found = WorkPlace.systemIdentifier(copy);
         if (found.isEmpty()) {
             throw new IOException("the copy has no global/pg_control");
         }
@@ -196,7 +202,6 @@ final class CopyBeside {
                             + ", not "
                             + cluster.get());
         }
-        finish(config, renaming());
     }
 
     /** Records the renames that install the copy, so that another agent can finish them. */

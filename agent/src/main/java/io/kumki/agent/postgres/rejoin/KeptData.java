@@ -22,39 +22,46 @@ final class KeptData {
 
     private final Path dataDir;
     private final CopyLog log;
+    private final WorkPlace place;
 
-    private KeptData(Path dataDir, CopyLog log) {
+    /** Runs before intact data is removed, and refuses by an exception. */
+    @FunctionalInterface
+    interface RemovalCheck {
+        void run() throws IOException;
+    }
+
+    private KeptData(Path dataDir, CopyLog log) throws IOException {
         this.dataDir = dataDir;
         this.log = log;
+        this.place = WorkPlace.of(dataDir);
     }
 
     /**
      * @param room whether there is room for both
-     * @param mayGoFirst whether the old data may be removed now if it can't be kept: for lack of
-     *     room, or since a mount point can't be renamed
+     * @param check runs if the old data can't be kept: for lack of room, or since a mount point
+     *     can't be renamed
      */
-    static KeptData begin(Path dataDir, boolean room, boolean mayGoFirst) throws IOException {
-        boolean whole =
-                UnfinishedMarker.read(dataDir).isEmpty()
-                        && WorkPlace.systemIdentifier(dataDir).isPresent();
+    static KeptData begin(Path dataDir, boolean room, RemovalCheck check) throws IOException {
+        WorkPlace before = WorkPlace.of(dataDir);
+        boolean whole = UnfinishedMarker.isWhole(dataDir);
         if (whole && room) {
             try {
                 return keep(dataDir);
             } catch (IOException e) {
-                if (!mayGoFirst) {
-                    throw new IOException(
-                            "the old data can't be kept while the method works, so it isn't called: "
-                                    + e,
-                            e);
-                }
                 LOG.atWarn()
                         .addKeyValue("directory", dataDir)
                         .addKeyValue("error", e.toString())
-                        .log("the old data can't be kept until the copy is complete; removing it");
+                        .log("the old data can't be kept until the copy is complete");
+                mustBeSettled(dataDir);
             }
         }
+        if (whole) {
+            check.run();
+        }
         UnfinishedMarker.beginForeignClone(dataDir, CopyLog.of(false, List.of()));
+        before.mustBeOrBeNew(dataDir);
         DataRemoval.remove(dataDir);
+        UnfinishedMarker.beginMethod(dataDir, before);
         return new KeptData(dataDir, CopyLog.of(false, List.of()));
     }
 
@@ -116,6 +123,7 @@ final class KeptData {
 
     /** Abandons the copy. Removes what the method left, and restores the old data. */
     void putBack() throws IOException {
+        place.mustBeOrBeNew(dataDir);
         putBack(dataDir, log);
     }
 
@@ -130,6 +138,12 @@ final class KeptData {
             DataRemoval.clear(whole.from());
             Files.deleteIfExists(whole.from().resolve(UnfinishedMarker.NAME));
             Files.deleteIfExists(whole.from());
+            // a method may have filled a tablespace before it created the link to it
+            for (Rename rename : log.renames()) {
+                if (Files.exists(rename.to())) {
+                    DataRemoval.deleteTree(rename.from());
+                }
+            }
         }
         log.back();
         end(dataDir, log);
@@ -146,16 +160,17 @@ final class KeptData {
      * @return whether there was anything to do
      */
     static boolean finishLeftOver(Path dataDir) throws IOException {
-        Optional<CopyLog> log = CopyLog.read(UnfinishedMarker.beside(dataDir));
-        Optional<WorkPlace> place = UnfinishedMarker.place(dataDir);
-        boolean ours =
-                log.filter(CopyLog::whole).isPresent()
-                        && place.isPresent()
-                        && place.get().now(dataDir) != WorkPlace.Now.OTHER;
-        if (!ours) {
+        Optional<CopyLog> log = leftOver(dataDir);
+        if (log.isEmpty()) {
             return false;
         }
-        StrayCopies.end(dataDir);
+        if (log.get().whole()) {
+            StrayCopies.end(dataDir);
+        }
+        mustHoldNoUnknownCluster(dataDir, log.get());
+        if (!log.get().whole()) {
+            return false;
+        }
         LOG.atWarn()
                 .addKeyValue("directory", dataDir)
                 .log("a replica method was interrupted; restoring the previous data");
@@ -165,5 +180,49 @@ final class KeptData {
             putBack(dataDir, log.get());
         }
         return true;
+    }
+
+    /**
+     * @throws IOException if a new copy could destroy data that an interrupted method left in doubt
+     */
+    static void mustBeSettled(Path dataDir) throws IOException {
+        Optional<CopyLog> log = leftOver(dataDir);
+        if (log.isEmpty()) {
+            return;
+        }
+        mustHoldNoUnknownCluster(dataDir, log.get());
+        if (!log.get().renames().isEmpty()) {
+            throw new IOException(
+                    "the old data must be restored first, and that failed (see the agent's log):"
+                            + " mount the missing volume. If it is lost, empty "
+                            + dataDir
+                            + " and remove "
+                            + UnfinishedMarker.beside(dataDir));
+        }
+    }
+
+    private static Optional<CopyLog> leftOver(Path dataDir) throws IOException {
+        Optional<WorkPlace> place = UnfinishedMarker.place(dataDir);
+        return place.isPresent() && place.get().now(dataDir) != WorkPlace.Now.OTHER
+                ? CopyLog.read(UnfinishedMarker.beside(dataDir))
+                : Optional.empty();
+    }
+
+    /** A backup that an operator restored can have the same inode and system identifier. */
+    private static void mustHoldNoUnknownCluster(Path dataDir, CopyLog log) throws IOException {
+        boolean called =
+                log.renames().isEmpty()
+                        ? UnfinishedMarker.methodUnchecked(dataDir)
+                        : Files.exists(log.renames().getLast().to());
+        if (called && WorkPlace.hasControlFile(dataDir)) {
+            throw new IOException(
+                    "a replica method didn't finish, and the cluster in "
+                            + dataDir
+                            + " may not be its work, so nothing is changed. If you put that cluster there, remove "
+                            + UnfinishedMarker.beside(dataDir)
+                            + ". Otherwise remove "
+                            + dataDir.resolve("global/pg_control")
+                            + ", and the agent replaces the rest");
+        }
     }
 }

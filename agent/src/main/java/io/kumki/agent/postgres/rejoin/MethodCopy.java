@@ -38,26 +38,91 @@ final class MethodCopy {
     /**
      * @param room whether there is room for the copy and the old data
      * @param mayGoFirst whether the old data may be removed if it can't be kept
+     * @param cluster the identifier that the copy must have; empty if that isn't known
      */
-    ProgramRun run(Optional<Upstream> upstream, boolean room, boolean mayGoFirst)
+    ProgramRun run(
+            Optional<Upstream> upstream, boolean room, boolean mayGoFirst, Optional<String> cluster)
             throws IOException {
         Path dataDir = config.files().dataDir();
         if (method.keepData()) {
-            UnfinishedMarker.beginForeignClone(dataDir, CopyLog.of(false, List.of()));
-            ProgramRun run = call(upstream);
-            if (run.succeeded()) {
-                complete();
-                UnfinishedMarker.end(dataDir);
+            if (!mayGoFirst && UnfinishedMarker.isWhole(dataDir)) {
+                throw new IOException(refusal(config));
             }
-            return run;
+            return inPlace(upstream, cluster);
         }
-        KeptData old = KeptData.begin(dataDir, room, mayGoFirst);
-        ProgramRun run = call(upstream);
+        KeptData old = KeptData.begin(dataDir, room, () -> checkRemoval(upstream, mayGoFirst));
+        ProgramRun run;
+        try {
+            run = copy(upstream, cluster);
+        } catch (IOException e) {
+            old.putBack();
+            throw e;
+        }
         if (run.succeeded()) {
-            complete();
             old.remove();
         } else {
             old.putBack();
+        }
+        return run;
+    }
+
+    /** Why a method that can't preserve the old data isn't called, and what to do. */
+    static String refusal(PostgresConfig config) {
+        return "the replica method isn't called, because it would overwrite the old data while no other"
+                + " standby streams. Run \""
+                + config.reinitCommand()
+                + "\" when no other standby lacks its data, or add --from-leader to copy beside the old data";
+    }
+
+    private void checkRemoval(Optional<Upstream> upstream, boolean mayGoFirst) throws IOException {
+        if (!mayGoFirst) {
+            throw new IOException(refusal(config));
+        }
+        if (upstream.isPresent()) {
+            new Basebackup(config, programs, upstream.get(), cancellation).mustReadSource();
+        }
+    }
+
+    private ProgramRun inPlace(Optional<Upstream> upstream, Optional<String> cluster)
+            throws IOException {
+        Path dataDir = config.files().dataDir();
+        WorkPlace place = WorkPlace.of(dataDir);
+        UnfinishedMarker.beginMethod(dataDir, place);
+        ProgramRun run;
+        try {
+            run = copy(upstream, cluster);
+        } catch (IOException e) {
+            leaveToNextMethod(dataDir, place);
+            throw e;
+        }
+        if (run.succeeded()) {
+            UnfinishedMarker.end(dataDir);
+        } else {
+            leaveToNextMethod(dataDir, place);
+        }
+        return run;
+    }
+
+    /** Records that the cluster in the directory is a failed method's work. */
+    private static void leaveToNextMethod(Path dataDir, WorkPlace place) throws IOException {
+        place.mustBeOrBeNew(dataDir);
+        if (WorkPlace.hasControlFile(dataDir)) {
+            UnfinishedMarker.beginForeignClone(dataDir, CopyLog.of(false, List.of()));
+        }
+    }
+
+    private ProgramRun copy(Optional<Upstream> upstream, Optional<String> cluster)
+            throws IOException {
+        ProgramRun run = call(upstream);
+        if (run.succeeded()) {
+            Path dataDir = config.files().dataDir();
+            try {
+                CopyBeside.mustBeCopyOf(cluster, dataDir);
+            } catch (IOException e) {
+                StrayCopies.end(dataDir);
+                throw e;
+            }
+            complete();
         }
         return run;
     }

@@ -23,7 +23,8 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Archives the segments that a stopped server still had to archive. Standbys don't archive what
- * they received, so a segment that pg_rewind deletes unarchived would be a hole in the archive.
+ * they received, so a segment that a rewind or a copy deletes unarchived would be a hole in the
+ * archive.
  */
 final class ReadySegments {
 
@@ -126,7 +127,7 @@ final class ReadySegments {
         }
     }
 
-    private static List<String> ready(Path dataDir) throws IOException {
+    static List<String> ready(Path dataDir) throws IOException {
         try (Stream<Path> files = Files.list(status(dataDir))) {
             return files.map(file -> String.valueOf(file.getFileName()))
                     .filter(name -> name.endsWith(READY))

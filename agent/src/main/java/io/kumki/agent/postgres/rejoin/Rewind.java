@@ -13,7 +13,6 @@ import io.kumki.agent.postgres.programs.ProgramRun;
 import io.kumki.agent.postgres.programs.Programs;
 import io.kumki.agent.postgres.sql.PgPass;
 import io.kumki.agent.postgres.sql.SessionSettings;
-import io.kumki.agent.time.Deadline;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -40,9 +39,6 @@ public final class Rewind {
 
     private static final Duration HELP = Duration.ofSeconds(5);
 
-    /** After this time, getting the standby back matters more than a gap in the archive. */
-    private static final Duration ARCHIVE_DOWN = Duration.ofMinutes(10);
-
     /** What pg_rewind says (all majors, in English) when it compares no more than the numbers. */
     private static final String SAME_TIMELINE = "on the same timeline";
 
@@ -52,7 +48,7 @@ public final class Rewind {
     private final PgPrograms programs;
     private final Supplier<OperationResult> stop;
     private final AtomicBoolean answered = new AtomicBoolean();
-    private volatile Optional<Deadline> archiveDown = Optional.empty();
+    private final ArchiveWait archive = new ArchiveWait();
 
     /**
      * @param stop stops the local server if it runs, without a checkpoint before
@@ -103,7 +99,7 @@ public final class Rewind {
             if (!stopped.done()) {
                 return stopped;
             }
-            if (lacksSegments(current, cancellation)) {
+            if (archive.lacksSegments(programs, current, cancellation)) {
                 return new OperationResult.Postponed(
                         "the archive doesn't accept WAL that only this member has, and pg_rewind would remove"
                                 + " it: see archive_command");
@@ -123,31 +119,6 @@ public final class Rewind {
         } catch (IOException e) {
             return new OperationResult.Failed("cannot rewind to " + leader + ": " + e.getMessage());
         }
-    }
-
-    /**
-     * Archives pending segments. Only a {@code restore_command} can show whether the archive lacks
-     * the rest. An unreachable archive delays the member for a limited time only.
-     */
-    private boolean lacksSegments(PostgresConfig current, Cancellation cancellation)
-            throws IOException {
-        Optional<String> command = ServerSettings.archiveCommand(programs, current);
-        if (command.isEmpty()) {
-            return false;
-        }
-        Optional<String> restore =
-                ServerSettings.value(programs, current, "restore_command")
-                        .or(() -> ofStandbys(current));
-        int left =
-                ReadySegments.archive(
-                        current.files().dataDir(), command.get(), restore, cancellation);
-        if (left == 0 || restore.isEmpty()) {
-            archiveDown = Optional.empty();
-            return false;
-        }
-        Deadline patience = archiveDown.orElseGet(() -> Deadline.in(ARCHIVE_DOWN));
-        archiveDown = Optional.of(patience);
-        return !patience.passed();
     }
 
     private OperationResult rewind(
@@ -220,7 +191,7 @@ public final class Rewind {
     }
 
     /** The files of a server that was a primary until now have no recovery settings. */
-    private static Optional<String> ofStandbys(PostgresConfig current) {
+    static Optional<String> ofStandbys(PostgresConfig current) {
         return Optional.ofNullable(current.recoveryConf().get("restore_command"))
                 .filter(command -> !command.isBlank());
     }

@@ -43,6 +43,8 @@ public final class UnfinishedMarker {
 
     private static final String BOOTSTRAP = "bootstrap\n";
 
+    private static final String UNCHECKED = "result=unchecked\n";
+
     private UnfinishedMarker() {}
 
     /**
@@ -110,6 +112,24 @@ public final class UnfinishedMarker {
     /** For a clone by an operator's method, which owns the data directory meanwhile. */
     static void beginForeignClone(Path dataDir, CopyLog log) throws IOException {
         writeBeside(dataDir, log.text() + WorkPlace.of(dataDir).text(), "a replica method works");
+    }
+
+    /** Before a method is called. A cluster that a later agent finds there may have any origin. */
+    static void beginMethod(Path dataDir, WorkPlace place) throws IOException {
+        writeBeside(
+                dataDir,
+                CopyLog.of(false, List.of()).text() + place.text() + UNCHECKED,
+                "a replica method works");
+    }
+
+    /** Whether the existing marker beside the directory is that of {@link #beginMethod}. */
+    static boolean methodUnchecked(Path dataDir) throws IOException {
+        return Files.readString(beside(dataDir)).endsWith(UNCHECKED);
+    }
+
+    /** Whether the directory holds a cluster without unfinished work. */
+    static boolean isWhole(Path dataDir) throws IOException {
+        return read(dataDir).isEmpty() && WorkPlace.systemIdentifier(dataDir).isPresent();
     }
 
     /**

@@ -80,12 +80,34 @@ public record WorkPlace(long device, long inode, Optional<String> system) {
      */
     void mustBe(Path dataDir) throws IOException {
         if (now(dataDir) != Now.SAME) {
-            throw new IOException(
-                    "another directory is at "
-                            + dataDir
-                            + " than when the work began, such as a volume that was mounted since;"
-                            + " nothing in it is changed");
+            throw changed(dataDir);
         }
+    }
+
+    /**
+     * Like {@link #mustBe}, for a replica method, which may create the directory itself.
+     *
+     * @throws IOException if the device differs, or a cluster has replaced the original directory
+     */
+    void mustBeOrBeNew(Path dataDir) throws IOException {
+        WorkPlace found = of(dataDir);
+        boolean replaced = inode != 0 && found.inode != inode;
+        if (found.device != device || replaced && hasControlFile(dataDir)) {
+            throw changed(dataDir);
+        }
+    }
+
+    private static IOException changed(Path dataDir) {
+        return new IOException(
+                "another directory is at "
+                        + dataDir
+                        + " than when the work began, such as a volume that was mounted since;"
+                        + " nothing in it is changed");
+    }
+
+    /** Also true if the file is incomplete, or if its absence can't be confirmed. */
+    static boolean hasControlFile(Path dataDir) {
+        return !Files.notExists(dataDir.resolve("global").resolve("pg_control"));
     }
 
     /** Whether what is there may be removed: only what the work made, and no other cluster. */

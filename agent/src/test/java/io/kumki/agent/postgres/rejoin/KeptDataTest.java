@@ -1,6 +1,8 @@
 package io.kumki.agent.postgres.rejoin;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import io.kumki.agent.ha.LocalServer.UnfinishedWork;
 import java.io.IOException;
@@ -45,7 +47,7 @@ class KeptDataTest {
 
     @Test
     void itGoesWhenTheCopyIsComplete() throws IOException {
-        KeptData old = KeptData.begin(dataDir, true, false);
+        KeptData old = KeptData.begin(dataDir, true, () -> {});
         assertThat(dataDir).doesNotExist();
         assertThat(UnfinishedMarker.read(dataDir)).contains(UnfinishedWork.CLONE);
         fill("new");
@@ -57,16 +59,59 @@ class KeptDataTest {
 
     @Test
     void itComesBackWhenTheMethodFailsOrItsAgentIsKilled() throws IOException {
-        KeptData old = KeptData.begin(dataDir, true, false);
+        KeptData old = KeptData.begin(dataDir, true, () -> {});
         fill("half");
         old.putBack();
         isWhole("old");
 
-        KeptData.begin(dataDir, true, false);
+        KeptData.begin(dataDir, true, () -> {});
         fill("half");
+        staysUntilAnOperatorDecides();
+        Files.delete(dataDir.resolve("pg_tblspc/16384")); // the link may come last
         assertThat(KeptData.finishLeftOver(dataDir)).isTrue();
         isWhole("old");
         assertThat(KeptData.finishLeftOver(dataDir)).isFalse();
+    }
+
+    private void staysUntilAnOperatorDecides() throws IOException {
+        assertThatThrownBy(() -> KeptData.finishLeftOver(dataDir))
+                .hasMessageContaining("may not be its work");
+        assertThatThrownBy(() -> KeptData.mustBeSettled(dataDir))
+                .hasMessageContaining("data.kumki-unfinished");
+        Files.delete(dataDir.resolve("global/pg_control"));
+    }
+
+    @Test
+    void aBackupRestoredAfterAKillStaysAlsoWithoutOldData() throws IOException {
+        KeptData.begin(dataDir, false, () -> {});
+        fill("restored");
+
+        staysUntilAnOperatorDecides();
+
+        KeptData.mustBeSettled(dataDir);
+    }
+
+    @Test
+    void aVolumeThatArrivesWhileTheMethodRunsStays() throws IOException {
+        Path memory = Path.of("/dev/shm");
+        assumeTrue(
+                Files.isWritable(memory)
+                        && WorkPlace.of(memory).device() != WorkPlace.of(base).device(),
+                "needs a second file system");
+        DataRemoval.remove(dataDir);
+        KeptData none = KeptData.begin(dataDir, true, () -> {});
+        Path volume = Files.createTempDirectory(memory, "kumki");
+        try {
+            Files.createSymbolicLink(dataDir, volume);
+            fill("good");
+
+            assertThatThrownBy(none::putBack).hasMessageContaining("nothing in it is changed");
+
+            assertThat(KeptData.finishLeftOver(dataDir)).isFalse();
+            assertThat(UnfinishedMarker.isWhole(dataDir)).isTrue();
+        } finally {
+            DataRemoval.deleteTree(volume);
+        }
     }
 
     @Test
@@ -74,7 +119,7 @@ class KeptDataTest {
         Path link = Files.createSymbolicLink(base.resolve("link"), dataDir);
         dataDir = link;
 
-        KeptData old = KeptData.begin(link, true, false);
+        KeptData old = KeptData.begin(link, true, () -> {});
         assertThat(link).isEmptyDirectory();
         old.putBack();
 
@@ -84,7 +129,7 @@ class KeptDataTest {
 
     @Test
     void withoutRoomForBothItGoesFirst() throws IOException {
-        KeptData.begin(dataDir, false, true).putBack();
+        KeptData.begin(dataDir, false, () -> {}).putBack();
 
         assertThat(dataDir).doesNotExist();
         assertThat(tablespace).isEmptyDirectory();

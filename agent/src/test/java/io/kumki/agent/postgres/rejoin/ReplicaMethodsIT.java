@@ -1,6 +1,7 @@
 package io.kumki.agent.postgres.rejoin;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.kumki.agent.ha.ClonePurpose;
 import io.kumki.agent.ha.Upstream;
@@ -78,6 +79,9 @@ class ReplicaMethodsIT {
                     new Basebackup(b.config(), b.programs(), a.asUpstream(), new Cancellation());
             assertThat(instead.run(true, Optional.empty()).summary()).contains("exit code 0");
             assertThat(b.dataDir.resolve("PG_VERSION")).exists();
+            aWrongResultLeavesTheOldData(b, source);
+            theLastStandbyIsOverwrittenOnlyOnRequest(b, source);
+            pendingWalIsArchivedFirst(b, source);
             a.sql(
                     "ALTER ROLE "
                             + b.config().replication().username().orElseThrow()
@@ -89,10 +93,74 @@ class ReplicaMethodsIT {
                     .contains("over the replication protocol, so the data directory stays")
                     .contains("password authentication failed");
             assertThat(b.cloning().run(source, false, new Cancellation()).done()).isFalse();
+            assertThatThrownBy(() -> method(b, "true").run(source, false, true, Optional.empty()))
+                    .hasMessageContaining("the trial read of the source failed");
             assertThat(UnfinishedMarker.read(b.dataDir)).isEmpty();
             b.follow(a).start();
             assertThat(b.ask("SELECT pg_is_in_recovery()")).isEqualTo("t");
         }
+    }
+
+    private static MethodCopy method(TestServer server, String command) {
+        return new MethodCopy(
+                server.config(),
+                server.programs(),
+                ReplicaMethod.of(command, null, List::of),
+                new Cancellation());
+    }
+
+    private void aWrongResultLeavesTheOldData(TestServer b, Optional<Upstream> source)
+            throws IOException {
+        Optional<String> cluster = WorkPlace.systemIdentifier(b.dataDir);
+        Path global = b.dataDir.resolve("global");
+        String foreign =
+                script(
+                        "foreign",
+                        "mkdir -p " + global + "; echo 12345678 > " + global + "/pg_control");
+
+        assertThatThrownBy(() -> method(b, "true").run(source, true, true, cluster))
+                .hasMessageContaining("no global/pg_control");
+        assertThatThrownBy(() -> method(b, foreign).run(source, true, true, cluster))
+                .hasMessageContaining("another cluster");
+
+        assertThat(WorkPlace.systemIdentifier(b.dataDir)).isEqualTo(cluster);
+    }
+
+    private static void theLastStandbyIsOverwrittenOnlyOnRequest(
+            TestServer b, Optional<Upstream> source) {
+        b.replicaMethod("false", new TreeMap<>(Map.of("keep_data", true)));
+        b.replicaMethod("true", new TreeMap<>(Map.of("keep_data", true)));
+        b.replicaMethods(List.of("false", "true"));
+        Clone clone = b.cloning();
+
+        assertThat(clone.prepare(source, source, ClonePurpose.REPLACE_LAST_STANDBY).toString())
+                .contains("would overwrite");
+        clone.prepare(source, source, ClonePurpose.REINITIALIZE_LAST_STANDBY);
+        assertThat(clone.run(source, false, new Cancellation()).toString())
+                .contains("would overwrite");
+        clone.prepare(source, source, ClonePurpose.REINITIALIZE);
+        assertThat(clone.run(source, false, new Cancellation()).toString())
+                .contains("cloned by true");
+    }
+
+    private void pendingWalIsArchivedFirst(TestServer b, Optional<Upstream> source)
+            throws Exception {
+        Path archive = base.resolve("archive");
+        String segment = "0000000100000000000000AA";
+        Files.writeString(b.dataDir.resolve("pg_wal/" + segment), "only here");
+        Files.createFile(b.dataDir.resolve("pg_wal/archive_status/" + segment + ".ready"));
+        b.append(
+                "archive_mode = on\narchive_command = 'cp %p "
+                        + archive
+                        + "/%f'\nrestore_command = 'false'\n");
+        b.replicaMethods(List.of("basebackup"));
+
+        assertThat(b.cloning().run(source, false, new Cancellation()).toString())
+                .contains("the archive doesn't accept WAL");
+        Files.createDirectory(archive);
+        assertThat(b.cloning().run(source, false, new Cancellation()).done()).isTrue();
+
+        assertThat(archive.resolve(segment)).hasContent("only here");
     }
 
     @Test
