@@ -9,6 +9,7 @@ import java.nio.charset.StandardCharsets;
 import java.sql.Connection;
 import java.sql.DriverManager;
 import java.sql.SQLException;
+import java.sql.Statement;
 import java.time.Duration;
 import java.util.Locale;
 import java.util.Map;
@@ -27,8 +28,22 @@ public final class Login {
     /** It includes TLS and SCRAM in a JVM that has just started, perhaps on a busy machine. */
     private static final String LOGIN_SECONDS = "15";
 
+    /**
+     * Overrides the defaults of server, database and role. A standby refuses serializable
+     * transactions.
+     */
+    private static final String OWN_OPTIONS =
+            "-c search_path=pg_catalog -c lock_timeout=0 -c default_transaction_read_only=off"
+                    + " -c default_transaction_isolation=read\\ committed";
+
+    /** Older servers lack these settings, and would refuse a login that names them. */
+    private static final String NO_TIMEOUTS =
+            "SELECT set_config(name, '0', false) FROM pg_settings"
+                    + " WHERE name IN ('idle_session_timeout', 'transaction_timeout') AND setting <> '0'";
+
     private final Properties properties = new Properties();
     private Optional<String> database;
+    private boolean ownStatements;
 
     /** libpq's defaults. */
     public Login(Map<String, String> environment) {
@@ -69,7 +84,8 @@ public final class Login {
         LibpqTls.JDBC_NAMES.forEach((option, property) -> login.set(property, key.apply(option)));
         login.properties.setProperty("ApplicationName", "kumkictl");
         login.properties.setProperty(
-                "options", "-c search_path=pg_catalog -c statement_timeout=" + limit.toMillis());
+                "options", OWN_OPTIONS + " -c statement_timeout=" + limit.toMillis());
+        login.ownStatements = true;
         login.properties.setProperty("socketTimeout", Long.toString(limit.toSeconds() + 1));
         return login.database(
                 Optional.of(session.config().value("postgresql.database").orElse("postgres")));
@@ -105,7 +121,18 @@ public final class Login {
         String name =
                 URLEncoder.encode(
                         database.orElse(properties.getProperty("user")), StandardCharsets.UTF_8);
-        return DriverManager.getConnection(
-                "jdbc:postgresql://" + host + ":" + address.port() + "/" + name, properties);
+        Connection connection =
+                DriverManager.getConnection(
+                        "jdbc:postgresql://" + host + ":" + address.port() + "/" + name,
+                        properties);
+        if (ownStatements) {
+            try (Statement statement = connection.createStatement()) {
+                statement.execute(NO_TIMEOUTS);
+            } catch (SQLException e) {
+                connection.close();
+                throw e;
+            }
+        }
+        return connection;
     }
 }
