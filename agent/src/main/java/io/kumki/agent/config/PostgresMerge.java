@@ -5,6 +5,8 @@ import io.kumki.agent.config.PostgresConfig.Listen;
 import io.kumki.dcs.cluster.ClusterSettings.StandbyCluster;
 import io.kumki.dcs.cluster.LenientValues;
 import io.kumki.dcs.config.HostPort;
+import java.io.IOException;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.Arrays;
@@ -34,6 +36,9 @@ final class PostgresMerge {
                     "authentication");
 
     private static final int STANDARD_PORT = 5432;
+
+    /** As in Linux. It ends a loop of links. */
+    private static final int MAX_LINKS = 40;
 
     /** Since PostgreSQL 12 people write them among the server's parameters. */
     private static final List<String> OF_STANDBYS =
@@ -232,10 +237,29 @@ final class PostgresMerge {
                     String given = parameters.getOrDefault(name, "");
                     Path usual = files.configDir().resolve(file).toAbsolutePath().normalize();
                     Path place = files.dataDir().resolve(given).toAbsolutePath().normalize();
-                    if (place.equals(usual)) {
+                    if (place.endsWith(file)
+                            && withoutLinks(place.resolveSibling(""), MAX_LINKS)
+                                    .equals(withoutLinks(usual.resolveSibling(""), MAX_LINKS))) {
                         parameters.remove(name);
                     }
                 });
+    }
+
+    /** Unlike {@link Path#toRealPath}, this also works before the directory is created. */
+    private static Path withoutLinks(Path directory, int linksLeft) {
+        Path parent = directory.getParent();
+        if (parent == null || linksLeft == 0) {
+            return directory;
+        }
+        Path place = withoutLinks(parent, linksLeft).resolve(directory.getFileName()).normalize();
+        try {
+            return Files.exists(place)
+                    ? place.toRealPath()
+                    : withoutLinks(
+                            place.resolveSibling(Files.readSymbolicLink(place)), linksLeft - 1);
+        } catch (IOException notALink) {
+            return place;
+        }
     }
 
     /** If the image writes the rules, these two parameters can only be dynamic ones. */

@@ -4,9 +4,12 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.kumki.dcs.config.HostPort;
+import java.nio.file.Files;
+import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
@@ -255,6 +258,21 @@ class EffectiveConfigTest {
     void anAccessFileAtItsDefaultPlaceCountsAsNotSet(String file, boolean set) throws Exception {
         String local = "postgresql: {parameters: {hba_file: '" + file + "'}}";
         assertThat(merge(local, "").postgres().parameters().containsKey("hba_file")).isEqualTo(set);
+    }
+
+    @Test
+    void theDefaultPlaceIsFoundBehindALink(@TempDir Path directory) throws Exception {
+        Path link = Files.createSymbolicLink(directory.resolve("link"), Path.of("real"));
+        Path real = directory.resolve("real");
+        String local =
+                "postgresql: {data_dir: '%1$s', parameters: {hba_file: '%2$s/pg_hba.conf', ident_file: '%2$s/pg_ident.conf'}}"
+                        .formatted(link, real);
+        assertThat(merge(local, "").postgres().parameters())
+                .as("before the directory exists")
+                .doesNotContainKeys("hba_file", "ident_file");
+        Files.createDirectory(real);
+        assertThat(merge(local, "").postgres().parameters())
+                .doesNotContainKeys("hba_file", "ident_file");
     }
 
     @Test
