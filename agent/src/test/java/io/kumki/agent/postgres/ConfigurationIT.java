@@ -6,6 +6,7 @@ import static io.kumki.agent.postgres.ServerFixture.expectDone;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
+import io.kumki.agent.ha.Confirmation;
 import io.kumki.agent.ha.LocalServer;
 import io.kumki.agent.ha.LocalServer.Answer;
 import io.kumki.agent.ha.LocalServer.Postmaster;
@@ -144,6 +145,28 @@ class ConfigurationIT {
         await().untilAsserted(
                         () -> assertThat(pg.query("SHOW synchronous_standby_names")).isEmpty());
         await(another.close());
+    }
+
+    @Test
+    void remoteApplyIsSeenWhereverItIsSet() {
+        pg.sql("ALTER SYSTEM SET synchronous_commit = 'Remote_Apply'");
+        expectDone(pg.server.setSynchronousStandbyNames(Optional.of("other")));
+        aNewSessionSees(Confirmation.REPLAYED);
+        pg.sql("ALTER ROLE CURRENT_USER SET synchronous_commit = local");
+        aNewSessionSees(Confirmation.REPLAYED);
+        pg.sql("ALTER SYSTEM RESET synchronous_commit", "SELECT pg_reload_conf()");
+        aNewSessionSees(Confirmation.FLUSHED);
+        pg.sql("ALTER DATABASE template1 SET synchronous_commit = 'REMOTE_APPLY'");
+        aNewSessionSees(Confirmation.REPLAYED);
+    }
+
+    private void aNewSessionSees(Confirmation expected) {
+        ServerFixture another = pg.anotherAgent();
+        another.observeUntil(seen ->
+                seen.answer()
+                        .filter(it -> it.info().sync().confirmation() == expected)
+                        .isPresent());
+        await(another.server.close());
     }
 
     @Test

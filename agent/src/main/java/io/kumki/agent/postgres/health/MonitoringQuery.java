@@ -34,6 +34,23 @@ public final class MonitoringQuery {
 
     private static final String TIME = "'YYYY-MM-DD HH24:MI:SS.USTZH:TZM'";
 
+    /**
+     * The applications' {@code synchronous_commit}. A setting for the agent's role or database
+     * hides the server's value from this session. Only then are the configuration files read.
+     */
+    private static final String SYNC_COMMIT =
+            """
+            SELECT CASE
+              WHEN bool_or(lower(item) = 'synchronous_commit=remote_apply') THEN 'remote_apply'
+              WHEN bool_or(setrole = (SELECT oid FROM pg_roles WHERE rolname = session_user)
+                  OR setdatabase = (SELECT oid FROM pg_database WHERE datname = current_database()))
+                THEN (SELECT lower(setting) FROM pg_file_settings
+                  WHERE lower(name) = 'synchronous_commit' ORDER BY seqno DESC LIMIT 1)
+              ELSE (SELECT reset_val FROM pg_settings WHERE name = 'synchronous_commit') END
+            FROM pg_db_role_setting, unnest(setconfig) item
+            WHERE lower(split_part(item, '=', 1)) = 'synchronous_commit'
+            """;
+
     private final String sql;
 
     /**
@@ -77,9 +94,7 @@ public final class MonitoringQuery {
                     (SELECT wait_event IN ('CheckpointerMain', 'CheckpointWriteDelay') FROM pg_stat_activity
                      WHERE backend_type = 'checkpointer') END AS checkpointer_idle,
                   CASE WHEN NOT r.recovery AND current_setting('synchronous_standby_names') <> '' THEN
-                    (SELECT CASE WHEN EXISTS (SELECT FROM pg_db_role_setting
-                         WHERE setconfig @> ARRAY['synchronous_commit=remote_apply']) THEN 'remote_apply'
-                       ELSE reset_val END FROM pg_settings WHERE name = 'synchronous_commit') END AS sync_commit,
+                    (%5$s) END AS sync_commit,
                   CASE WHEN NOT r.recovery AND current_setting('synchronous_standby_names') <> '' THEN
                     EXISTS (SELECT FROM pg_stat_activity WHERE wait_event = 'SyncRep') END AS commits_wait,
                   w.status AS receiver_status,
@@ -102,7 +117,7 @@ public final class MonitoringQuery {
                 FROM (SELECT pg_is_in_recovery() AS recovery) r
                   LEFT JOIN pg_stat_get_wal_receiver() w ON w.pid IS NOT NULL
                 """
-                        .formatted(TIME, written, wal + leftover, failover);
+                        .formatted(TIME, written, wal + leftover, failover, SYNC_COMMIT);
     }
 
     /**
