@@ -44,6 +44,13 @@ final class Parameters {
 
     private static final String LISTEN = "postgresql.listen";
 
+    private static final String NOT_UTF_8 = "is not UTF-8 text: save it as UTF-8";
+
+    /** What decoding puts in place of bytes that aren't UTF-8. It does no harm in a comment. */
+    private static final String UNDECODED = "\ufffd";
+
+    private static final String BYTE_ORDER_MARK = "\ufeff";
+
     private final Draft draft;
     private final Container container;
     private final SortedMap<String, Sourced> base = new TreeMap<>();
@@ -144,7 +151,12 @@ final class Parameters {
     }
 
     private void readFile(Path file) throws IOException {
-        readLines(new String(Files.readAllBytes(file), StandardCharsets.UTF_8), file.toString());
+        String text = new String(Files.readAllBytes(file), StandardCharsets.UTF_8);
+        if (text.indexOf('\0') >= 0) { // UTF-16
+            draft.refuse(file.toString(), NOT_UTF_8);
+            return;
+        }
+        readLines(text.startsWith(BYTE_ORDER_MARK) ? text.substring(1) : text, file.toString());
     }
 
     private void readLines(String text, String origin) {
@@ -153,7 +165,10 @@ final class Parameters {
             number++;
             SortedMap<String, String> setting = new TreeMap<>();
             GeneratedConf.parse(line, setting);
-            if (setting.isEmpty() && !line.isEmpty() && !line.startsWith("#")) {
+            boolean malformed = setting.isEmpty() && !line.isEmpty() && !line.startsWith("#");
+            if ((malformed ? line : String.join("", setting.values())).contains(UNDECODED)) {
+                draft.refuse(origin, "line " + number + " " + NOT_UTF_8);
+            } else if (malformed) {
                 draft.refuse(origin, "line " + number + " must have the form NAME = VALUE");
             }
             setting.forEach((name, value) ->

@@ -13,6 +13,7 @@ import io.kumki.agent.config.Problem;
 import io.kumki.agent.config.StrictValidator;
 import io.kumki.agent.postgres.programs.ShellWords;
 import java.io.IOException;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
@@ -177,6 +178,23 @@ class ImageConventionsTest {
                                 "UTC"));
         assertThat(config.listen().addresses()).isEqualTo("10.0.0.1,127.0.0.1");
         assertThat(config.listen().connectPort()).isEqualTo(5433);
+    }
+
+    @Test
+    void settingsInFilesMustBeUtf8() throws Exception {
+        Path file = container.write("settings/a.conf", "\ufeffsearch_path = 'café'\r\n");
+        assertThat(container.postgres("").parameters()).containsEntry("search_path", "café");
+        Files.writeString(file, "# café\njit = off # café\n", StandardCharsets.ISO_8859_1);
+        assertThat(container.postgres("").parameters()).containsEntry("jit", "off");
+        for (var charset :
+                List.of(
+                        StandardCharsets.ISO_8859_1,
+                        StandardCharsets.UTF_16,
+                        StandardCharsets.UTF_16LE)) {
+            Files.writeString(file, "search_path = 'café'\n", charset);
+            assertThatThrownBy(() -> container.node(""))
+                    .hasMessageContainingAll("a.conf", "save it as UTF-8");
+        }
     }
 
     @Test
