@@ -1,9 +1,11 @@
 package io.kumki.agent.config;
 
 import io.kumki.agent.config.ConfigKeys.Need;
+import io.kumki.dcs.json.ConfigSize;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -33,7 +35,18 @@ final class ConfigValidator {
             }
             check(tree, key, problems);
         }
+        bootstrapSize(tree)
+                .ifPresent(problem -> problems.add(new Problem("bootstrap.dcs", "", problem)));
         return problems;
+    }
+
+    private static Optional<String> bootstrapSize(Map<String, ?> tree) {
+        try {
+            return ConfigSize.problem(Section.of(Section.at(tree, "bootstrap.dcs")).values())
+                    .map(limit -> "is too large: " + limit);
+        } catch (IllegalArgumentException e) {
+            return Optional.of("can't be stored as JSON: " + e.getMessage());
+        }
     }
 
     private static void check(Map<String, ?> tree, ConfigKeys.Key key, List<Problem> problems) {

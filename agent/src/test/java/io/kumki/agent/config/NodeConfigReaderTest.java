@@ -33,6 +33,15 @@ class NodeConfigReaderTest {
     }
 
     @Test
+    void refusesABootstrapSectionThatMembersWouldNotRead() {
+        StringBuilder yaml = new StringBuilder("bootstrap: {dcs: {slots: {last: {}");
+        for (int i = 0; i < 10_000; i++) {
+            yaml.append(", s").append(i).append(": {}");
+        }
+        refuses(yaml + "}}}", "bootstrap.dcs: is too large: it has 10,001 slots");
+    }
+
+    @Test
     void reportsEverythingAtOnceWithPathValueAndRemedy() {
         InvalidConfigException e =
                 catchThrowableOfType(

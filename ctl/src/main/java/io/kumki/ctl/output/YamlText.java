@@ -45,7 +45,7 @@ public final class YamlText {
     public static @Nullable Object parse(String text, String what) {
         try {
             return YamlReader.sorted(
-                    YamlReader.parse(
+                    YamlReader.parseDynamic(
                             text,
                             twice ->
                                     LOG.warn(

@@ -1,5 +1,6 @@
 package io.kumki.dcs.config;
 
+import io.kumki.dcs.json.ConfigSize;
 import java.io.StringReader;
 import java.time.ZoneOffset;
 import java.time.format.DateTimeFormatter;
@@ -52,9 +53,12 @@ public final class YamlReader {
     public static final String TOO_MANY_NODES =
             "has more than %,d keys and values, which is the agent's limit".formatted(MAX_NODES);
 
+    private final int maxNodes;
     private int nodes;
 
-    private YamlReader() {}
+    private YamlReader(int maxNodes) {
+        this.maxNodes = maxNodes;
+    }
 
     /** A key that one mapping has twice. The last one counts. */
     public record DuplicateKey(String key, int firstLine, int secondLine) {}
@@ -68,8 +72,27 @@ public final class YamlReader {
         }
     }
 
+    /**
+     * Reads a dynamic configuration, whose limit doesn't count keys. Each value has at most one
+     * key. The caller checks the exact limit with {@link ConfigSize}.
+     */
+    public static @Nullable Object parseDynamic(String text, Consumer<DuplicateKey> duplicates)
+            throws InvalidYamlException {
+        return parse(
+                text,
+                duplicates,
+                2 * ConfigSize.MAX_VALUES,
+                "is too large: members take at most %,d values".formatted(ConfigSize.MAX_VALUES));
+    }
+
     /** The one document in {@code text}; null if it is empty. */
     public static @Nullable Object parse(String text, Consumer<DuplicateKey> duplicates)
+            throws InvalidYamlException {
+        return parse(text, duplicates, MAX_NODES, TOO_MANY_NODES);
+    }
+
+    private static @Nullable Object parse(
+            String text, Consumer<DuplicateKey> duplicates, int maxNodes, String tooMany)
             throws InvalidYamlException {
         LoaderOptions options = new LoaderOptions();
         options.setAllowDuplicateKeys(true);
@@ -78,8 +101,8 @@ public final class YamlReader {
         options.setNestingDepthLimit(MAX_DEPTH);
         options.setCodePointLimit(MAX_CHARACTERS);
         try {
-            if (text.length() > 2 * MAX_NODES && hasTooManyNodes(text, options)) {
-                throw new InvalidYamlException(TOO_MANY_NODES);
+            if (text.length() > 2 * maxNodes && hasTooManyNodes(text, options, maxNodes)) {
+                throw new InvalidYamlException(tooMany);
             }
             Yaml yaml =
                     new Yaml(
@@ -88,7 +111,7 @@ public final class YamlReader {
                             new DumperOptions(),
                             options,
                             new DatesAsText());
-            return new YamlReader().plain(yaml.load(text), 0);
+            return new YamlReader(maxNodes).plain(yaml.load(text), 0);
         } catch (MarkedYAMLException e) {
             String where =
                     e.getProblemMark() == null
@@ -107,10 +130,10 @@ public final class YamlReader {
     }
 
     /** Looks at the text piece by piece, so that it needs no memory. */
-    private static boolean hasTooManyNodes(String text, LoaderOptions options) {
+    private static boolean hasTooManyNodes(String text, LoaderOptions options, int maxNodes) {
         int count = 0;
         for (Event event : new Yaml(options).parse(new StringReader(text))) {
-            if (event instanceof NodeEvent && ++count > MAX_NODES) {
+            if (event instanceof NodeEvent && ++count > maxNodes) {
                 return true;
             }
         }
@@ -179,12 +202,12 @@ public final class YamlReader {
     }
 
     private @Nullable Object plain(@Nullable Object node, int depth) {
-        if (depth > MAX_DEPTH || ++nodes > MAX_NODES) {
+        if (depth > MAX_DEPTH || ++nodes > maxNodes) {
             throw new IllegalArgumentException(
                     "nested deeper than "
                             + MAX_DEPTH
                             + " levels or unfolds to more than "
-                            + MAX_NODES
+                            + maxNodes
                             + " values (an alias inside its own anchor?)");
         }
         return switch (node) {
