@@ -35,6 +35,7 @@ public final class FakeStore implements OperatorStore {
     private UnaryOperator<ClusterView> beforeRead = UnaryOperator.identity();
     private Consumer<ClusterView> afterRead = _ -> {};
     private boolean silent;
+    private boolean full;
     private boolean deleted;
     private final SortedMap<Integer, ClusterView> workers = new TreeMap<>();
     private LeaderChanges changes = LeaderChanges.NONE;
@@ -71,6 +72,10 @@ public final class FakeStore implements OperatorStore {
         afterRead = action;
     }
 
+    public void runOutOfSpace() {
+        full = true;
+    }
+
     public void fallSilent() {
         silent = true;
     }
@@ -97,6 +102,10 @@ public final class FakeStore implements OperatorStore {
 
     @Override
     public Future<WriteOutcome> putConfig(Map<String, Object> values, OptionalLong expected) {
+        if (full) {
+            return Future.succeededFuture(
+                    new WriteOutcome.Rejected("etcd at e:1 refused: no space"));
+        }
         long revision = view.config().map(DynamicConfig::modRevision).orElse(0L);
         if (expected.isPresent() && expected.getAsLong() != revision) {
             return Future.succeededFuture(new WriteOutcome.Rejected("revision is " + revision));

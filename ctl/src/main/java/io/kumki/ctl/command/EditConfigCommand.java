@@ -207,6 +207,9 @@ final class EditConfigCommand extends ClusterCommand {
                 cluster.write(
                         cluster.store()
                                 .putConfig(new LinkedHashMap<>(values), OptionalLong.of(revision)));
+        if (outcome instanceof WriteOutcome.Rejected rejected && rejected.byEtcd()) {
+            throw new CtlException("Nothing was changed: " + rejected.reason());
+        }
         if (!outcome.applied()) {
             throw new CtlException("Config modification aborted due to concurrent changes");
         }

@@ -210,4 +210,27 @@ class EditConfigCommandTest {
         Result failing = kumkictl.env("EDITOR", "exit 3; echo").run("edit-config");
         assertThat(failing.err()).isEqualTo("Error: Editor exited with return code 3\n");
     }
+
+    @Test
+    void a_refusal_by_etcd_names_its_reason() {
+        store.runOutOfSpace();
+        assertThat(kumkictl.run("edit-config", "--force", "-s", "ttl=40").err())
+                .endsWith("Error: Nothing was changed: etcd at e:1 refused: no space\n");
+    }
+
+    @Test
+    void the_limit_counts_values_but_not_keys() throws IOException {
+        assertThat(applyLogicalSlots(9_990).out()).endsWith("Configuration changed\n");
+        assertThat(applyLogicalSlots(10_000).err()).contains("too large", "40,000 values");
+    }
+
+    private Result applyLogicalSlots(int count) throws IOException {
+        StringBuilder yaml = new StringBuilder("slots:\n");
+        for (int i = 0; i < count; i++) {
+            yaml.append("  s")
+                    .append(i)
+                    .append(": {type: logical, database: a, plugin: pgoutput}\n");
+        }
+        return kumkictl.run("edit-config", "--force", "--apply", file(yaml.toString()));
+    }
 }

@@ -5,6 +5,7 @@ import io.etcd.jetcd.api.ResponseHeader;
 import io.grpc.Channel;
 import io.grpc.MethodDescriptor;
 import io.grpc.Status;
+import io.kumki.dcs.WriteOutcome;
 import io.kumki.dcs.cluster.ClusterSettings.Timing;
 import io.vertx.core.Context;
 import io.vertx.core.Future;
@@ -341,7 +342,11 @@ final class EtcdCalls {
             Trouble told = inDoubt ? new Trouble(Trouble.Kind.IN_DOUBT, trouble.text()) : trouble;
             promise.fail(
                     new EtcdCallException(
-                            told, "etcd at " + endpoint + " refused: " + trouble.text()));
+                            told,
+                            WriteOutcome.Rejected.BY_ETCD
+                                    + endpoint
+                                    + " refused: "
+                                    + trouble.text()));
         }
 
         private void distrust(Endpoint endpoint) {

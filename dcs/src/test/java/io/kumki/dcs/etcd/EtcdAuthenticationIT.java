@@ -164,7 +164,9 @@ class EtcdAuthenticationIT {
                 .isInstanceOf(StoreUnavailableException.class)
                 .hasMessageContaining("permission denied");
         assertThat(StoreTests.await(store.beginBootstrap()))
-                .isInstanceOf(WriteOutcome.Rejected.class);
+                .isInstanceOfSatisfying(
+                        WriteOutcome.Rejected.class,
+                        rejected -> assertThat(rejected.byEtcd()).isTrue());
         TimeLimit.assertWithin("two refusals", StoreTests.since(start), Duration.ofSeconds(5));
     }
 
