@@ -35,6 +35,7 @@ final class FailoverHandler {
     private final NodeControl control;
     private final InstantSource clock;
     private final CandidateCheck candidates;
+    private final ReadBack readBack;
 
     FailoverHandler(Vertx vertx, NodeView view, NodeControl control, InstantSource clock) {
         this.vertx = vertx;
@@ -42,6 +43,7 @@ final class FailoverHandler {
         this.control = control;
         this.clock = clock;
         this.candidates = new CandidateCheck(control);
+        this.readBack = new ReadBack(vertx, view, control);
     }
 
     Future<Answer> switchover(Endpoint.Call call) {
@@ -65,14 +67,20 @@ final class FailoverHandler {
                     ClusterSettings settings = settings(cluster);
                     Optional<String> at = change.check(route, settings.pause(), clock.instant());
 
+                    FailoverRequest request =
+                            new FailoverRequest(
+                                    change.leaderName(),
+                                    change.candidateName(),
+                                    at,
+                                    0,
+                                    Optional.of(call.client()));
                     if (at.isPresent()) {
-                        return write(change, at, call.client())
-                                .map(_ -> Answer.text(202, "Switchover scheduled"));
+                        return schedule(request);
                     }
                     return candidates
                             .check(change, cluster, settings, call.accept())
-                            .compose(_ -> write(change, at, call.client()))
-                            .compose(_ -> outcome(change, cluster, settings));
+                            .compose(_ -> write(request))
+                            .compose(written -> outcome(change, cluster, settings, written));
                 });
     }
 
@@ -80,39 +88,55 @@ final class FailoverHandler {
         return cluster.config().map(ClusterSettings::of).orElse(view.snapshot().settings());
     }
 
-    private Future<Void> write(FailoverBody change, Optional<String> at, String client) {
-        FailoverRequest request =
-                new FailoverRequest(
-                        change.leaderName(), change.candidateName(), at, 0, Optional.of(client));
+    /** The outcome is applied or unknown. */
+    private Future<WriteOutcome> write(FailoverRequest request) {
         return control.requestFailover(request, OptionalLong.empty())
                 .map(outcome -> {
-                    switch (outcome) {
-                        case WriteOutcome.Applied _ -> control.wake();
-                        case WriteOutcome.Rejected _ ->
-                                throw Refusal.text(503, "failed to write failover key into DCS");
-                        case WriteOutcome.Unknown _ -> {
-                            control.wake(); // the write may have succeeded
-                            throw new Refusal(
-                                    Answer.text(
-                                            503,
-                                            change.kind().noun + " status unknown",
-                                            "etcd didn't confirm the write, so the request"
-                                                    + " may be stored; check /cluster before you try"
-                                                    + " again"));
-                        }
+                    if (outcome instanceof WriteOutcome.Rejected(String reason)) {
+                        throw new Refusal(
+                                Answer.text(503, "failed to write failover key into DCS", reason));
                     }
-                    return null;
+                    control.wake();
+                    return outcome;
                 });
+    }
+
+    private Future<Answer> schedule(FailoverRequest request) {
+        return write(request)
+                .compose(written ->
+                        readBack.applied(written, seen -> same(seen.failover(), request)))
+                .map(applied ->
+                        applied
+                                ? Answer.text(202, "Switchover scheduled")
+                                : unconfirmed(Kind.SWITCHOVER));
+    }
+
+    private static boolean same(FailoverRequest one, FailoverRequest other) {
+        return one.leader().equals(other.leader())
+                && one.candidate().equals(other.candidate())
+                && one.scheduledAt().equals(other.scheduledAt());
+    }
+
+    private static Answer unconfirmed(Kind kind) {
+        return Answer.text(
+                503,
+                kind.noun + " status unknown",
+                "etcd didn't confirm the write, so the request may be stored; check /cluster before you try again");
     }
 
     /** Polls often at first, because a switchover usually takes a second or two. */
     private Future<Answer> outcome(
-            FailoverBody change, ClusterView before, ClusterSettings settings) {
+            FailoverBody change,
+            ClusterView before,
+            ClusterSettings settings,
+            WriteOutcome written) {
         long seconds = 2 * Math.max(10, settings.timing().loopWait().toSeconds());
         Watch watch =
                 new Watch(
                         change,
                         before.leader(),
+                        before.failover(),
+                        written,
                         view.nowNanos(),
                         Duration.ofSeconds(seconds).toNanos(),
                         Promise.promise());
@@ -123,6 +147,8 @@ final class FailoverHandler {
     private record Watch(
             FailoverBody change,
             Optional<MemberName> oldLeader,
+            FailoverRequest oldRequest,
+            WriteOutcome written,
             long startedNanos,
             long limitNanos,
             Promise<Answer> answer) {
@@ -133,9 +159,25 @@ final class FailoverHandler {
             if (leader.isPresent() && !leader.equals(oldLeader)) {
                 return Optional.of(changed(leader.get()));
             }
-            return seen.failover().present()
+            return seen.failover().present() || !arrived(seen)
                     ? Optional.empty()
                     : Optional.of(Answer.text(503, name() + " failed"));
+        }
+
+        /**
+         * An unconfirmed request may still be on its way. Clearing an older one also changes the
+         * key.
+         */
+        private boolean arrived(ClusterView seen) {
+            return written.applied()
+                    || (!oldRequest.present()
+                            && seen.failover().modRevision() != oldRequest.modRevision());
+        }
+
+        Answer unknown() {
+            return written.applied()
+                    ? Answer.text(503, name() + " status unknown")
+                    : unconfirmed(change.kind());
         }
 
         private Answer changed(MemberName leader) {
@@ -162,7 +204,7 @@ final class FailoverHandler {
     private void poll(Watch watch) {
         long spent = view.nowNanos() - watch.startedNanos();
         if (spent > watch.limitNanos()) {
-            watch.answer().complete(Answer.text(503, watch.name() + " status unknown"));
+            watch.answer().complete(watch.unknown());
             return;
         }
         long pauseMillis = spent < 5_000_000_000L ? 100 : 500;
@@ -194,8 +236,12 @@ final class FailoverHandler {
     private static Answer deleted(WriteOutcome outcome) {
         return switch (outcome) {
             case WriteOutcome.Applied _ -> Answer.text(200, "scheduled switchover deleted");
-            case WriteOutcome.Rejected _ ->
-                    Answer.page(409, "another client has just changed the request");
+            case WriteOutcome.Rejected rejected ->
+                    Answer.page(
+                            409,
+                            rejected.byEtcd()
+                                    ? rejected.reason()
+                                    : "another client has just changed the request");
             case WriteOutcome.Unknown _ ->
                     Answer.text(
                             503,

@@ -208,11 +208,43 @@ class FailoverTest {
     /** It may stand in the store, and be done by the time that the caller tries again. */
     @Test
     void aWriteWithoutAnswerIsSaidToBeUnknown() {
+        api.node.nanosPerRead = 7_000_000_000L;
         api.node.writeOutcome = new WriteOutcome.Unknown("time-out");
         Reply reply = post("/switchover", N1_TO_N2);
         assertThat(reply.status()).isEqualTo(503);
         assertThat(reply.body()).isEqualTo("Switchover status unknown");
         assertThat(reply.header("kumki-reason")).contains("/cluster");
+    }
+
+    @Test
+    void aRequestThatEtcdAppliesLateSucceeds() {
+        api.node.writeOutcome = new WriteOutcome.Unknown("time-out");
+        api.node.lateWrite = Nodes.leaderIs(Nodes.N2);
+        assertAnswer(post("/switchover", N1_TO_N2), 200, "Successfully switched over to \"n2\"");
+    }
+
+    @Test
+    void anUnconfirmedRequestThatWasClearedHasFailed() {
+        api.node.writeOutcome = new WriteOutcome.Unknown("time-out");
+        api.node.lateWrite =
+                Nodes.with(
+                        new FailoverRequest(
+                                Optional.empty(), Optional.empty(), Optional.empty(), 99));
+        assertAnswer(post("/switchover", N1_TO_N2), 503, "Switchover failed");
+    }
+
+    @Test
+    void aScheduleThatEtcdAppliesLateSucceeds() {
+        String at = "2030-01-01T10:00:00+05:30";
+        api.node.writeOutcome = new WriteOutcome.Unknown("time-out");
+        api.node.lateWrite =
+                Nodes.with(
+                        new FailoverRequest(
+                                Optional.of(Nodes.N1), Optional.empty(), Optional.of(at), 99));
+        assertAnswer(
+                post("/switchover", "{'leader': 'n1', 'scheduled_at': '" + at + "'}"),
+                202,
+                "Switchover scheduled");
     }
 
     @Test

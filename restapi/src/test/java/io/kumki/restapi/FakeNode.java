@@ -30,6 +30,7 @@ import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.atomic.AtomicReference;
+import java.util.function.Function;
 import java.util.function.Supplier;
 import java.util.function.UnaryOperator;
 
@@ -172,9 +173,14 @@ final class FakeNode implements NodeView, NodeControl {
     @Override
     public Future<ClusterView> readCluster() {
         clockOffset.addAndGet(nanosPerRead);
-        reads.incrementAndGet();
+        if (reads.incrementAndGet() == 3) {
+            store = store.map(lateWrite);
+        }
         return beforeReads.compose(_ -> stored());
     }
+
+    /** A slow write that the second read after it is the first to show. */
+    volatile Function<ClusterView, ClusterView> lateWrite = Function.identity();
 
     /** Reads of the store, each of which ends after {@link #beforeReads}. */
     final AtomicInteger reads = new AtomicInteger();
