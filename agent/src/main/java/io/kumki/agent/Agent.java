@@ -40,6 +40,7 @@ import io.kumki.agent.time.VertxClock;
 import io.kumki.agent.watchdog.Watchdog;
 import io.kumki.dcs.OperatorStore;
 import io.kumki.dcs.cluster.ClusterView;
+import io.kumki.dcs.cluster.DynamicConfig;
 import io.kumki.dcs.cluster.Member;
 import io.kumki.dcs.cluster.MemberName;
 import io.kumki.dcs.environment.ImageFiles;
@@ -72,6 +73,9 @@ public final class Agent {
 
     /** Between two tries to reach a store that doesn't answer at start. */
     private static final Duration STORE_RETRY = Duration.ofSeconds(5);
+
+    private static final String NO_CONFIGURATION =
+            "the agent can't run without the dynamic configuration; make it smaller with \"kumkictl edit-config\", then start the agent again";
 
     private final Vertx vertx;
     private final LocalConfigLoader loader;
@@ -147,6 +151,7 @@ public final class Agent {
         citus.ifPresent(loop::accompany);
         loop.accompany(restorer::afterTurn);
         loop.accompany(backups::afterTurn);
+        loop.accompany(_ -> endWithoutConfiguration());
         image.ifPresent(duties -> loop.accompany(duties::afterTurn));
         loop.accompany(_ -> manager.turned(loop.snapshot(), ending));
     }
@@ -199,7 +204,7 @@ public final class Agent {
                 EtcdClusterStore.open(
                         vertx, Mapping.etcd(node.etcd()), Mapping.path(node), clock::nanos);
         etcd.limitMembers(new MemberName(node.name()));
-        etcd.refuseTooLargeConfig(configuration.ownDynamicConfig());
+        etcd.refuseTooLargeConfig(configuration.previousDynamicConfig());
         return etcd;
     }
 
@@ -364,7 +369,7 @@ public final class Agent {
                         .map(Member::addresses)
                         .flatMap(Member.Addresses::apiUrl);
         if (url.isEmpty()) {
-            openRest();
+            openRest(view);
             return;
         }
         NameCheck.answers(vertx, clock, url.get(), peerTls, NameCheck.LIMIT)
@@ -380,11 +385,11 @@ public final class Agent {
                                                         + " at "
                                                         + url.get()
                                                         + "); give this one another name"),
-                                () -> nobodyAnswers(url.get())));
+                                () -> nobodyAnswers(url.get(), view)));
     }
 
     /** Only this agent could answer at a local address, so no answer there proves nothing. */
-    private void nobodyAnswers(String url) {
+    private void nobodyAnswers(String url, ClusterView view) {
         vertx.executeBlocking(() -> NameCheck.own(url))
                 .onSuccess(own -> {
                     if (own) {
@@ -395,13 +400,28 @@ public final class Agent {
                                         "this name resolves to this host, so it doesn't show"
                                                 + " whether another node has the same name");
                     }
-                    openRest();
+                    openRest(view);
                 })
                 .onFailure(failure -> fail(String.valueOf(failure.getMessage())));
     }
 
-    private void openRest() {
+    /** The key may also appear after the start. */
+    private void endWithoutConfiguration() {
+        var config = loop.lastGoodView().flatMap(ClusterView::config);
+        if (!ending && config.flatMap(DynamicConfig::unusable).isPresent()) {
+            LOG.error(NO_CONFIGURATION);
+            shutdown();
+        }
+    }
+
+    private void openRest(ClusterView view) {
         if (ending) {
+            return;
+        }
+        var unusable = view.config().flatMap(DynamicConfig::unusable);
+        if (unusable.isPresent()) {
+            UnprovenPrimary.stop(server, unusable.get().paused())
+                    .onComplete(_ -> fail(NO_CONFIGURATION));
             return;
         }
         RestServer.start(

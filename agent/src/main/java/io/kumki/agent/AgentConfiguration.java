@@ -31,6 +31,7 @@ final class AgentConfiguration implements ConfigurationSource {
     private static final Logger LOG = LoggerFactory.getLogger(AgentConfiguration.class);
 
     private final DynamicConfigCache cache;
+    private final boolean startedFromCache;
     private String apiUrl;
     private NodeConfig node;
     private volatile EffectiveConfig effective;
@@ -52,6 +53,7 @@ final class AgentConfiguration implements ConfigurationSource {
         EffectiveConfig first = EffectiveConfig.merge(node, Map.of());
         this.cache = new DynamicConfigCache(first.postgres().files().dataDir());
         Optional<Map<String, @Nullable Object>> cached = cached();
+        this.startedFromCache = cached.isPresent();
         this.dynamic = cached.isPresent() ? cached.get() : node.bootstrap().dcs();
         this.effective = EffectiveConfig.merge(node, dynamic);
         warn(effective, List.of());
@@ -78,6 +80,14 @@ final class AgentConfiguration implements ConfigurationSource {
                     .log("the cached dynamic configuration is ignored");
             return Optional.empty();
         }
+    }
+
+    /**
+     * The cluster's last configuration, at start. Empty without a copy, because {@code
+     * bootstrap.dcs} may differ from it in every key.
+     */
+    Map<String, Object> previousDynamicConfig() {
+        return startedFromCache ? ownDynamicConfig() : Map.of();
     }
 
     PostgresConfig postgres() {
@@ -157,6 +167,9 @@ final class AgentConfiguration implements ConfigurationSource {
 
     @Override
     public ClusterSettings accept(DynamicConfig config, boolean ours) {
+        if (config.unusable().isPresent()) {
+            return effective.settings(); // the agent ends, and must leave no copy
+        }
         take(node, config.values(), ours);
         if (ours && !confirmed) {
             // a server that ran before us may have been started with other settings

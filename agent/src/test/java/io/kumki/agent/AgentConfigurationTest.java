@@ -161,4 +161,19 @@ class AgentConfigurationTest {
         configuration.accept(config, true);
         assertThat(told.getFirst().parameters()).containsEntry("work_mem", "7MB");
     }
+
+    @Test
+    void onlyTheClustersConfigurationCountsAsThePreviousOne(@TempDir Path directory)
+            throws Exception {
+        Files.createDirectory(directory.resolve("data"));
+        AgentConfiguration first = configuration(directory, "bootstrap: {dcs: {ttl: 40}}");
+        assertThat(first.previousDynamicConfig()).isEmpty();
+        var tooLarge = new DynamicConfig.TooLarge("too many slots", false, false);
+        first.accept(new DynamicConfig(Map.of(), 1, Optional.of(tooLarge)), true);
+        first.turnEnded();
+        assertThat(directory.resolve("data")).isEmptyDirectory();
+        first.accept(new DynamicConfig(Map.of("ttl", 50), 2), true);
+        first.turnEnded();
+        assertThat(configuration(directory).previousDynamicConfig()).containsEntry("ttl", 50);
+    }
 }

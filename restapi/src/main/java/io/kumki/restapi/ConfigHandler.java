@@ -11,6 +11,7 @@ import io.kumki.dcs.cluster.StandbySection;
 import io.kumki.dcs.json.ConfigPatch;
 import io.kumki.dcs.json.ConfigSize;
 import io.vertx.core.Future;
+import io.vertx.core.Vertx;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -35,29 +36,51 @@ final class ConfigHandler {
 
     private final NodeView view;
     private final NodeControl control;
+    private final ReadBack readBack;
 
-    ConfigHandler(NodeView view, NodeControl control) {
+    ConfigHandler(Vertx vertx, NodeView view, NodeControl control) {
         this.view = view;
         this.control = control;
+        this.readBack = new ReadBack(vertx, view, control);
     }
 
     Future<Answer> get(Endpoint.Call call) {
         Optional<ClusterView> cached = Probes.of(view).cluster();
         return cached.map(Future::succeededFuture)
                 .orElseGet(control::readCluster)
-                .map(cluster ->
-                        cluster.config()
-                                .map(config -> Answer.json(200, config.values()))
-                                .orElseThrow(() -> Refusal.page(502, NO_CONFIG)));
+                .map(cluster -> Answer.json(200, stored(cluster, 502).values()));
     }
 
     private static final String NO_CONFIG = "the config key is missing or holds no JSON object";
 
+    /**
+     * Refuses values that only stand in for the stored ones. A change based on them would erase
+     * those.
+     */
+    private static DynamicConfig stored(ClusterView cluster, int refusalStatus) {
+        DynamicConfig config =
+                cluster.config().orElseThrow(() -> Refusal.page(refusalStatus, NO_CONFIG));
+        if (config.tooLarge().isPresent()) {
+            throw Refusal.text(
+                    refusalStatus,
+                    "the stored dynamic configuration is too large: "
+                            + config.tooLarge().get().reason()
+                            + ". Make it smaller with \"kumkictl edit-config\", or replace it with PUT /config");
+        }
+        return config;
+    }
+
+    private static boolean holds(ClusterView cluster, Map<String, @Nullable Object> values) {
+        return cluster.config()
+                .filter(config -> config.tooLarge().isEmpty())
+                .filter(config -> ConfigPatch.same(config.values(), values))
+                .isPresent();
+    }
+
     Future<Answer> patch(Endpoint.Call call) {
         return control.readCluster()
                 .compose(cluster -> {
-                    DynamicConfig config =
-                            cluster.config().orElseThrow(() -> Refusal.page(503, NO_CONFIG));
+                    DynamicConfig config = stored(cluster, 503);
                     Map<String, @Nullable Object> merged =
                             ConfigPatch.apply(config.values(), call.body());
                     return ConfigPatch.same(config.values(), merged)
@@ -77,6 +100,8 @@ final class ConfigHandler {
                 .map(outcome ->
                         switch (outcome) {
                             case WriteOutcome.Applied _ -> merged;
+                            case WriteOutcome.Rejected rejected when rejected.byEtcd() ->
+                                    throw notWritten(rejected);
                             case WriteOutcome.Rejected(String reason) ->
                                     throw Refusal.page(
                                             409,
@@ -93,26 +118,29 @@ final class ConfigHandler {
         Map<String, @Nullable Object> body = call.body();
         return control.readCluster()
                 .compose(cluster -> {
-                    Optional<DynamicConfig> old = cluster.config();
-                    if (old.filter(config -> ConfigPatch.same(config.values(), body)).isPresent()) {
+                    if (holds(cluster, body)) {
                         return Future.succeededFuture(body);
                     }
                     return checked(cluster, body)
                             .compose(_ -> control.writeConfig(values(body), OptionalLong.empty()))
-                            .map(outcome -> replaced(body, outcome));
+                            .compose(outcome -> replaced(body, outcome));
                 })
                 .map(ConfigHandler::written);
     }
 
-    private static Map<String, @Nullable Object> replaced(
+    private Future<Map<String, @Nullable Object>> replaced(
             Map<String, @Nullable Object> body, WriteOutcome outcome) {
-        return switch (outcome) {
-            case WriteOutcome.Applied _ -> body;
-            case WriteOutcome.Rejected(String reason) ->
-                    throw Refusal.page(
-                            502, "the configuration could not be written (" + reason + ")");
-            case WriteOutcome.Unknown _ -> throw unknown();
-        };
+        if (outcome instanceof WriteOutcome.Rejected rejected) {
+            throw notWritten(rejected);
+        }
+        return readBack.applied(outcome, cluster -> holds(cluster, body))
+                .compose(applied ->
+                        applied ? Future.succeededFuture(body) : Future.failedFuture(unknown()));
+    }
+
+    private static Refusal notWritten(WriteOutcome.Rejected rejected) {
+        return Refusal.page(
+                502, "the configuration could not be written (" + rejected.reason() + ")");
     }
 
     private static Refusal unknown() {

@@ -42,7 +42,7 @@ final class Endpoints {
         Answer document = openApi();
         table.put("GET openapi.yaml", Endpoint.open(_ -> Future.succeededFuture(document)));
 
-        ConfigHandler config = new ConfigHandler(view, control);
+        ConfigHandler config = new ConfigHandler(vertx, view, control);
         table.put("GET config", Endpoint.open(config::get).counted());
         table.put("PATCH config", Endpoint.unsafe(Body.REQUIRED, config::patch));
         table.put("PUT config", Endpoint.unsafe(Body.REQUIRED, config::put));

@@ -720,6 +720,7 @@ paths:
         '412': {$ref: '#/components/responses/RemoteRefused'}
         '413': {$ref: '#/components/responses/LargeBody'}
         '428': {$ref: '#/components/responses/RemoteAsksFirst'}
+        '502': {$ref: '#/components/responses/NotWritten'}
         '503': {$ref: '#/components/responses/Unavailable'}
         default: {$ref: '#/components/responses/Refused'}
     put:
@@ -1278,12 +1279,12 @@ components:
     Unchanged:
       description: If-None-Match names what the client has already
     Unavailable:
-      description: etcd does not answer, or too many requests are in progress
+      description: etcd does not answer, a key is unusable, or too many requests are in progress
       content:
         text/html:
           schema: {type: string}
     NoConfig:
-      description: etcd has no object under this key
+      description: etcd has no usable object under this key
       content:
         text/html:
           schema: {type: string}

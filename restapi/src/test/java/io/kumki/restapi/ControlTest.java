@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.params.provider.Arguments.argumentSet;
 
 import io.kumki.dcs.WriteOutcome;
+import io.kumki.dcs.cluster.DynamicConfig;
 import io.kumki.dcs.cluster.Lsn;
 import io.kumki.dcs.cluster.ScheduledRestart;
 import io.kumki.restapi.Api.Reply;
@@ -163,7 +164,35 @@ class ControlTest {
     }
 
     @Test
+    void aStoredConfigurationThatIsTooLargeCanOnlyBeReplaced() {
+        var tooLarge = new DynamicConfig.TooLarge("it has 10,001 slots", true, false);
+        var previous = new DynamicConfig(Map.of("ttl", 30), 55, Optional.of(tooLarge));
+        api.node.store = Optional.of(Nodes.withConfig(Nodes.cluster(), previous));
+        Reply patch = api.call("PATCH", "/config", "{\"pause\": true}");
+        assertThat(patch.status()).isEqualTo(503);
+        assertThat(patch.body()).contains("10,001 slots", "edit-config");
+        assertThat(api.call("PUT", "/config", "{\"ttl\": 30}").status()).isEqualTo(200);
+        assertThat(api.node.asked).containsExactly(Map.of("ttl", 30), OptionalLong.empty());
+    }
+
+    @Test
+    void aPatchThatEtcdRefusesBlamesNoOtherClient() {
+        api.node.writeOutcome = new WriteOutcome.Rejected("etcd at e:1 refused: no space");
+        Reply reply = api.call("PATCH", "/config", "{\"ttl\": 20}");
+        assertThat(reply.status()).isEqualTo(502);
+        assertThat(reply.body()).contains("no space").doesNotContain("another client");
+    }
+
+    @Test
+    void aPutThatEtcdAppliesLateSucceeds() {
+        api.node.writeOutcome = new WriteOutcome.Unknown("time-out");
+        api.node.lateWrite = view -> Nodes.withConfig(view, Map.of("ttl", 20));
+        assertThat(api.call("PUT", "/config", "{\"ttl\": 20}").status()).isEqualTo(200);
+    }
+
+    @Test
     void aPutWithoutAnswerSaysThatItMayHaveHappened() {
+        api.node.nanosPerRead = 7_000_000_000L;
         api.node.writeOutcome = new WriteOutcome.Unknown("time-out");
         Reply reply = api.call("PUT", "/config", "{\"ttl\": 20}");
         assertThat(reply.status()).isEqualTo(503);

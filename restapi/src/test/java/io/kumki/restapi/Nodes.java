@@ -103,12 +103,11 @@ final class Nodes {
     }
 
     static ClusterView withConfig(ClusterView view, Map<String, Object> values) {
-        return copy(
-                view,
-                view.members(),
-                Optional.of(new DynamicConfig(values, 55)),
-                view.failover(),
-                view.sync());
+        return withConfig(view, new DynamicConfig(values, 55));
+    }
+
+    static ClusterView withConfig(ClusterView view, DynamicConfig config) {
+        return copy(view, view.members(), Optional.of(config), view.failover(), view.sync());
     }
 
     static ClusterView withoutConfig(ClusterView view) {

@@ -2,6 +2,9 @@ package io.kumki.agent.cluster;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import java.io.IOException;
+import java.nio.file.Files;
+import java.time.Duration;
 import java.util.function.Supplier;
 import org.junit.jupiter.api.Test;
 
@@ -20,6 +23,7 @@ class OperatorIT {
                     .containsPattern("n1: Patroni \\S+ PostgreSQL \\S+ \\(runs Kumki ");
             queries(ctl);
 
+            first.execute("ALTER ROLE postgres SET default_transaction_isolation = serializable");
             second.execute("ALTER SYSTEM SET cursor_tuple_fraction = 0.5");
             second.execute("SELECT pg_reload_conf()");
             awaitOutput(
@@ -28,6 +32,7 @@ class OperatorIT {
                     .containsOnlyOnce(" differs: ")
                     .contains("fsync is off on n1, n2", "etcd has 1 member")
                     .doesNotContain("weren't checked", "clocks:");
+            first.execute("ALTER ROLE postgres RESET default_transaction_isolation");
             assertThat(ctl.exits(0, "rehearse")).contains(second.name + " would take over");
 
             cluster.etcd.ctl("put", "/service/it/why/changes", "[damaged");
@@ -44,7 +49,27 @@ class OperatorIT {
                     () -> ctl.exits(0, "history"),
                     second.name + " stepped down (its agent was stopped); nothing was lost");
             assertThat(ctl.exits(0, "why it")).hasLineCount(2).endsWith(switchover + "\n");
+            tooLargeConfiguration(cluster, ctl, second);
         }
+    }
+
+    private static void tooLargeConfiguration(
+            TestCluster cluster, InProcessCtl ctl, TestNode stopped) throws IOException {
+        cluster.etcd.ctl("put", "/service/it/config", "{\"notes\":[" + "0,".repeat(40_000) + "0]}");
+        assertThat(ctl.exits(0, "pause")).contains("Failed", "too large");
+
+        Files.delete(stopped.data().resolve("patroni.dynamic.json"));
+        stopped.start();
+        Await.until(
+                "the agent to end",
+                Duration.ofSeconds(60),
+                () -> !stopped.agentLives(),
+                stopped::logTail);
+        assertThat(stopped.exitCode()).isEqualTo(1);
+        assertThat(stopped.logTail()).contains("can't run without the dynamic configuration");
+
+        ctl.exits(0, "edit-config --force --quiet --set notes=null --set ttl=30");
+        assertThat(ctl.exits(0, "pause")).contains("Success");
     }
 
     private static void queries(InProcessCtl ctl) {

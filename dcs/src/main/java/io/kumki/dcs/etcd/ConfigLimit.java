@@ -22,11 +22,16 @@ final class ConfigLimit {
     private static final Logger LOG = LoggerFactory.getLogger(ConfigLimit.class);
 
     private boolean limited;
+    private boolean hasPrevious;
     private Map<String, Object> inForce = Map.of();
 
-    /** From now on {@code before} stays in force if the stored configuration is too large. */
+    /**
+     * From now on {@code before} stays in force if the stored configuration is too large. It is
+     * empty if there is no previous one.
+     */
     void refuseTooLarge(Map<String, Object> before) {
         limited = true;
+        hasPrevious = !before.isEmpty();
         inForce = new LinkedHashMap<>(before);
     }
 
@@ -38,13 +43,19 @@ final class ConfigLimit {
                     .addKeyValue("reason", problem.get())
                     .addKeyValue("remedy", "make it smaller with \"kumkictl edit-config\"")
                     .log(
-                            "the dynamic configuration is too large, so the previous one stays in"
-                                    + " force");
-            return new Parsed<>(Optional.of(new DynamicConfig(inForce, modRevision)), List.of());
+                            hasPrevious
+                                    ? "the dynamic configuration is too large, so the previous one stays in force"
+                                    : "the dynamic configuration is too large, and this member has no previous one");
+            var tooLarge =
+                    new DynamicConfig.TooLarge(problem.get(), hasPrevious, ConfigSize.paused(text));
+            return new Parsed<>(
+                    Optional.of(new DynamicConfig(inForce, modRevision, Optional.of(tooLarge))),
+                    List.of());
         }
         Parsed<Optional<DynamicConfig>> parsed = ConfigJson.read(text, modRevision);
-        if (limited) {
-            parsed.value().ifPresent(config -> inForce = config.values());
+        if (limited && parsed.value().isPresent()) {
+            inForce = parsed.value().get().values();
+            hasPrevious = true;
         }
         return parsed;
     }

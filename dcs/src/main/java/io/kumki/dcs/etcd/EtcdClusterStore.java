@@ -134,7 +134,7 @@ public final class EtcdClusterStore extends KeyValueStore {
      * Protects an agent's small heap. A dynamic configuration beyond {@link
      * io.kumki.dcs.json.ConfigSize} is ignored, and the last one that fits stays in force.
      *
-     * @param before in force until the first one that fits is read
+     * @param before in force until the first one that fits is read; empty if there is none
      */
     public void refuseTooLargeConfig(Map<String, Object> before) {
         Map<String, Object> copy = new LinkedHashMap<>(before);

@@ -2,6 +2,7 @@ package io.kumki.dcs.json;
 
 import com.fasterxml.jackson.core.JsonParser;
 import com.fasterxml.jackson.core.JsonToken;
+import io.kumki.dcs.cluster.ClusterSettings;
 import java.io.IOException;
 import java.util.Map;
 import java.util.Optional;
@@ -68,6 +69,23 @@ public final class ConfigSize {
                 ? Optional.of(
                         "it has %,d slots; members take at most %,d".formatted(slots, MAX_SLOTS))
                 : Optional.empty();
+    }
+
+    /** Reads only {@code pause} from a JSON text of any size. */
+    public static boolean paused(String json) {
+        try (JsonParser parser = JsonText.parser(json)) {
+            parser.nextToken();
+            for (String key = parser.nextFieldName(); key != null; key = parser.nextFieldName()) {
+                parser.nextToken();
+                if (key.equals("pause")) {
+                    return ClusterSettings.of(Map.of(key, parser.getText())).pause();
+                }
+                parser.skipChildren();
+            }
+            return false;
+        } catch (IOException notJson) {
+            return false;
+        }
     }
 
     /** Counts up to the limit without keeping any value. */

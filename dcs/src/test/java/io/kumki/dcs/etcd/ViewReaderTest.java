@@ -29,9 +29,21 @@ class ViewReaderTest {
     @Test
     void an_agent_keeps_the_configuration_before_one_that_it_can_not_hold() {
         reader.refuseTooLargeConfig(Map.of("ttl", 20));
-        assertThat(read(TOO_LARGE, 5)).isEqualTo(new DynamicConfig(Map.of("ttl", 20), 5));
+        assertThat(read(TOO_LARGE, 5).values()).isEqualTo(Map.of("ttl", 20));
+        assertThat(read(TOO_LARGE, 5).tooLarge()).isPresent();
+        assertThat(read(TOO_LARGE, 5).unusable()).isEmpty();
         assertThat(read("{\"ttl\":30}", 6)).isEqualTo(new DynamicConfig(Map.of("ttl", 30), 6));
-        assertThat(read(TOO_LARGE, 7)).isEqualTo(new DynamicConfig(Map.of("ttl", 30), 7));
+        assertThat(read(TOO_LARGE, 7).values()).isEqualTo(Map.of("ttl", 30));
+    }
+
+    @Test
+    void without_a_previous_configuration_only_maintenance_mode_is_known() {
+        reader.refuseTooLargeConfig(Map.of());
+        assertThat(read(TOO_LARGE, 5).unusable().orElseThrow().paused()).isFalse();
+        String paused = TOO_LARGE.replace("}", ",\"pause\":true}");
+        assertThat(read(paused, 6).unusable().orElseThrow().paused()).isTrue();
+        read("{}", 7);
+        assertThat(read(TOO_LARGE, 8).unusable()).isEmpty();
     }
 
     @Test
