@@ -42,7 +42,7 @@ class ViewReaderTest {
         assertThat(read(TOO_LARGE, 5).unusable().orElseThrow().paused()).isFalse();
         String paused = TOO_LARGE.replace("}", ",\"pause\":true}");
         assertThat(read(paused, 6).unusable().orElseThrow().paused()).isTrue();
-        read("{}", 7);
+        read("{\"ttl\":30}", 7);
         assertThat(read(TOO_LARGE, 8).unusable()).isEmpty();
     }
 
