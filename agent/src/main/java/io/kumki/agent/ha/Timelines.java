@@ -19,15 +19,16 @@ import java.util.TreeMap;
  * @param ownBelonged whether this agent has seen the local server on a timeline of the cluster
  * @param term the revision at which the last leader key of another member was created; 0 for none
  * @param told whether a leader has published its timeline since
+ * @param stray a newer timeline that the local standby had while every leader had published its own; 0 for none. No later leader began it
  */
-public record Timelines(int newest, boolean ownBelonged, long term, boolean told) {
+public record Timelines(int newest, boolean ownBelonged, long term, boolean told, int stray) {
 
     /** What an operator can do if there is no leader. */
     static final String REMEDY =
             ". Start a member that has the cluster's WAL, preferably the last leader. If none is left, and"
                     + " you want the data of this one: kumkictl failover --candidate";
 
-    static final Timelines UNKNOWN = new Timelines(0, false, 0, true);
+    static final Timelines UNKNOWN = new Timelines(0, false, 0, true, 0);
 
     /** What this turn shows. */
     static Timelines refresh(Situation s) {
@@ -51,7 +52,8 @@ public record Timelines(int newest, boolean ownBelonged, long term, boolean told
                                 ? before.told
                                 : (before.term == 0 && s.memory().lastLocked().isEmpty()
                                         || !isToBePromoted(s)));
-        return new Timelines(newest, before.ownBelonged || belongs, term, told);
+        boolean unexplained = before.told && told && newest > 0 && own > newest && s.server().answer().orElse(null) instanceof LocalServer.Answer.Standby standby && standby.receiver().isEmpty();
+return new Timelines(newest, before.ownBelonged || belongs, term, told, unexplained ? own : before.stray);
     }
 
     /**
@@ -192,6 +194,6 @@ public record Timelines(int newest, boolean ownBelonged, long term, boolean told
                 answer.orElse(null) instanceof PeerAnswer.Reached now
                         && !now.primary()
                         && now.timeline() < s.timeline();
-        return !s.memory().timelines().told && !beganNone;
+        return !s.memory().timelines().told && !beganNone && s.timeline() != s.memory().timelines().stray;
     }
 }

@@ -29,19 +29,19 @@ class TimelinesTest {
     @Test
     void a_leader_that_is_a_primary_tells_before_the_history_does() {
         assertThat(after(leaderOnNext("primary")).memory().timelines())
-                .isEqualTo(new Timelines(3, true, 5, true));
+                .isEqualTo(new Timelines(3, true, 5, true, 0));
     }
 
     @Test
     void a_leader_that_is_not_promoted_yet_tells_nothing() {
         Situations replaced =
                 leaderOnNext("replica")
-                        .memory(m -> m.withTimelines(new Timelines(2, true, 4, true)));
+                        .memory(m -> m.withTimelines(new Timelines(2, true, 4, true, 0)));
         assertThat(after(replaced).memory().timelines())
-                .isEqualTo(new Timelines(2, true, 5, false));
+                .isEqualTo(new Timelines(2, true, 5, false, 0));
         assertThat(after(leaderOnNext("replica")).memory().timelines())
                 .as("a new agent")
-                .isEqualTo(new Timelines(2, true, 5, true));
+                .isEqualTo(new Timelines(2, true, 5, true, 0));
     }
 
     @Test
@@ -63,7 +63,7 @@ class TimelinesTest {
         Situations polluted = standby().vacant().answers(replayed(3));
         assertThat(Timelines.foreign(after(polluted))).isPresent();
         assertThat(Timelines.surelyForeign(after(polluted))).isEmpty();
-        polluted.memory(m -> m.withTimelines(new Timelines(2, true, 5, true)));
+        polluted.memory(m -> m.withTimelines(new Timelines(2, true, 5, true, 0)));
         assertThat(Timelines.surelyForeign(after(polluted))).isPresent();
     }
 
@@ -86,12 +86,12 @@ class TimelinesTest {
                 .isEmpty();
     }
 
-    private static final Timelines LEADER_LOST_EARLY = new Timelines(2, true, 5, false);
+    private static final Timelines LEADER_LOST_EARLY = new Timelines(2, true, 5, false, 0);
 
     private static Situations stopped(int timeline) {
         return standby()
                 .vacant()
-                .memory(m -> m.withTimelines(new Timelines(2, true, 5, true)))
+                .memory(m -> m.withTimelines(new Timelines(2, true, 5, true, 0)))
                 .stopped(ClusterState.SHUT_DOWN_IN_RECOVERY, true)
                 .recoveredOn(timeline);
     }
