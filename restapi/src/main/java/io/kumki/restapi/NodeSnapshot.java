@@ -316,19 +316,26 @@ public record NodeSnapshot(
             List<String> parameterProblems,
             SortedMap<String, Boolean> slotsReady,
             Optional<Rejoin> rejoin) {
-        return withServer(
-                new ServerStatus(
-                        server.state(),
-                        server.role(),
-                        server.rememberedRole(),
-                        server.answer(),
-                        server.systemIdentifier(),
-                        server.pendingRestart(),
-                        copying,
-                        parameterProblems,
-                        slotsReady,
-                        server.standstill(),
-                        rejoin));
+        boolean same =
+                copying.equals(server.copying())
+                        && parameterProblems.equals(server.parameterProblems())
+                        && slotsReady.equals(server.slotsReady())
+                        && rejoin.equals(server.rejoin());
+        return same
+                ? this
+                : withServer(
+                        new ServerStatus(
+                                server.state(),
+                                server.role(),
+                                server.rememberedRole(),
+                                server.answer(),
+                                server.systemIdentifier(),
+                                server.pendingRestart(),
+                                copying,
+                                parameterProblems,
+                                slotsReady,
+                                server.standstill(),
+                                rejoin));
     }
 
     private NodeSnapshot withServer(ServerStatus other) {

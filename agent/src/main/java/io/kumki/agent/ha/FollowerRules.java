@@ -51,7 +51,7 @@ final class FollowerRules {
                             "follower.waits-to-retry",
                             "following " + target.described() + " failed a moment ago",
                             s.memory())
-                    .after(Duration.ofMillis(500));
+                    .after(s.untilRetry());
         }
         if (!s.followsTarget()) {
             return RejoinRules.comparesFirst(s)

@@ -34,7 +34,7 @@ final class RecoveryRules {
                                     "recovery.waits-to-retry",
                                     "the last try failed; the next follows soon",
                                     s.memory())
-                            .after(Duration.ofMillis(500)));
+                            .after(s.untilRetry()));
         }
         return Optional.of(
                 s.otherLeads()

@@ -5,6 +5,7 @@ import io.kumki.dcs.cluster.Member;
 import java.time.Duration;
 import java.util.Optional;
 import java.util.OptionalInt;
+import java.util.OptionalLong;
 
 /**
  * The steps by which a member rejoins a leader: compare the WAL, then follow, rewind or clone. A
@@ -16,6 +17,7 @@ final class RejoinRules {
     static final int REWIND_TRIES = 2;
 
     private static final Duration SOON = Duration.ofMillis(200);
+    private static final Duration SLOWLY = Duration.ofSeconds(1);
 
     /** After this time without a stream, a standby compares its WAL even if the timelines match. */
     private static final Duration STALL_BEFORE_CHECK = Duration.ofSeconds(5);
@@ -282,7 +284,10 @@ final class RejoinRules {
                                     "rejoin.waits-for-stream",
                                     found + verdict.map(Comparison::whyUnknown).orElse(""),
                                     s.memory())
-                            .after(s.followsRemote() ? Duration.ofSeconds(1) : SOON);
+                            .after(
+                                    s.followsRemote()
+                                            ? SLOWLY
+                                            : nextLook(s, rejoin.stalledSinceNanos()));
         }
         if (verdict.get() instanceof Divergence.Diverged(String why, _)) {
             return Repair.rewindOrClone(s, leader.orElseThrow(), why)
@@ -295,7 +300,7 @@ final class RejoinRules {
                                     + " although its WAL matches: PostgreSQL reconnects when it has applied what it"
                                     + " has (recovery_min_apply_delay)",
                             s.memory())
-                    .after(Duration.ofSeconds(1));
+                    .after(SLOWLY);
         }
         if (due && s.reached(rejoin.retryAtNanos()) && s.reached(rejoin.compareAtNanos())) {
             return assess(
@@ -319,7 +324,7 @@ final class RejoinRules {
                             "rejoin.waits-for-stream",
                             found + "; PostgreSQL is connecting to its upstream",
                             s.memory())
-                    .after(Duration.ofSeconds(1));
+                    .after(SLOWLY);
         }
         String fits = verdict.get() instanceof Divergence.None(String why) ? ": " + why : "";
         return Decision.of(
@@ -329,7 +334,7 @@ final class RejoinRules {
                                 + fits
                                 + "; a new base backup wouldn't help: see PostgreSQL's log on both sides",
                         s.memory())
-                .after(Duration.ofSeconds(1));
+                .after(SLOWLY);
     }
 
     /** Neither a restart nor a copy would bring its stream back; a copy would lose the delay. */
@@ -341,7 +346,7 @@ final class RejoinRules {
     /** What the standby needs is gone permanently, so no restart helps. */
     private static Decision stranded(Situation s, Duration stalled, String why) {
         if (stalled.compareTo(STALL_BEFORE_CLONE) <= 0) {
-            return Decision.of("rejoin.stranded", why, s.memory()).after(Duration.ofSeconds(1));
+            return Decision.of("rejoin.stranded", why, s.memory()).after(SLOWLY);
         }
         return Repair.clone(s, why)
                 .orElseGet(() ->
@@ -476,7 +481,16 @@ final class RejoinRules {
                                         ? "the leader publishes no address"
                                         : "the leader isn't a primary yet",
                                 s.memory())
-                        .after(SOON));
+                        .after(nextLook(s, s.memory().leaderlessSinceNanos())));
+    }
+
+    /**
+     * Most waits end within a second. A longer one checks less often, because each check reads
+     * etcd.
+     */
+    private static Duration nextLook(Situation s, OptionalLong sinceNanos) {
+        Duration waited = s.since(sinceNanos.orElse(s.nowNanos()));
+        return Durations.shorter(SLOWLY, Durations.longer(SOON, waited.dividedBy(3)));
     }
 
     private static Decision assess(Situation s, Upstream leader, String why) {

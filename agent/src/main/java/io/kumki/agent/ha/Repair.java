@@ -34,8 +34,7 @@ final class Repair {
         }
         if (!s.reached(s.memory().rejoin().retryAtNanos())) {
             return Optional.of(
-                    Decision.of("rejoin.waits-to-retry", why, s.memory())
-                            .after(Duration.ofMillis(500)));
+                    Decision.of("rejoin.waits-to-retry", why, s.memory()).after(s.untilRetry()));
         }
         if (rewindIsNext(s)) {
             boolean checkpointDue =

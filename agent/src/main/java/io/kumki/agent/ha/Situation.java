@@ -263,6 +263,12 @@ public record Situation(
         return instantNanos.isEmpty() || nowNanos - instantNanos.getAsLong() >= 0;
     }
 
+    /** The time until a failed step of the rejoin may be repeated; zero if it is due. */
+    Duration untilRetry() {
+        return Duration.ofNanos(
+                Math.max(0, memory.rejoin().retryAtNanos().orElse(nowNanos) - nowNanos));
+    }
+
     /** Whether the time in which this member leaves leadership to others is over. */
     public boolean yieldIsOver() {
         return reached(memory.yieldUntilNanos());

@@ -106,20 +106,22 @@ final class SlotPlan {
         boolean keepsForAll =
                 !s.settings().memberSlotsTtl().isZero() && !s.self().tags().nofailover();
         for (Member member : s.cluster().members().values()) {
-            boolean mine = member.tags().replicatefrom().filter(s.me()::equals).isPresent();
-            boolean cascades = cascades(s, member);
-            boolean fromMe = s.iHoldKey() && !cascades;
+
             if (!member.name().equals(s.me())
                     && !member.tags().nostream()
-                    && (keepsForAll || mine || fromMe)) {
+                    && (keepsForAll
+                            || member.tags().replicatefrom().filter(s.me()::equals).isPresent()
+                            || s.iHoldKey() && !cascades(s, member))) {
                 wanted.add(SlotNames.of(member.name()));
             }
         }
         if (keepsForAll) {
             wanted.addAll(s.cluster().status().retainSlots());
         }
-        wanted.removeAll(PermanentSlots.logical(s).keySet());
-        wanted.addAll(PermanentSlots.physical(s));
+        if (!s.self().slots().permanent().isEmpty()) {
+            wanted.removeAll(PermanentSlots.logical(s).keySet());
+            wanted.addAll(PermanentSlots.physical(s));
+        }
         wanted.remove(SlotNames.of(s.me()));
         return wanted;
     }

@@ -19,7 +19,8 @@ import java.util.TreeMap;
  * @param ownBelonged whether this agent has seen the local server on a timeline of the cluster
  * @param term the revision at which the last leader key of another member was created; 0 for none
  * @param told whether a leader has published its timeline since
- * @param stray a newer timeline that the local standby had while every leader had published its own; 0 for none. No later leader began it
+ * @param stray a newer timeline that the local standby had while every leader had published its
+ *     own; 0 for none. No later leader began it
  */
 public record Timelines(int newest, boolean ownBelonged, long term, boolean told, int stray) {
 
@@ -52,8 +53,20 @@ public record Timelines(int newest, boolean ownBelonged, long term, boolean told
                                 ? before.told
                                 : (before.term == 0 && s.memory().lastLocked().isEmpty()
                                         || !isToBePromoted(s)));
-        boolean unexplained = before.told && told && newest > 0 && own > newest && s.server().answer().orElse(null) instanceof LocalServer.Answer.Standby standby && standby.receiver().isEmpty();
-return new Timelines(newest, before.ownBelonged || belongs, term, told, unexplained ? own : before.stray);
+        boolean unexplained =
+                before.told
+                        && told
+                        && newest > 0
+                        && own > newest
+                        && s.server().answer().orElse(null)
+                                instanceof LocalServer.Answer.Standby standby
+                        && standby.receiver().isEmpty();
+        return new Timelines(
+                newest,
+                before.ownBelonged || belongs,
+                term,
+                told,
+                unexplained ? own : before.stray);
     }
 
     /**
@@ -194,6 +207,8 @@ return new Timelines(newest, before.ownBelonged || belongs, term, told, unexplai
                 answer.orElse(null) instanceof PeerAnswer.Reached now
                         && !now.primary()
                         && now.timeline() < s.timeline();
-        return !s.memory().timelines().told && !beganNone && s.timeline() != s.memory().timelines().stray;
+        return !s.memory().timelines().told
+                && !beganNone
+                && s.timeline() != s.memory().timelines().stray;
     }
 }

@@ -38,6 +38,7 @@ public final class NameWatch {
     private final MemberName me;
     private final LeaseKeeper lease;
     private long begunAt = Long.MAX_VALUE;
+    private long begunNanos;
     private long lastRevision;
     private OptionalLong replaced = OptionalLong.empty();
     private boolean published;
@@ -70,10 +71,12 @@ public final class NameWatch {
     public void saw(ClusterView view, long nowNanos, Duration ttl) {
         if (view.revision() < lastRevision || begunAt == Long.MAX_VALUE) {
             begin(view);
+            begunNanos = nowNanos;
         }
         lastRevision = view.revision();
         if (other.isEmpty()) {
-            other = leaderKey(view, nowNanos, ttl).or(() -> memberKey(view));
+            boolean justBegun = nowNanos - begunNanos < ttl.toNanos();
+            other = leaderKey(view, nowNanos, ttl).or(() -> memberKey(view, justBegun));
         }
     }
 
@@ -107,7 +110,7 @@ public final class NameWatch {
                 : Optional.empty();
     }
 
-    private Optional<String> memberKey(ClusterView view) {
+    private Optional<String> memberKey(ClusterView view, boolean justBegun) {
         OptionalLong writer = foreign(view);
         if (!published || writer.isEmpty()) {
             return Optional.empty();
@@ -117,13 +120,17 @@ public final class NameWatch {
             returned++;
         } else {
             rewritten++;
-            LOG.atError()
+            boolean mayBeLate = justBegun && rewritten == 1;
+            (mayBeLate ? LOG.atWarn() : LOG.atError())
                     .addKeyValue("member", me)
                     .addKeyValue(
                             "remedy",
                             "give the node that was started last another name, or stop it")
                     .log(
-                            "another agent writes the key of this member: two nodes have the same name");
+                            "another agent writes the key of this member: two nodes have the same name"
+                                    + (mayBeLate
+                                            ? ", unless this was a late write of the previous agent"
+                                            : ""));
         }
         // a copy that its service manager restarts again and again must not end the primary
         boolean leads =

@@ -61,11 +61,12 @@ final class TimelineRows {
     }
 
     private static Timelines foreignBeforeElection() {
- Timelines before = Timelines.refresh(race().get());
- return Timelines.refresh(race().ledBy("n1").held("n3").memory(m -> m.withTimelines(before)).get());
-}
+        Timelines before = Timelines.refresh(race().get());
+        return Timelines.refresh(
+                race().ledBy("n1").held("n3").memory(m -> m.withTimelines(before)).get());
+    }
 
-private static PeerAnswer.Reached foreignPeer() {
+    private static PeerAnswer.Reached foreignPeer() {
         return peer(false, 5000, 3, Tags.NONE).onForeignTimeline("a test restore");
     }
 
@@ -107,8 +108,12 @@ private static PeerAnswer.Reached foreignPeer() {
                         "on a later timeline, and the last leader is back without one",
                         lastLeaderTold(false).heard("n1", peer(1000)),
                         "election.foreign-timeline"),
-                row("on a later timeline since before the last election", race().memory(m -> m.withTimelines(foreignBeforeElection())), "election.foreign-timeline"),
-row("on a timeline that a leader had, and the restored etcd doesn't know",
+                row(
+                        "on a later timeline since before the last election",
+                        race().memory(m -> m.withTimelines(foreignBeforeElection())),
+                        "election.foreign-timeline"),
+                row(
+                        "on a timeline that a leader had, and the restored etcd doesn't know",
                         race().memory(m -> m.withTimelines(new Timelines(3, true, 5, true, 0))),
                         "election.asks-everybody"),
                 row(

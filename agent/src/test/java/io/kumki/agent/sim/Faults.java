@@ -405,6 +405,7 @@ final class Faults {
                 Objects.requireNonNull(cluster.node(otherThan(leader.get()))).replication();
         silenced = true;
         standby.mute(true);
+        cluster.invariants().silenceBegins();
         cure(
                 1_000,
                 55_000,

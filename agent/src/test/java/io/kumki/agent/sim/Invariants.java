@@ -190,6 +190,15 @@ final class Invariants {
         lastAcknowledged = world().now();
     }
 
+    /**
+     * The limit applies to each silence, because a standby that advanced in between counts as
+     * working.
+     */
+    void silenceBegins() {
+        flow();
+        lastAcknowledged = world().now();
+    }
+
     private void flow() {
         long waited = world().now() - lastAcknowledged;
         if (waited > flowWithin) {

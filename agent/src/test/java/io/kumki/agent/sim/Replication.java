@@ -55,6 +55,10 @@ final class Replication {
 
     /** Its upstream sees it connected, and hears nothing of it. */
     void mute(boolean now) {
+        world.trace(() ->
+                standby.name()
+                        + (now ? " falls silent at " : " confirms again from ")
+                        + standby.end());
         mute = now;
     }
 

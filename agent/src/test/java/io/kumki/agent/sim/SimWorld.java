@@ -24,7 +24,9 @@ final class SimWorld {
      */
     private static final long SOON = 400 * MILLI;
 
-    private final PriorityQueue<Event> soon = new PriorityQueue<>();
+    /** The head of a sorted list. A new event usually belongs near its beginning. */
+    private final Event soon = new Event(0, 0, null, () -> {});
+
     private final PriorityQueue<Event> later = new PriorityQueue<>();
     private final @Nullable List<String> trace;
     private long now;
@@ -59,6 +61,7 @@ final class SimWorld {
         private final @Nullable Owner owner;
         private final Runnable action;
         private boolean cancelled;
+        private @Nullable Event next;
 
         private Event(long at, long order, @Nullable Owner owner, Runnable action) {
             this.at = at;
@@ -84,8 +87,36 @@ final class SimWorld {
 
     Event after(long delayNanos, @Nullable Owner owner, Runnable action) {
         Event event = new Event(now + Math.max(0, delayNanos), sequence++, owner, action);
-        (delayNanos < SOON ? soon : later).add(event);
+        if (delayNanos < SOON) {
+            addSoon(event);
+        } else {
+            later.add(event);
+        }
         return event;
+    }
+
+    private void addSoon(Event event) {
+        Event before = soon;
+        while (before.next != null && before.next.at <= event.at) {
+            before = before.next;
+        }
+        event.next = before.next;
+        before.next = event;
+    }
+
+    /** Removes the next event, unless it happens after {@code end}. */
+    private @Nullable Event takeNext(long end) {
+        Event first = soon.next;
+        Event timeout = later.peek();
+        if (timeout != null && (first == null || timeout.compareTo(first) < 0)) {
+            return timeout.at <= end ? later.remove() : null;
+        }
+        if (first == null || first.at > end) {
+            return null;
+        }
+        soon.next = first.next;
+        first.next = null;
+        return first;
     }
 
     /** An event of the world itself. */
@@ -98,7 +129,7 @@ final class SimWorld {
         for (Event event : deferred) {
             if (!event.cancelled) {
                 Event again = new Event(now, sequence++, event.owner, () -> rerun(event));
-                soon.add(again);
+                addSoon(again);
             }
         }
     }
@@ -117,16 +148,11 @@ final class SimWorld {
     /** Runs until a time, or until a violation. */
     void runUntil(long end) {
         while (violation == null) {
-            PriorityQueue<Event> queue =
-                    later.isEmpty()
-                                    || !soon.isEmpty()
-                                            && soon.element().compareTo(later.element()) < 0
-                            ? soon
-                            : later;
-            if (queue.isEmpty() || queue.element().at > end) {
+            Event next = takeNext(end);
+            if (next == null) {
                 break;
             }
-            step(queue.remove());
+            step(next);
         }
         now = violation == null ? Math.max(now, end) : now;
     }
