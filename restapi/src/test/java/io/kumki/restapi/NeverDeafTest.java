@@ -3,6 +3,7 @@ package io.kumki.restapi;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
+import io.kumki.dcs.TimeLimit;
 import io.kumki.restapi.RestConfig.VerifyClient;
 import io.vertx.core.Promise;
 import java.io.IOException;
@@ -79,7 +80,7 @@ class NeverDeafTest {
     }
 
     private static Optional<String> look(int port, boolean tls) {
-        return look(port, tls, PATIENCE);
+        return look(port, tls, TimeLimit.scaled(PATIENCE));
     }
 
     private static Optional<String> look(int port, boolean tls, Duration patience) {

@@ -66,13 +66,14 @@ final class DataDirectoryRules {
             return empty(s, found);
         }
         return keyless(
-                s,
-                "data.half-rewound",
-                found
-                        + ": the server can't be started; make a new base backup ("
-                        + s.self().command("reinit")
-                        + "), or let the agent do so with"
-                        + " postgresql.remove_data_directory_on_rewind_failure");
+                        s,
+                        "data.half-rewound",
+                        found
+                                + ": the server can't be started; make a new base backup ("
+                                + s.self().command("reinit")
+                                + "), or let the agent do so with"
+                                + " postgresql.remove_data_directory_on_rewind_failure")
+                .needingOperator();
     }
 
     /**

@@ -29,10 +29,11 @@ final class PromotionRules {
     private static Optional<Decision> isPaused(Situation s) {
         boolean asked = s.cluster().failover().candidate().filter(s.me()::equals).isPresent();
         return s.paused() && !asked
-                ? givesUp(
-                        s,
-                        "pause.standby-gives-up-lead",
-                        "maintenance mode, and the server isn't a primary any more")
+                ? Optional.of(
+                        givesBothKeysBack(
+                                s,
+                                "pause.standby-gives-up-lead",
+                                "maintenance mode, and the server isn't a primary any more"))
                 : Optional.empty();
     }
 
@@ -42,14 +43,19 @@ final class PromotionRules {
 
     /** Also for a server that is stopped: the others needn't wait until it runs again. */
     static Decision givesUpAfterFailure(Situation s) {
+        return givesBothKeysBack(
+                s,
+                "leader.gives-up-after-failed-promotion",
+                "the promotion failed a moment ago, or this member confirmed another leader in failsafe mode");
+    }
+
+    /**
+     * Releases the leader key, and first restores the sync key that a failed promotion replaced.
+     */
+    static Decision givesBothKeysBack(Situation s, String rule, String reason) {
         List<Action> actions = new ArrayList<>(PromotionTries.putsKeyBack(s).stream().toList());
         actions.add(new Action.ReleaseLeadership(Optional.empty()));
-        return new Decision(
-                "leader.gives-up-after-failed-promotion",
-                "the promotion failed a moment ago, or this member confirmed another leader in failsafe mode",
-                actions,
-                s.memory(),
-                new Decision.Next.LoopWait());
+        return new Decision(rule, reason, actions, s.memory(), new Decision.Next.LoopWait());
     }
 
     private static Optional<Decision> isUnfit(Situation s) {

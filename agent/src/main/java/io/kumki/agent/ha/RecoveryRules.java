@@ -49,11 +49,10 @@ final class RecoveryRules {
 
     private static Decision inMaintenance(Situation s) {
         return s.iHoldKey()
-                ? Decision.of(
+                ? PromotionRules.givesBothKeysBack(
+                        s,
                         "pause.stopped-leader-gives-up",
-                        "maintenance mode, and the server was stopped",
-                        s.memory(),
-                        new Action.ReleaseLeadership(Optional.empty()))
+                        "maintenance mode, and the server was stopped")
                 : Decision.of(
                         "pause.leaves-server-stopped",
                         "maintenance mode: a stopped server stays stopped",

@@ -38,7 +38,8 @@ enum Variable {
     DEFAULT_COLLATION(Family.FIRST_START, "the sort order; default `C.UTF-8`"),
     DEFAULT_CTYPE(Family.FIRST_START, "the character classes; default `C.UTF-8`"),
     EXTRA_CONF(Family.PARAMETERS, "lines of `postgresql.conf`, joined by `\\n`"),
-    EXTRA_CONF_DIR(Family.PARAMETERS, "a directory of `*.conf` files; default `/settings`"),
+    EXTRA_CONF_DIR(
+            Family.PARAMETERS, "a directory of `*.conf` files in UTF-8; default `/settings`"),
     WAL_SIZE(Family.PARAMETERS, "`max_wal_size`"),
     MIN_WAL_SIZE(Family.PARAMETERS, "`min_wal_size`"),
     WAL_LEVEL(Family.PARAMETERS, "`wal_level`"),

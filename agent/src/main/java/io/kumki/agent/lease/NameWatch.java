@@ -80,6 +80,11 @@ public final class NameWatch {
         }
     }
 
+    /** etcd restarts all leases after an outage, so their age proves no renewal. */
+    public void etcdFellSilent() {
+        foreignSinceNanos = OptionalLong.empty();
+    }
+
     private void begin(ClusterView view) {
         begunAt = view.revision();
         replaced = foreign(view);

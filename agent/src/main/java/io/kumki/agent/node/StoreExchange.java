@@ -121,6 +121,7 @@ final class StoreExchange {
                     .addKeyValue("error", String.valueOf(cause.getMessage()))
                     .log("etcd is silent");
         }
+        own.names().etcdFellSilent();
         knowledge.etcdFellSilent();
     }
 

@@ -50,6 +50,14 @@ class PromotionTriesTest {
                         failed().stopped(ClusterState.IN_ARCHIVE_RECOVERY, true),
                         List.of(PUTS_BACK, GIVES_UP)),
                 argumentSet(
+                        "it runs in maintenance mode",
+                        failed().paused(),
+                        List.of(PUTS_BACK, GIVES_UP)),
+                argumentSet(
+                        "it was stopped in maintenance mode",
+                        failed().paused().stopped(ClusterState.IN_ARCHIVE_RECOVERY, true),
+                        List.of(PUTS_BACK, GIVES_UP)),
+                argumentSet(
                         "there was no key",
                         failed().replaced(SyncState.NONE),
                         List.of(new Action.DeleteSync(3), GIVES_UP)),

@@ -79,6 +79,15 @@ class NameWatchTest {
     }
 
     @Test
+    void aLeaseThatOutlivesAnOutageOfEtcdProvesNothing() {
+        see(leader(FOUND, 90), MINE);
+        names.etcdFellSilent();
+        nanos += TTL.multipliedBy(10).toNanos();
+        see(leader(FOUND, 90), MINE);
+        assertThat(names.other()).isEmpty();
+    }
+
+    @Test
     void whoPutsBackTheKeyThatThisAgentReplacedIsOne() {
         see(new Leadership.Vacant(), FOUND);
         publishAndSee(new Leadership.Vacant(), FOUND);

@@ -27,7 +27,10 @@ final class BulkLoad {
                 .after(
                         cluster.settings().timing().loopWait().plusSeconds(1).toNanos(),
                         () -> {
-                            leader.lasts(Lasting.MACHINE_LOST);
+                            // while the leader replaces a silent standby, no member may take over
+                            if (!cluster.etcd().view().sync().standbys().isEmpty()) {
+                                leader.lasts(Lasting.MACHINE_LOST);
+                            }
                             cluster.nodes().forEach(node -> node.replication().mute(false));
                         });
     }

@@ -3,9 +3,7 @@ package io.kumki.agent.sim;
 import io.kumki.agent.ha.LocalServer.ClusterState;
 import io.kumki.dcs.cluster.ClusterSettings.SynchronousMode;
 import io.kumki.dcs.cluster.FailoverRequest;
-import io.kumki.dcs.cluster.MemberName;
 import io.kumki.dcs.cluster.SyncState;
-import io.kumki.dcs.cluster.Tags;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -58,9 +56,6 @@ import org.jspecify.annotations.Nullable;
  */
 final class Invariants {
 
-    /** Who is steady for so long has had time to ask, and to be asked. */
-    private static final long STEADY = 8 * SimWorld.SECOND;
-
     /** An agent that reads of the end of maintenance mode looks first who leads. */
     private static final long RESUMED = 3 * SimWorld.SECOND;
 
@@ -68,18 +63,15 @@ final class Invariants {
     private static final long PROMOTION = 15 * SimWorld.SECOND;
 
     private final Cluster cluster;
+    private final Contenders contenders;
     private final SortedMap<String, Commit> lastCommit = new TreeMap<>();
-    private final SortedMap<String, Long> releasedAt = new TreeMap<>();
     private @Nullable Branch newest;
     private @Nullable Branch told;
     private @Nullable Commit owed;
     private @Nullable String heir;
-    private long mishapsEnded = Long.MIN_VALUE / 2;
-    private int mishapsNow;
     private boolean remote;
     private boolean divergedStandbyLeader;
     private long remoteAt;
-    private long requestedAt = Long.MIN_VALUE / 2;
     private int promotions;
     private int commits;
     private int lostCommits;
@@ -116,6 +108,7 @@ final class Invariants {
 
     Invariants(Cluster cluster) {
         this.cluster = cluster;
+        this.contenders = new Contenders(cluster);
     }
 
     private SimWorld world() {
@@ -397,7 +390,7 @@ final class Invariants {
 
     /** A leader gives its key away, at the store. */
     void released(String name) {
-        releasedAt.put(name, world().now());
+        contenders.released(name);
         SimServer server = cluster.server(name);
         Optional<FailoverRequest> request =
                 cluster.etcd().entry("failover").map(e -> (FailoverRequest) e.value());
@@ -433,6 +426,9 @@ final class Invariants {
                 leadsByChoice(winner.server());
             }
             keepsWhatWasAcknowledged(winner.server());
+            if (winner.inMaintenance() && (isHiddenFrom(winner) || looksPromotedByHand(winner))) {
+                newest = null;
+            }
         }
         if (heir != null && !heir.equals(name)) {
             owed = null; // the one that was to take over is lost: what follows is a failover
@@ -449,7 +445,7 @@ final class Invariants {
             return;
         }
         for (SimNode other : cluster.nodes()) {
-            if (other == winner || !couldTakePart(winner, other)) {
+            if (other == winner || !contenders.couldTakePart(winner, other)) {
                 continue;
             }
             // a branch may be begun, and told to the others, without a commit ever: who goes by
@@ -479,6 +475,36 @@ final class Invariants {
         return divergedStandbyLeader;
     }
 
+    /**
+     * Whether neither etcd nor its writer shows the newest branch. Losing it is an asynchronous
+     * failover.
+     */
+    private boolean isHiddenFrom(SimNode winner) {
+        SimNode writer = newest == null ? null : cluster.node(newest.writer());
+        return newest != null
+                && writer != null
+                && cluster.settings().synchronousMode() == SynchronousMode.OFF
+                && cluster.etcd().view().history().clusterTimeline() < newest.timeline()
+                && !contenders.couldAnswer(winner, writer);
+    }
+
+    /**
+     * Without synchronous replication, an operator may start a later timeline than the cluster's.
+     */
+    private boolean looksPromotedByHand(SimNode winner) {
+        return cluster.settings().synchronousMode() == SynchronousMode.OFF
+                && winner.server().branch().timeline()
+                        > cluster.etcd().view().history().clusterTimeline();
+    }
+
+    /**
+     * Whether an operator's candidate took the key and was never promoted. It may need a second
+     * request.
+     */
+    boolean hasUnfinishedChoice() {
+        return chosen != null;
+    }
+
     private static String describe(SimServer server) {
         return server.name() + " on " + server.branch() + " at " + server.end();
     }
@@ -489,71 +515,10 @@ final class Invariants {
                 > line.agreesWith(other.server().branch(), other.server().end());
     }
 
-    private boolean couldTakePart(SimNode winner, SimNode other) {
-        long since = world().now() - STEADY;
-        SimServer server = other.server();
-        SimNetwork network = cluster.network();
-        boolean able =
-                other.agentWorks()
-                        && other.lasting().isEmpty()
-                        && !other.failsToPromote()
-                        && server.runningStandby()
-                        && !SimArchive.isOfCopy(server.branch())
-                        && !cluster.scenario()
-                                .tags()
-                                .getOrDefault(other.name(), Tags.NONE)
-                                .nofailover()
-                        && withinLag(server)
-                        && releasedAt.getOrDefault(other.name(), Long.MIN_VALUE / 2)
-                                < world().now()
-                                        - cluster.scenario().ttl().multipliedBy(2).toNanos();
-        boolean steady =
-                mayTakeOver(other)
-                        && other.steadySince() < since
-                        && winner.steadySince() < since
-                        && server.changedAt() < since
-                        && winner.server().changedAt() < since
-                        && server.movedAt() < since
-                        && winner.server().movedAt() < since;
-        boolean connected =
-                network.openBothWays(winner.name(), other.name())
-                        && network.openBothWays(other.name(), SimNetwork.STORE)
-                        && network.stableSince(winner.name(), other.name()) < since
-                        && network.stableSince(other.name(), SimNetwork.STORE) < since
-                        && network.stableSince(winner.name(), SimNetwork.STORE) < since
-                        && !network.disturbed()
-                        && cluster.etcd().disturbedAt() < since;
-        boolean undirected =
-                requestedAt < since
-                        && cluster.etcd().view().failover().leader().isEmpty()
-                        && cluster.etcd().view().failover().candidate().isEmpty();
-        return able && steady && connected && undirected && mishapsNow == 0 && mishapsEnded < since;
-    }
-
-    /** The keys {@code sync} and {@code failsafe} bar the members that they don't name. */
-    private boolean mayTakeOver(SimNode other) {
-        SyncState sync = cluster.etcd().view().sync();
-        MemberName name = new MemberName(other.name());
-        boolean unknownToLeader =
-                cluster.settings().failsafeMode()
-                        && cluster.etcd()
-                                .view()
-                                .failsafe()
-                                .filter(named -> !named.containsKey(name))
-                                .isPresent();
-        return !unknownToLeader && (!sync.active() || sync.names(name));
-    }
-
-    private boolean withinLag(SimServer server) {
-        long known = cluster.etcd().view().status().leaderLsn().map(lsn -> lsn.bytes()).orElse(0L);
-        return known - server.end() <= cluster.settings().maximumLagOnFailover();
-    }
-
     // ---- what the faults tell
 
     void mishaps(boolean now) {
-        mishapsNow += now ? 1 : -1;
-        mishapsEnded = world().now();
+        contenders.mishaps(now);
     }
 
     /**
@@ -568,7 +533,7 @@ final class Invariants {
     }
 
     void requested() {
-        requestedAt = world().now();
+        contenders.requested();
     }
 
     /** Nobody could know better: what the member lacks that was chosen is lost by that. */

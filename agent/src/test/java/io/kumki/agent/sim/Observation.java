@@ -75,7 +75,10 @@ final class Observation {
                         server.checkpointTimeline(),
                         new Lsn(server.checkpointAt()),
                         recovers ? new Lsn(server.replayed()) : Lsn.ZERO,
-                        recovers ? server.branch().timeline() : 0,
+                        // a promotion records its timeline here until the next checkpoint
+                        recovers || server.checkpointTimeline() != server.branch().timeline()
+                                ? server.branch().timeline()
+                                : 0,
                         server.standbySignal(),
                         server.standbySignal() && server.upstream().isEmpty(),
                         server.backupLabel(),

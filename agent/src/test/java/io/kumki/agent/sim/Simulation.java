@@ -140,7 +140,8 @@ final class Simulation {
                 if (mode == Mode.RESTORED || mode == Mode.COPIES) {
                     faults.operatorLooksAfterVacancies();
                 }
-                if (cluster.invariants().hadDivergedStandbyLeader()) {
+                if (cluster.invariants().hadDivergedStandbyLeader()
+                        || cluster.invariants().hasUnfinishedChoice()) {
                     new Operator(cluster).begin();
                 }
                 BooleanSupplier hopeless =
