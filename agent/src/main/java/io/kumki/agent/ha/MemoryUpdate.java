@@ -54,9 +54,9 @@ final class MemoryUpdate {
         if (s.yieldIsOver() && !staysStopped) {
             memory = memory.withYieldUntil(OptionalLong.empty());
         }
-        if (s.server().running() && !s.server().silent() || !s.iHoldKey()) {
+        if (s.server().running() && !s.server().silent() || !s.iHoldKey() && !s.etcdSilent()) {
             memory = memory.withCrashedSince(OptionalLong.empty());
-        } else if (s.server().silent() && memory.crashedSinceNanos().isEmpty()) {
+        } else if (s.iHoldKey() && s.server().silent() && memory.crashedSinceNanos().isEmpty()) {
             memory = memory.withCrashedSince(OptionalLong.of(s.nowNanos()));
         }
         if (!s.iHoldKey() && !s.etcdSilent()) {

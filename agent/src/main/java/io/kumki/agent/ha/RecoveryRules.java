@@ -36,10 +36,7 @@ final class RecoveryRules {
                                     s.memory())
                             .after(s.untilRetry()));
         }
-        return Optional.of(
-                s.otherLeads()
-                        ? RejoinRules.startsAgain(s, control)
-                        : LongVacancy.explained(s, alone(s)));
+        return Optional.of(s.otherLeads() ? RejoinRules.startsAgain(s, control) : alone(s));
     }
 
     /** For a switchover or a rewind, whose last step is a start. */
@@ -263,11 +260,13 @@ final class RecoveryRules {
      */
     private static Decision alone(Situation s) {
         if (!s.yieldIsOver()) {
-            return Decision.of(
-                            "recovery.waits-for-successor",
-                            "this member gave up the leader key a moment ago and waits for the next leader",
-                            s.memory())
-                    .after(Duration.ofMillis(100));
+            Decision waits =
+                    Decision.of(
+                                    "recovery.waits-for-successor",
+                                    "this member gave up the leader key a moment ago and waits for the next leader",
+                                    s.memory())
+                            .after(Duration.ofMillis(100));
+            return PromotionTries.unable(s).isPresent() ? LongVacancy.explained(s, waits) : waits;
         }
         return Decision.of(
                 "recovery.starts-for-election",

@@ -26,6 +26,18 @@ import org.junit.jupiter.api.Timeout;
 class MemoryUpdateTest {
 
     @Test
+    void aShortOutageOfEtcdDoesNotRestartTheStartTimeout() {
+        Situation s =
+                Situations.leader()
+                        .mute(LocalServer.Postmaster.STARTING)
+                        .crashedFor(Duration.ofSeconds(100))
+                        .silent()
+                        .get();
+        assertThat(MemoryUpdate.refresh(s).crashedSinceNanos())
+                .hasValue(Situations.NOW - Duration.ofSeconds(100).toNanos());
+    }
+
+    @Test
     void slotStampsOfAnEarlierLeadershipAreForgotten() {
         Situations given = standby().memory(m -> m.withSlotsSeen(stamps("n3", 0)));
         assertThat(MemoryUpdate.refresh(given.get()).slotsSeenNanos()).isEmpty();

@@ -68,6 +68,7 @@ class RulesTest {
                                         decision.severity() == Decision.Severity.NEEDS_OPERATOR)
                                 .map(Decision::rule))
                 .containsOnly(
+                        "data.half-rewound",
                         "election.foreign-timeline",
                         "election.needs-person",
                         "leader.needs-person",

@@ -27,7 +27,8 @@ import org.jspecify.annotations.Nullable;
  *   <li><b>One line.</b> A server commits only on the newest branch of the log; a branch is written
  *       by the one server that began it.
  *   <li><b>A switchover loses nothing</b>: who is promoted after a leader stepped down on request
- *       has every commit of that leader.
+ *       has every commit of that leader. After one {@code ttl} without a successor, a failover
+ *       follows.
  *   <li><b>The best wins.</b> None of the members that could take part, and that the winner could
  *       ask, has more of the log that leads to the newest branch than the winner has.
  *   <li><b>Unfinished copies are never started.</b>
@@ -68,6 +69,7 @@ final class Invariants {
     private @Nullable Branch newest;
     private @Nullable Branch told;
     private @Nullable Commit owed;
+    private long owedUntil;
     private @Nullable String heir;
     private boolean remote;
     private boolean divergedStandbyLeader;
@@ -406,6 +408,12 @@ final class Invariants {
                                 .isPresent();
         if (server != null && planned && !remote) {
             switchovers++;
+            owedUntil =
+                    world().now()
+                            + cluster.scenario().ttl().toNanos()
+                                    * 99
+                                    / 100; // clocks differ in rate
+
             Commit last = lastCommit.get(name);
             owed = last != null && holds(server, last) ? last : null;
             heir = null;
@@ -430,7 +438,7 @@ final class Invariants {
                 newest = null;
             }
         }
-        if (heir != null && !heir.equals(name)) {
+        if (heir == null ? world().now() > owedUntil : !heir.equals(name)) {
             owed = null; // the one that was to take over is lost: what follows is a failover
         }
         heir = name;
@@ -498,11 +506,14 @@ final class Invariants {
     }
 
     /**
-     * Whether an operator's candidate took the key and was never promoted. It may need a second
-     * request.
+     * Whether an operator's candidate took the key and never published its timeline. It may need a
+     * second request.
      */
     boolean hasUnfinishedChoice() {
-        return chosen != null;
+        return chosen != null
+                || told != null
+                        && cluster.scenario().has(Faults.Kind.MAINTENANCE)
+                        && told.timeline() < cluster.etcd().view().history().clusterTimeline();
     }
 
     private static String describe(SimServer server) {

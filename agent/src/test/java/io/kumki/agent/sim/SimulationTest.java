@@ -23,7 +23,6 @@ class SimulationTest {
 
     private static final long SEEDS = 2_000;
 
-    /** All modes together have less than two minutes. */
     @ParameterizedTest
     @CsvSource({
         "PLAIN, 2000",
@@ -217,6 +216,13 @@ class SimulationTest {
                         "a diverged standby leader left every member lagging",
                         Mode.REMOTE,
                         8_000_109L),
+                argumentSet(
+                        "a failed promotion in maintenance mode kept the sync key",
+                        Mode.PAUSED,
+                        9_006_844L),
+                argumentSet("an interrupted rewind asked for no help", Mode.LASTING, 9_005_653L),
+                argumentSet(
+                        "an outage of etcd doubled the start timeout", Mode.LASTING, 9_009_017L),
                 argumentSet("a view from before a freeze took the key", Mode.FAILSAFE, 2038L),
                 argumentSet("no alarm rang in the last turn of a lease", Mode.FAILSAFE, 5547L));
     }
