@@ -116,10 +116,11 @@ public record Lineage(MemberName leader, int timeline) {
      * @param own the local timeline
      */
     static boolean suspected(Situation s, int own) {
+        int leaders = Comparison.leaderTimeline(s); // 0 while its server doesn't answer
         boolean ofAnotherWriter =
                 known(s, own)
                         .filter(line ->
-                                line.leader.equals(s.me()) || own == Comparison.leaderTimeline(s))
+                                line.leader.equals(s.me()) || own == leaders || leaders == 0)
                         .isPresent();
         return doubtful(s, own) && (ofAnotherWriter || known(s, own).isEmpty());
     }

@@ -106,7 +106,7 @@ public final class HaLoop {
                                 parts.server(), parts.config(), clock, this::wake, events::add));
         this.knowledge = new Knowledge(parts, own);
         this.etcd = new StoreExchange(me, parts, knowledge, own, meter);
-        this.look = new ServerLook(parts, knowledge, own.operations(), this::serverObserved);
+        this.look = new ServerLook(parts, knowledge, own.operations(), this::tellGuards);
         this.performer = new ActionPerformer(me, parts, own, knowledge, this::wake);
         this.alarm = new LeaseAlarm(clock, knowledge::now, this::leaseComesToItsEnd);
         PrimaryWatch primaries =
@@ -314,6 +314,9 @@ public final class HaLoop {
                     if (read.succeeded()) {
                         etcd.accept(read.result());
                         quiet.answered();
+                        if (knowledge.settings().pause()) {
+                            tellGuards(); // the renewal may outlast their deadline
+                        }
                     } else {
                         etcd.silent(read.cause());
                         quiet.disturbed();
@@ -338,7 +341,7 @@ public final class HaLoop {
     }
 
     /** A watchdog is disarmed as soon as the server is seen to have ended, not a turn later. */
-    private void serverObserved() {
+    private void tellGuards() {
         if (running) {
             GuardDuty.tell(parts.guard(), knowledge.now());
         }

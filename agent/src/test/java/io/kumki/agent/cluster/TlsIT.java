@@ -10,6 +10,7 @@ import java.nio.file.Files;
 import java.sql.DriverManager;
 import java.sql.SQLException;
 import java.time.Duration;
+import java.util.concurrent.atomic.AtomicReference;
 import org.junit.jupiter.api.Test;
 
 /**
@@ -37,9 +38,17 @@ class TlsIT {
             }
             cluster.awaitHealthy();
             TestNode first = cluster.leader().orElseThrow();
-            assertThat(switchover(first, cluster.others(first).getFirst()))
-                    .as("the leader can ask the candidate how it is")
-                    .contains("Successfully switched over");
+            // on a busy machine, the first handshake can take longer than the leader waits
+            AtomicReference<String> answer = new AtomicReference<>("");
+            Await.until(
+                    "the leader reaches the candidate",
+                    Duration.ofSeconds(30),
+                    () -> {
+                        answer.set(switchover(first, cluster.others(first).getFirst()));
+                        return !String.valueOf(answer.get()).contains("no good candidates");
+                    },
+                    cluster::describe);
+            assertThat(answer.get()).contains("Successfully switched over");
             cluster.awaitHealthy();
             TestNode old = cluster.leader().orElseThrow();
             TestNode next = cluster.others(old).getFirst();

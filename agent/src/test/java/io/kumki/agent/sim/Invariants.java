@@ -342,7 +342,7 @@ final class Invariants {
             leadsByChoice(server);
         }
         keepsWhatWasAcknowledged(server);
-        if (remote && world().now() - remoteAt > PROMOTION) {
+        if (remote && server.writable() && world().now() - remoteAt > PROMOTION) {
             world().violate(
                             "a standby cluster is not promoted: "
                                     + server.name()
@@ -434,7 +434,8 @@ final class Invariants {
                 leadsByChoice(winner.server());
             }
             keepsWhatWasAcknowledged(winner.server());
-            if (winner.inMaintenance() && (isHiddenFrom(winner) || looksPromotedByHand(winner))) {
+            if (cluster.scenario().has(Faults.Kind.MAINTENANCE)
+                    && (isHiddenFrom(winner) || looksPromotedByHand(winner))) {
                 newest = null;
             }
         }

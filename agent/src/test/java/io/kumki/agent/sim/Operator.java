@@ -31,6 +31,9 @@ final class Operator {
                 LOOKS_EACH,
                 () -> {
                     told = nobodyWrites() && (told || asked(""));
+                    if (nobodyWrites() && asked("failsafe_mode=false")) {
+                        endFailsafeMode();
+                    }
                     if (nobodyWrites() && world.now() >= waitsUntil && asked("")) {
                         waitsUntil =
                                 world.now() + cluster.scenario().ttl().multipliedBy(2).toNanos();
@@ -56,9 +59,7 @@ final class Operator {
     }
 
     private void helps() {
-        if (asked("failsafe_mode=false")) {
-            endFailsafeMode();
-        }
+
         Optional<SimNode> most = most();
         if (most.isPresent()) {
             failover(most.get());

@@ -350,6 +350,11 @@ final class SimPostgres implements PostgresServer {
 
     @Override
     public Future<OperationResult> promote(Duration limit, Cancellation cancellation) {
+        // as ServerPromoter does; a rule that is broken on purpose must get past this second check
+        Optional<String> lost = cancellation.lostGround();
+        if (lost.isPresent() && !node.lastRule().startsWith("broken.")) {
+            return afterwards(chance.millis(0, 5), () -> new OperationResult.Postponed(lost.get()));
+        }
         return promote(limit).onSuccess(node::promotionEnded);
     }
 

@@ -223,6 +223,14 @@ class SimulationTest {
                 argumentSet("an interrupted rewind asked for no help", Mode.LASTING, 9_005_653L),
                 argumentSet(
                         "an outage of etcd doubled the start timeout", Mode.LASTING, 9_009_017L),
+                argumentSet(
+                        "the watchdog stayed armed when maintenance mode began",
+                        Mode.PAUSED,
+                        9_017_548L),
+                argumentSet(
+                        "a standby followed a hanging leader with other WAL",
+                        Mode.LASTING,
+                        9_017_970L),
                 argumentSet("a view from before a freeze took the key", Mode.FAILSAFE, 2038L),
                 argumentSet("no alarm rang in the last turn of a lease", Mode.FAILSAFE, 5547L));
     }
