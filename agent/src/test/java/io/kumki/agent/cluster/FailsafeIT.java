@@ -8,14 +8,14 @@ import org.junit.jupiter.api.Test;
 /** {@code failsafe_mode}, commits confirmed by a quorum: etcd is away for longer than a lease. */
 class FailsafeIT {
 
-    private static final int TTL = 12;
+    private static final int TTL = TestCluster.shortTtl(12);
     private static final Duration LIMIT = Duration.ofSeconds(60);
 
     @Test
     void aPrimaryGoesOnWithoutEtcdWhileAllMembersAgreeAndNoLonger() throws Exception {
         TestCluster.Settings settings =
                 new TestCluster.Settings(
-                        TTL, 1, 3, "failsafe_mode: true\nsynchronous_mode: quorum", "");
+                        TTL, 1, TTL / 4, "failsafe_mode: true\nsynchronous_mode: quorum", "");
         try (TestCluster cluster = TestCluster.start(3, settings)) {
             TestNode leader = cluster.leader().orElseThrow();
             TestNode other = cluster.others(leader).getFirst();
