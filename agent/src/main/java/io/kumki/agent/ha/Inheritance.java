@@ -1,5 +1,7 @@
 package io.kumki.agent.ha;
 
+import java.util.List;
+
 /**
  * The leader key names this member, but this machine never had its lease. Either the previous agent
  * was another program or lost its notes, or another node has the same name.
@@ -28,7 +30,7 @@ public final class Inheritance {
     static boolean feedsMember(Situation s) {
         return s.server().answer().stream()
                 .flatMap(answer -> answer.info().senders().stream())
-                .filter(sender -> sender.state().equals("streaming"))
+                .filter(sender -> List.of("streaming", "catchup").contains(sender.state()))
                 .anyMatch(sender -> isOther(s, sender.applicationName()));
     }
 

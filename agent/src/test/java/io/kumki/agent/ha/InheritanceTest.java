@@ -25,6 +25,7 @@ class InheritanceTest {
                         "it does so in maintenance mode",
                         primary("n2", "streaming").paused(),
                         true),
+                argumentSet("it catches up", primary("n2", "catchup").paused(), true),
                 argumentSet("no standby does", primary("n2", "startup"), false),
                 argumentSet("a copy of itself does", primary("n1", "streaming"), false),
                 argumentSet("a voter does", primary("voting/n2", "streaming"), false),
