@@ -7,6 +7,7 @@ import java.util.Locale;
 public class Comparison {
 
     private static final int ROUNDS = Integer.parseInt(System.getenv().getOrDefault("BENCH_ROUNDS", "7"));
+    private static final String ONLY = System.getenv().getOrDefault("BENCH_ONLY", "");
 
     private final LocalCluster before;
     private final LocalCluster now;
@@ -39,8 +40,6 @@ public class Comparison {
         System.out.printf("%-34s %-24s %-24s %s%n", "median (range) of " + ROUNDS + " rounds", "before", "now", "now / before");
         for (String path : RestBench.PATHS) {
             Measurement rate = cluster -> RestBench.requestsPerSecond(cluster, path);
-            rate.of(before); // warm-up
-            rate.of(now);
             compare(path + ", requests/s", rate);
         }
         compare("switchover gap, ms", cluster -> new Bench(cluster).switchover());
@@ -48,6 +47,11 @@ public class Comparison {
     }
 
     private void compare(String what, Measurement measurement) throws Exception {
+        if (!what.startsWith(ONLY)) {
+            return;
+        }
+        measure(before, measurement); // warm-up
+        measure(now, measurement);
         List<Double> earlier = new ArrayList<>();
         List<Double> later = new ArrayList<>();
         for (int round = 0; round < ROUNDS; round++) {
