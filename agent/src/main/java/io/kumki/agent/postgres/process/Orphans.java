@@ -12,9 +12,12 @@ import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Optional;
+import java.util.Set;
 import java.util.function.Predicate;
+import java.util.regex.Pattern;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -42,6 +45,8 @@ public final class Orphans {
     /** What the kernel adds to the path of a directory that was removed under its processes. */
     private static final String REMOVED = " (deleted)";
 
+    private static final Pattern PID = Pattern.compile("\\d{1,18}");
+
     private final Installation installation;
     private final ServerProcess process;
 
@@ -57,11 +62,11 @@ public final class Orphans {
     List<ProcessIdentity> find() {
         Predicate<Long> worksHere = home();
         List<ProcessIdentity> found = new ArrayList<>();
+        Set<String> ofServers = new HashSet<>();
         try (DirectoryStream<Path> all =
                 Files.newDirectoryStream(Path.of("/proc"), name -> number(name) > 1)) {
             for (Path entry : all) {
-                // check the working directory last: that accesses its file system, which may hang
-                if (hasSharedMemory(entry) && worksHere.test(number(entry))) {
+                if (belongs(entry, worksHere, ofServers)) {
                     ProcessIdentity.of(number(entry)).ifPresent(found::add);
                 }
             }
@@ -75,6 +80,25 @@ public final class Orphans {
         long single = process.file().map(file -> -file.pid()).orElse(0L);
         found.removeIf(one -> one.pid() == single);
         return process.postmaster().isPresent() ? List.of() : List.copyOf(found);
+    }
+
+    /**
+     * Comparing a directory accesses its file system, which may hang, so only those of servers are
+     * compared. Reading a memory map is slow, so it comes first only for a server's first process.
+     *
+     * @param ofServers the working directories of processes with shared memory, so far
+     */
+    private static boolean belongs(Path entry, Predicate<Long> worksHere, Set<String> ofServers) {
+        long pid = number(entry);
+        String directory = workingDirectory(pid);
+        if (ofServers.contains(directory)) {
+            return worksHere.test(pid) && hasSharedMemory(entry);
+        }
+        if (directory.isEmpty() || !hasSharedMemory(entry)) {
+            return false;
+        }
+        ofServers.add(directory);
+        return worksHere.test(pid);
     }
 
     /**
@@ -156,7 +180,7 @@ public final class Orphans {
     private static long number(Path entry) {
         Path name = entry.getFileName();
         String text = name == null ? "" : name.toString();
-        return text.matches("\\d{1,18}") ? Long.parseLong(text) : 0;
+        return PID.matcher(text).matches() ? Long.parseLong(text) : 0;
     }
 
     /** Each server process attaches a System V segment, even if most shared memory uses mmap. */
