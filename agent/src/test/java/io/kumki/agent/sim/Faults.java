@@ -327,6 +327,9 @@ final class Faults {
                     cluster.leader()
                             .map(SimNode::server)
                             .filter(_ -> cluster.ailment().isEmpty())
+                            .filter(server ->
+                                    server.branch().timeline()
+                                            == cluster.etcd().view().history().clusterTimeline())
                             .ifPresent(cluster.archive()::restoredFrom);
         }
     }
