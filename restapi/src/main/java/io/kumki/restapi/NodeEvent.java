@@ -4,7 +4,6 @@ import java.time.Duration;
 import java.util.LinkedHashMap;
 import java.util.Map;
 import java.util.Optional;
-import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /** Something that changed at this node, or in the cluster as this node sees it. */
@@ -75,7 +74,7 @@ public sealed interface NodeEvent {
      *
      * @param member as in {@code /cluster}, without positions; only the name of one that left
      */
-    record MemberChanged(Membership change, Supplier<Map<String, @Nullable Object>> member)
+    record MemberChanged(Membership change, Map<String, @Nullable Object> member)
             implements NodeEvent {
         @Override
         public String type() {
@@ -92,7 +91,7 @@ public sealed interface NodeEvent {
                         case CHANGED -> "changed";
                         case LEFT -> "left";
                     });
-            fields.put("member", member.get());
+            fields.put("member", member);
             return fields;
         }
     }

@@ -118,10 +118,8 @@ final class SlotPlan {
         if (keepsForAll) {
             wanted.addAll(s.cluster().status().retainSlots());
         }
-        if (!s.self().slots().permanent().isEmpty()) {
-            wanted.removeAll(PermanentSlots.logical(s).keySet());
-            wanted.addAll(PermanentSlots.physical(s));
-        }
+        wanted.removeAll(PermanentSlots.logical(s).keySet());
+        wanted.addAll(PermanentSlots.physical(s));
         wanted.remove(SlotNames.of(s.me()));
         return wanted;
     }

@@ -40,7 +40,6 @@ final class PauseRows {
                 .flatMap(rows -> rows);
     }
 
-    /** n1 is a primary on timeline 2, and no member leads. */
     private static Situations earlierCopy() {
         return primary()
                 .status(new ClusterStatus(Optional.of(new Lsn(1001)), new TreeMap<>(), List.of()));
@@ -51,6 +50,7 @@ final class PauseRows {
         return primary().memory(_ -> seen);
     }
 
+    /** n1 is a primary on timeline 2, and no member leads. */
     private static Situations primary() {
         return leader().vacant().noLease().paused();
     }

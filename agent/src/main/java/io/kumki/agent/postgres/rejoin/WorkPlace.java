@@ -99,9 +99,8 @@ public record WorkPlace(long device, long inode, Optional<String> system) {
 
     private static IOException changed(Path dataDir) {
         return new IOException(
-                "another directory is at "
-                        + dataDir
-                        + " than when the work began, such as a volume that was mounted since;"
+                dataDir
+                        + " was replaced after the work began, perhaps because a volume was mounted;"
                         + " nothing in it is changed");
     }
 
