@@ -11,7 +11,9 @@ import java.nio.file.LinkOption;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.nio.file.attribute.BasicFileAttributes;
+import java.nio.file.attribute.PosixFilePermissions;
 import java.util.List;
+import java.util.Objects;
 import java.util.Optional;
 
 /**
@@ -137,6 +139,10 @@ public final class UnfinishedMarker {
      * when it is known what was made.
      */
     public static void beginBootstrap(Path dataDir, WorkPlace place) throws IOException {
+        // initdb would create missing parents too, but the marker needs them first
+        Files.createDirectories(
+                Objects.requireNonNull(beside(dataDir).getParent()),
+                PosixFilePermissions.asFileAttribute(PosixFilePermissions.fromString("rwx------")));
         writeBeside(dataDir, BOOTSTRAP + place.text(), "a cluster is created");
     }
 

@@ -8,6 +8,8 @@ import java.nio.ByteOrder;
 import java.nio.file.Files;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
+import java.nio.file.attribute.BasicFileAttributes;
+import java.nio.file.attribute.FileTime;
 import java.util.Map;
 import java.util.Optional;
 import java.util.stream.Collectors;
@@ -59,7 +61,7 @@ public record WorkPlace(long device, long inode, Optional<String> system) {
      */
     public WorkPlace afterwards(Path dataDir) throws IOException {
         WorkPlace found = of(dataDir);
-        boolean createdHere = inode == 0 && found.device == device;
+        boolean createdHere = inode == 0 && found.device == device && !holdsOlderCluster(dataDir);
         return createdHere || now(dataDir) == Now.SAME
                 ? new WorkPlace(found.device, found.inode, systemIdentifier(dataDir))
                 : this;
@@ -87,14 +89,46 @@ public record WorkPlace(long device, long inode, Optional<String> system) {
     /**
      * Like {@link #mustBe}, for a replica method, which may create the directory itself.
      *
-     * @throws IOException if the device differs, or a cluster has replaced the original directory
+     * @throws IOException if the device differs, a cluster has replaced the original directory, or
+     *     the cluster is older than the work
      */
     void mustBeOrBeNew(Path dataDir) throws IOException {
         WorkPlace found = of(dataDir);
-        boolean replaced = inode != 0 && found.inode != inode;
-        if (found.device != device || replaced && hasControlFile(dataDir)) {
+        boolean foreign =
+                inode == 0
+                        ? holdsOlderCluster(dataDir)
+                        : found.inode != inode && hasControlFile(dataDir);
+        if (found.device != device || foreign) {
             throw changed(dataDir);
         }
+    }
+
+    /**
+     * Whether the directory or its control file predates the marker beside it, as after a bind
+     * mount or {@code mv}. Copy programs can't set these two times. Also true without a marker.
+     *
+     * <p>Creating the directory in advance would give it a known inode, but a command such as
+     * {@code cp -a BACKUP DATADIR} would then copy into a subdirectory.
+     */
+    private static boolean holdsOlderCluster(Path dataDir) throws IOException {
+        if (!hasControlFile(dataDir)) {
+            return false;
+        }
+        Path marker = UnfinishedMarker.beside(dataDir);
+        if (!Files.exists(marker)) {
+            return true;
+        }
+        FileTime began = changeTime(marker);
+        BasicFileAttributes directory = Files.readAttributes(dataDir, BasicFileAttributes.class);
+        // Java returns the modification time if the file system has no creation time
+        boolean known = !directory.creationTime().equals(directory.lastModifiedTime());
+        return known && directory.creationTime().compareTo(began) < 0
+                || changeTime(dataDir.resolve("global/pg_control")).compareTo(began) < 0;
+    }
+
+    /** Also advances when a marker is written again with the same content. */
+    private static FileTime changeTime(Path file) throws IOException {
+        return (FileTime) Files.getAttribute(file, "unix:ctime");
     }
 
     private static IOException changed(Path dataDir) {

@@ -5,6 +5,8 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import io.kumki.agent.ha.LocalServer.UnfinishedWork;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -134,5 +136,18 @@ class KeptDataTest {
         assertThat(dataDir).doesNotExist();
         assertThat(tablespace).isEmptyDirectory();
         assertThat(UnfinishedMarker.read(dataDir)).isEmpty();
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {true, false})
+    void aCopyThatIsMovedInWhileTheMethodRunsStays(boolean room) throws Exception {
+        Path late = LateCopy.in(base);
+        KeptData old = KeptData.begin(dataDir, room, () -> {});
+        Files.move(late, dataDir);
+
+        assertThatThrownBy(old::putBack).hasMessageContaining("nothing in it is changed");
+
+        staysUntilAnOperatorDecides();
+        assertThat(dataDir.resolve(LateCopy.FILE)).exists();
     }
 }

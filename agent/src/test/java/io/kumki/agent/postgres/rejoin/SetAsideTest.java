@@ -148,4 +148,22 @@ class SetAsideTest {
         assertThat(wal).doesNotExist();
         assertThat(link.toRealPath()).isEqualTo(dataDir.toRealPath()).isEmptyDirectory();
     }
+
+    @Test
+    void aCopyThatIsMovedInDuringACreationOutlastsTheNext() throws Exception {
+        Path late = LateCopy.in(base);
+        Files.delete(dataDir);
+        WorkPlace none = WorkPlace.of(dataDir);
+        UnfinishedMarker.beginBootstrap(dataDir, none);
+        Files.move(late, dataDir);
+        SetAside.orRemove(dataDir, Optional.of(none.afterwards(dataDir)));
+
+        UnfinishedMarker.beginBootstrap(dataDir, none);
+        holds(OURS);
+        WorkPlace made = none.afterwards(dataDir);
+        SetAside.orRemove(dataDir, Optional.of(made));
+
+        assertThat(made.system()).contains(Long.toString(OURS));
+        assertThat(base.resolve("volumes/data.failed").resolve(LateCopy.FILE)).exists();
+    }
 }
