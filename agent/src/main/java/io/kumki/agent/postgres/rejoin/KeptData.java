@@ -58,8 +58,8 @@ final class KeptData {
         if (whole) {
             check.run();
         }
+        before.mustBe(dataDir);
         UnfinishedMarker.beginForeignClone(dataDir, CopyLog.of(false, List.of()));
-        before.mustBeOrBeNew(dataDir);
         DataRemoval.remove(dataDir);
         UnfinishedMarker.beginMethod(dataDir, before);
         return new KeptData(dataDir, CopyLog.of(false, List.of()));
@@ -208,13 +208,19 @@ final class KeptData {
                 : Optional.empty();
     }
 
+    private static boolean isReplaced(Path dataDir) throws IOException {
+        Optional<WorkPlace> place = UnfinishedMarker.place(dataDir);
+        return place.isPresent() && place.get().now(dataDir) == WorkPlace.Now.REPLACED;
+    }
+
     /** A backup that an operator restored can have the same inode and system identifier. */
     private static void mustHoldNoUnknownCluster(Path dataDir, CopyLog log) throws IOException {
-        boolean called =
+        boolean unknown =
                 log.renames().isEmpty()
                         ? UnfinishedMarker.methodUnchecked(dataDir)
+                                || !log.whole() && isReplaced(dataDir)
                         : Files.exists(log.renames().getLast().to());
-        if (called && WorkPlace.hasControlFile(dataDir)) {
+        if (unknown && WorkPlace.hasControlFile(dataDir)) {
             throw new IOException(
                     "a replica method didn't finish, and the cluster in "
                             + dataDir

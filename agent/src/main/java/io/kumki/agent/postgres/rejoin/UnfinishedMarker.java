@@ -73,6 +73,15 @@ public final class UnfinishedMarker {
             return Optional.empty();
         }
         Optional<WorkPlace> place = WorkPlace.parse(text);
+        // a bootstrap command or a method that is still running may replace the directory itself
+        boolean fixed =
+                work == UnfinishedWork.CLONE && !text.endsWith(UNCHECKED) && !keepsOldData(text);
+        if (fixed && place.isPresent() && place.get().now(dataDir) == WorkPlace.Now.REPLACED) {
+            Optional<String> found = WorkPlace.systemIdentifier(dataDir);
+            if (found.isPresent()) {
+                throw inDoubt(found.get(), beside);
+            }
+        }
         return place.isEmpty() || speaksOf(dataDir, place.get(), beside)
                 ? Optional.of(work)
                 : Optional.empty();
@@ -90,15 +99,23 @@ public final class UnfinishedMarker {
         boolean unclear =
                 now == WorkPlace.Now.UNCLEAR && found.isPresent() && place.system().isEmpty();
         if (now != WorkPlace.Now.OTHER && (another || unclear)) {
-            throw new IOException(
-                    "a cluster is there (system identifier "
-                            + found.get()
-                            + ") that may not be the one on which work was interrupted, according to "
-                            + marker
-                            + "; nothing is changed: remove that file if the cluster is to be used,"
-                            + " or empty the data directory if it isn't needed");
+            throw inDoubt(found.get(), marker);
         }
         return now != WorkPlace.Now.OTHER;
+    }
+
+    private static boolean keepsOldData(String text) throws IOException {
+        return !CopyLog.parse(text).renames().isEmpty();
+    }
+
+    private static IOException inDoubt(String system, Path marker) {
+        return new IOException(
+                "a cluster is there (system identifier "
+                        + system
+                        + ") that may not be the one on which work was interrupted, according to "
+                        + marker
+                        + "; nothing is changed: remove that file if the cluster is to be used,"
+                        + " or empty the data directory if it isn't needed");
     }
 
     /**

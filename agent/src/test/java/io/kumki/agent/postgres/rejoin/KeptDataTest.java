@@ -7,6 +7,7 @@ import static org.junit.jupiter.api.Assumptions.assumeTrue;
 import io.kumki.agent.ha.LocalServer.UnfinishedWork;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
+import java.util.List;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -149,5 +150,34 @@ class KeptDataTest {
 
         staysUntilAnOperatorDecides();
         assertThat(dataDir.resolve(LateCopy.FILE)).exists();
+    }
+
+    @Test
+    void aCopyThatIsMovedInAfterAFailedMethodIsNotItsWork() throws Exception {
+        Path late = LateCopy.in(base);
+        // the marker that a failed method with keep_data leaves
+        UnfinishedMarker.beginForeignClone(dataDir, CopyLog.of(false, List.of()));
+        KeptData.mustBeSettled(dataDir);
+        Files.move(dataDir, base.resolve("half"));
+        Files.move(late, dataDir);
+
+        assertThatThrownBy(() -> UnfinishedMarker.read(dataDir))
+                .hasMessageContaining("remove that file if the cluster is to be used");
+        staysUntilAnOperatorDecides();
+    }
+
+    @Test
+    void aCopyThatIsMovedInDuringTheTrialReadIsNotMarked() throws Exception {
+        Path late = LateCopy.in(base);
+        KeptData.RemovalCheck trialRead =
+                () -> {
+                    Files.move(dataDir, base.resolve("former"));
+                    Files.move(late, dataDir);
+                };
+
+        assertThatThrownBy(() -> KeptData.begin(dataDir, false, trialRead))
+                .hasMessageContaining("nothing in it is changed");
+
+        assertThat(UnfinishedMarker.isWhole(dataDir)).isTrue();
     }
 }
