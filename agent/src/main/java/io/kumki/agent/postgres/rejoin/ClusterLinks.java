@@ -47,6 +47,11 @@ public record ClusterLinks(Optional<Path> wal, SortedMap<Path, Path> tablespaces
                 leads(wal) ? Optional.of(wal.toRealPath()) : Optional.empty(), tablespaces);
     }
 
+    /** The targets of all links. */
+    List<Path> places() {
+        return Stream.concat(wal.stream(), tablespaces.values().stream()).toList();
+    }
+
     private static boolean leads(Path link) {
         return Files.isSymbolicLink(link) && Files.isDirectory(link);
     }

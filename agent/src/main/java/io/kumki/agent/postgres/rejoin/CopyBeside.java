@@ -76,7 +76,14 @@ final class CopyBeside {
             before.get().removeLeftovers();
             removeFormerLog(dataDir, before.get());
         }
-        List<Path> strays = targets.strays(config, ClusterLinks.of(dataDir), major);
+        ClusterLinks links = ClusterLinks.of(dataDir);
+        for (Path outside : links.places()) {
+            CopyLog.mustBeUnused(outside.resolve(CopyLog.OLD));
+        }
+        for (Path staging : targets.staging()) {
+            CopyLog.mustBeUnused(staging.resolveSibling(CopyLog.OLD));
+        }
+        List<Path> strays = targets.strays(config, links, major);
         boolean whole =
                 WorkPlace.systemIdentifier(dataDir).isPresent()
                         && UnfinishedMarker.read(config.files().dataDir()).isEmpty();

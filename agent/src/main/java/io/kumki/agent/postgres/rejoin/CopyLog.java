@@ -187,6 +187,21 @@ record CopyLog(
         }
     }
 
+    /**
+     * Before a copy uses this name for the data that it replaces. The leftovers that a marker lists
+     * are gone by then.
+     *
+     * @throws IOException if something is there, which an operator may have kept
+     */
+    static void mustBeUnused(Path holder) throws IOException {
+        if (!ClusterLinks.entries(holder).isEmpty()) {
+            throw new IOException(
+                    holder
+                            + " holds data from before an earlier copy, so no copy is made."
+                            + " Move it away, or remove it if it isn't needed");
+        }
+    }
+
     /** Removes what is left of copies and of what they replaced. */
     void removeLeftovers() throws IOException {
         for (Path leftover : leftovers) {

@@ -45,6 +45,10 @@ final class KeptData {
         WorkPlace before = WorkPlace.of(dataDir);
         boolean whole = UnfinishedMarker.isWhole(dataDir);
         if (whole && room) {
+            CopyLog.mustBeUnused(aside(dataDir.toRealPath()));
+            for (Path outside : ClusterLinks.of(dataDir).places()) {
+                CopyLog.mustBeUnused(outside.resolve(CopyLog.OLD));
+            }
             try {
                 return keep(dataDir);
             } catch (IOException e) {
@@ -103,16 +107,20 @@ final class KeptData {
             Path holder = entry.resolveSibling(CopyLog.OLD);
             if (!holders.contains(holder)) {
                 holders.add(holder);
-                DataRemoval.deleteTree(holder);
+                Files.deleteIfExists(holder);
                 Files.createDirectory(holder);
             }
             renames.add(new Rename(entry, holder.resolve(entry.getFileName())));
         }
-        Path aside = real.resolveSibling(real.getFileName() + CopyLog.OLD);
-        DataRemoval.deleteTree(aside);
+        Path aside = aside(real);
+        Files.deleteIfExists(aside);
         holders.add(aside);
         renames.add(new Rename(real, aside));
         return renames;
+    }
+
+    private static Path aside(Path real) {
+        return real.resolveSibling(real.getFileName() + CopyLog.OLD);
     }
 
     /** The copy is complete. */

@@ -334,4 +334,16 @@ class CopyBesideTest {
         DataRemoval.deleteTree(volume.resolve("data"));
         assertThatThrownBy(() -> begin(false)).hasMessageContaining("mount its volume");
     }
+
+    @Test
+    void oldDataThatNoMarkerListsStays() throws IOException {
+        Path kept = Files.createDirectories(tablespace.resolve(CopyLog.OLD).resolve("PG_15_1"));
+
+        assertThatThrownBy(() -> begin(true))
+                .hasMessageContaining(".kumki-old holds data from before an earlier copy");
+
+        assertThat(kept).exists();
+        DataRemoval.deleteTree(tablespace.resolve(CopyLog.OLD));
+        isWhole("old");
+    }
 }

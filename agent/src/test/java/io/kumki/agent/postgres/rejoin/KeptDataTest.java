@@ -180,4 +180,18 @@ class KeptDataTest {
 
         assertThat(UnfinishedMarker.isWhole(dataDir)).isTrue();
     }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"volumes/data.kumki-old", "ts/.kumki-old"})
+    void oldDataThatNoMarkerListsStays(String name) throws IOException {
+        Path kept = Files.createDirectories(base.resolve(name).resolve("kept"));
+
+        assertThatThrownBy(() -> KeptData.begin(dataDir, true, () -> {}))
+                .hasMessageContaining(name + " holds data from before an earlier copy");
+
+        assertThat(UnfinishedMarker.isWhole(dataDir)).isTrue();
+        Files.delete(kept);
+        KeptData.begin(dataDir, true, () -> {}).putBack();
+        isWhole("old");
+    }
 }
