@@ -75,6 +75,10 @@ public final class Clone {
             if (purpose == ClonePurpose.REPLACE_LAST_STANDBY && onlyOverwrites(config.get())) {
                 return new OperationResult.Failed(MethodCopy.refusal(config.get()));
             }
+            PostgresConfig current = config.get();
+            if (current.createReplicaMethods().stream().noneMatch(name -> inPlace(name, current))) {
+                MountPoints.mustBeAbsentIn(current.files().dataDir());
+            }
             prepared = Optional.of(preparation.prepare(source, purpose));
         } catch (IOException e) {
             return new OperationResult.Failed(String.valueOf(e.getMessage()));
@@ -86,9 +90,11 @@ public final class Clone {
     /** Whether every method would work on intact data in place. */
     private boolean onlyOverwrites(PostgresConfig current) throws IOException {
         return UnfinishedMarker.isWhole(current.files().dataDir())
-                && current.createReplicaMethods().stream()
-                        .allMatch(name ->
-                                !name.equals(Basebackup.NAME) && method(name, current).keepData());
+                && current.createReplicaMethods().stream().allMatch(name -> inPlace(name, current));
+    }
+
+    private boolean inPlace(String name, PostgresConfig current) {
+        return !name.equals(Basebackup.NAME) && method(name, current).keepData();
     }
 
     private ReplicaMethod method(String name, PostgresConfig current) {
@@ -241,6 +247,9 @@ public final class Clone {
         boolean basebackup = name.equals(Basebackup.NAME);
         if (source.isEmpty() && (basebackup || !method.noLeader())) {
             return Optional.empty();
+        }
+        if (!inPlace(name, current)) {
+            MountPoints.mustBeAbsentIn(current.files().dataDir());
         }
         LOG.atInfo()
                 .addKeyValue("method", name)

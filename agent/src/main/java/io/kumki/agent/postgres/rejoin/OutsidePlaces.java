@@ -42,7 +42,7 @@ public final class OutsidePlaces {
         Path wal = dataDir.resolve("pg_wal");
         boolean empty =
                 ClusterLinks.walEntries(wal).isEmpty() && !DataDirectories.backupLabel(dataDir);
-        if (!Files.isDirectory(wal) || Files.isSymbolicLink(wal) && empty) {
+        if (!Files.isDirectory(wal) || empty) {
             return Optional.of(without(wal, "the WAL"));
         }
         for (Path link : ClusterLinks.entries(dataDir.resolve("pg_tblspc"))) {

@@ -336,6 +336,19 @@ class CopyBesideTest {
     }
 
     @Test
+    void anEmptyWalDirectoryIsAMountPointWithoutItsVolume() throws IOException {
+        Files.delete(dataDir.resolve("pg_wal"));
+        Files.createDirectory(dataDir.resolve("pg_wal"));
+
+        assertThat(OutsidePlaces.missing(dataDir))
+                .contains(
+                        "the WAL isn't in " + dataDir.resolve("pg_wal") + ": is its volume mounted?");
+
+        Files.createFile(dataDir.resolve("backup_label"));
+        assertThat(OutsidePlaces.missing(dataDir)).as("a restored backup has no WAL").isEmpty();
+    }
+
+    @Test
     void oldDataThatNoMarkerListsStays() throws IOException {
         Path kept = Files.createDirectories(tablespace.resolve(CopyLog.OLD).resolve("PG_15_1"));
 
