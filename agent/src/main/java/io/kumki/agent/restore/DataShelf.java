@@ -29,9 +29,10 @@ import java.util.regex.Pattern;
  * <p>Data moves only by renaming whole directories. Each method can be repeated after a crash.
  * Calls block.
  *
+ * @param dataDir as configured, because the marker of a replica method is beside that path
  * @param live the data directory, behind any symbolic link
  */
-record DataShelf(Path live, Path shelf) {
+record DataShelf(Path dataDir, Path live, Path shelf) {
 
     static final String SUFFIX = ".kumki-restore";
     static final String PREPARED = "prepared";
@@ -55,7 +56,7 @@ record DataShelf(Path live, Path shelf) {
         if (Files.isDirectory(parent)) {
             live = parent.toRealPath().resolve(ClusterLinks.name(live));
         }
-        return new DataShelf(live, live.resolveSibling(live.getFileName() + SUFFIX));
+        return new DataShelf(dataDir, live, live.resolveSibling(live.getFileName() + SUFFIX));
     }
 
     Path prepared() {
@@ -113,6 +114,11 @@ record DataShelf(Path live, Path shelf) {
 
     static boolean is(Path data, long number) throws IOException {
         return generation(data).equals(OptionalLong.of(number));
+    }
+
+    /** Whether the data directory holds that generation, without unfinished work. */
+    boolean holds(long number) throws IOException {
+        return is(live, number) && UnfinishedMarker.read(dataDir).isEmpty();
     }
 
     /** Earlier marks may stay, because the highest one counts. */
@@ -195,6 +201,9 @@ record DataShelf(Path live, Path shelf) {
      * The data directory stays missing until the move is complete, which marks an interrupted one.
      */
     private void vacate() throws IOException {
+        if (ClusterLinks.entries(live).isEmpty()) {
+            UnfinishedMarker.moveInside(dataDir);
+        }
         if (Files.notExists(live)) {
             for (Path data : ClusterLinks.entries(shelf)) {
                 withWal(data, SeparateWal::setAside);
@@ -208,7 +217,8 @@ record DataShelf(Path live, Path shelf) {
         }
         mustBeStopped(live);
         mustBeMovable();
-        OptionalLong number = generation(live);
+        boolean unfinished = UnfinishedMarker.moveInside(dataDir);
+        OptionalLong number = unfinished ? OptionalLong.empty() : generation(live);
         Path place =
                 number.isPresent() ? kept(number.getAsLong()) : shelf.resolve(KEPT + "incomplete");
         if (Files.exists(place)) {

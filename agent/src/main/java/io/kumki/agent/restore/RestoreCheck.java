@@ -80,7 +80,7 @@ record RestoreCheck(Situation s, PostgresConfig postgres, DataShelf shelf, PgBac
     /** Returns this member's line of the plan. */
     String undo(Request request) throws IOException {
         long origin = s.cluster().restore().current().orElseThrow().origin().number();
-        Path data = DataShelf.is(shelf.live(), origin) ? shelf.live() : shelf.kept(origin);
+        Path data = shelf.holds(origin) ? shelf.live() : shelf.kept(origin);
         boolean whole = DataShelf.complete(data);
         shelf.mustBeMovable();
         if (request.member().equals(s.me())) {

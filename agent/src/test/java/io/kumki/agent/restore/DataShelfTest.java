@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.kumki.agent.postgres.rejoin.ClusterLinks;
+import io.kumki.agent.postgres.rejoin.UnfinishedMarker;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -171,5 +172,41 @@ class DataShelfTest {
 
         assertHolds(shelf.kept(0), "later");
         assertHolds(ClusterLinks.entries(shelf.shelf()).get(1), "old");
+    }
+
+    @Test
+    void aFailedMethodsCopyIsNeverKeptAsCompleteData() throws IOException {
+        shelf.setAside();
+        Files.createDirectory(dataDir.resolve("pg_wal"));
+        fill(dataDir, "half");
+        Files.writeString(home.resolve("data.kumki-unfinished"), "clone\n");
+        assertThat(shelf.holds(0)).isFalse();
+
+        shelf.setAside();
+
+        assertHolds(shelf.kept(0), "old");
+        Path half = shelf.shelf().resolve("generation-incomplete");
+        assertHolds(half, "half");
+        assertThat(DataShelf.complete(half)).isFalse();
+    }
+
+    @Test
+    void aFailedMethodsMarkerDoesNotApplyToInstalledData() throws IOException {
+        shelf.setAside();
+        Files.writeString(home.resolve("data.kumki-unfinished"), "clone\n");
+
+        shelf.install(shelf.kept(0));
+
+        assertThat(UnfinishedMarker.read(dataDir)).isEmpty();
+    }
+
+    @Test
+    void nothingMovesWhileAMethodsOldDataIsBesideTheDirectory() throws IOException {
+        Files.writeString(
+                home.resolve("data.kumki-unfinished"),
+                "whole\nfrom=" + shelf.live() + "\nto=" + shelf.live() + ".kumki-old\n");
+
+        assertThatThrownBy(shelf::setAside).hasMessageContaining("must be restored first");
+        assertHolds(dataDir, "old");
     }
 }

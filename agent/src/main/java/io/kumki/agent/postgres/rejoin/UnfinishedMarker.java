@@ -193,11 +193,40 @@ public final class UnfinishedMarker {
         AtomicFiles.syncDirectory(dataDir);
     }
 
+    /**
+     * Before the data directory is renamed. A marker beside it would stay behind, and apply to the
+     * next data at that path. So it is replaced by one inside, unless the directory is empty.
+     *
+     * @return whether the data is unfinished
+     * @throws IOException if the marker is needed to restore the old data of a replica method
+     */
+    public static boolean moveInside(Path dataDir) throws IOException {
+        if (read(dataDir).isEmpty()) {
+            return false;
+        }
+        Path beside = beside(dataDir);
+        if (attributes(beside).isPresent() && keepsOldData(Files.readString(beside))) {
+            throw new IOException(
+                    "a replica method didn't finish, and the old data that "
+                            + beside
+                            + " lists must be restored first; see the agent's log");
+        }
+        if (attributes(inside(dataDir)).isEmpty() && !ClusterLinks.entries(dataDir).isEmpty()) {
+            CopyLog.of(false, List.of()).write(dataDir);
+        }
+        removeBeside(dataDir);
+        return true;
+    }
+
     /** The work is complete and on disk. */
     public static void end(Path dataDir) throws IOException {
         if (Files.deleteIfExists(dataDir.resolve(NAME))) {
             AtomicFiles.syncDirectory(dataDir);
         }
+        removeBeside(dataDir);
+    }
+
+    private static void removeBeside(Path dataDir) throws IOException {
         Path beside = beside(dataDir);
         Path parent = beside.getParent();
         if (Files.deleteIfExists(beside) && parent != null) {
