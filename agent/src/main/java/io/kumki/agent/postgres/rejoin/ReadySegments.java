@@ -114,13 +114,16 @@ final class ReadySegments {
     }
 
     /**
-     * Forgets what was archived and what not: the server then keeps every segment as not archived.
+     * Forgets what was archived, so that crash recovery keeps every segment. Pending segments stay
+     * marked, because the rewind must wait for them ({@link ArchiveWait}).
      */
-    static void forget(Path dataDir) throws IOException {
+    static void forgetArchived(Path dataDir) throws IOException {
         Path status = status(dataDir);
         try (Stream<Path> files = Files.list(status)) {
             for (Path file : files.toList()) {
-                Files.deleteIfExists(file);
+                if (!ClusterLinks.name(file).endsWith(READY)) {
+                    Files.deleteIfExists(file);
+                }
             }
         } catch (NoSuchFileException e) {
             LOG.atDebug().addKeyValue("directory", status).log("nothing was archived here");

@@ -82,7 +82,7 @@ public final class SingleUserRecovery {
         if (cancellation.cancelled()) {
             return new OperationResult.Cancelled();
         }
-        ReadySegments.forget(dataDir);
+        ReadySegments.forgetArchived(dataDir);
         boolean signal = Files.deleteIfExists(dataDir.resolve("standby.signal"));
         signal |= Files.deleteIfExists(dataDir.resolve("recovery.signal"));
         if (signal) {

@@ -145,10 +145,18 @@ class RewindIT {
                     .as("as it is")
                     .isInstanceOf(OperationResult.Failed.class);
 
+            Path archive = base.resolve("archive");
+            String segment = pendingSegment(c, archive);
             SingleUserRecovery recovery = new SingleUserRecovery(c::config, c.programs());
             assertThat(recovery.run(NEVER)).isInstanceOf(OperationResult.Done.class);
             assertThat(c.rewind().run(b.asUpstream(), NEVER))
+                    .isInstanceOfSatisfying(
+                            OperationResult.Postponed.class,
+                            wait -> assertThat(wait.reason()).contains("doesn't accept WAL"));
+            Files.createDirectory(archive);
+            assertThat(c.rewind().run(b.asUpstream(), NEVER))
                     .isInstanceOf(OperationResult.Done.class);
+            assertThat(archive.resolve(segment)).exists();
             assertThat(c.dataDir.resolve("standby.signal"))
                     .as("it can only start as a standby")
                     .exists();
@@ -158,6 +166,20 @@ class RewindIT {
                     () -> c.ask("SELECT string_agg(n::text, ' ' ORDER BY n) FROM public.t"),
                     "1 3"::equals);
         }
+    }
+
+    /**
+     * Marks a segment as due for an archive that doesn't exist yet. Not the last one, which the
+     * recovery marks itself.
+     */
+    private static String pendingSegment(TestServer server, Path archive) throws Exception {
+        Path wal = server.dataDir.resolve("pg_wal");
+        String segment = ClusterLinks.name(ClusterLinks.walEntries(wal).getFirst());
+        Files.deleteIfExists(wal.resolve("archive_status/" + segment + ".done"));
+        Files.writeString(wal.resolve("archive_status/" + segment + ".ready"), "");
+        server.append("archive_mode = on\narchive_command = 'cp %p " + archive + "/%f'\n");
+        server.restoreCommand("false");
+        return segment;
     }
 
     /** The promotion's own is spread over minutes. A role that may not hurry it waits for it. */
