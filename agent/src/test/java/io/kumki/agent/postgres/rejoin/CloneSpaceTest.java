@@ -1,7 +1,9 @@
 package io.kumki.agent.postgres.rejoin;
 
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.kumki.agent.ha.ClonePurpose;
 import java.io.IOException;
 import java.io.RandomAccessFile;
 import java.nio.file.Files;
@@ -62,6 +64,20 @@ class CloneSpaceTest {
                 CloneSpace.room(server.config(), CloneSpace.estimate(server.dataDir), List.of());
 
         assertThat(room).isEqualTo(new CloneSpace.Room(false, Optional.empty()));
+        onlyTheLastStandbyIsRefused(server);
+    }
+
+    private static void onlyTheLastStandbyIsRefused(TestServer server) throws IOException {
+        Path global = Files.createDirectory(server.dataDir.resolve("global"));
+        Files.write(global.resolve("pg_control"), new byte[8192]);
+        ClonePreparation preparation = new ClonePreparation(server.config(), Optional.empty());
+
+        for (ClonePurpose last :
+                List.of(ClonePurpose.REPLACE_LAST_STANDBY, ClonePurpose.REINITIALIZE_LAST_STANDBY)) {
+            assertThatThrownBy(() -> preparation.prepare(Optional.empty(), last))
+                    .hasMessageContaining("no room for a copy beside the old data");
+        }
+        assertThat(preparation.prepare(Optional.empty(), ClonePurpose.REPLACE).beside()).isFalse();
     }
 
     @Test

@@ -79,6 +79,7 @@ class ReplicaMethodsIT {
                     new Basebackup(b.config(), b.programs(), a.asUpstream(), new Cancellation());
             assertThat(instead.run(true, Optional.empty()).summary()).contains("exit code 0");
             assertThat(b.dataDir.resolve("PG_VERSION")).exists();
+            aSourceOfAnotherClusterIsRefused(b, source);
             aWrongResultLeavesTheOldData(b, source);
             theLastStandbyIsOverwrittenOnlyOnRequest(b, source);
             pendingWalIsArchivedFirst(b, source);
@@ -95,10 +96,34 @@ class ReplicaMethodsIT {
             assertThat(b.cloning().run(source, false, new Cancellation()).done()).isFalse();
             assertThatThrownBy(() -> method(b, "true").run(source, false, true, Optional.empty()))
                     .hasMessageContaining("the trial read of the source failed");
+            assertThatThrownBy(() -> instead.run(true, Optional.empty()))
+                    .hasMessageContaining("the trial read of the source failed");
             assertThat(UnfinishedMarker.read(b.dataDir)).isEmpty();
             b.follow(a).start();
             assertThat(b.ask("SELECT pg_is_in_recovery()")).isEqualTo("t");
         }
+    }
+
+    private static void aSourceOfAnotherClusterIsRefused(TestServer b, Optional<Upstream> source) {
+        ClonePreparation preparation = new ClonePreparation(b.config(), Optional.of("1"));
+
+        assertThatThrownBy(() -> preparation.prepare(source, ClonePurpose.REINITIALIZE))
+                .hasMessageContaining("belongs to another cluster")
+                .hasMessageContaining("the data directory stays");
+    }
+
+    /** Not a unit test, because those may run as root, for which every directory is writable. */
+    @Test
+    void aReadOnlySnapshotDirectoryStaysWhenTheDataIsRemoved() throws IOException {
+        Path dataDir = base.resolve("data");
+        Path snapshots = dataDir.resolve(".snapshot");
+        Files.createDirectories(snapshots.resolve("hourly"));
+        Files.createDirectories(dataDir.resolve(".writable"));
+        Files.setPosixFilePermissions(snapshots, PosixFilePermissions.fromString("r-x------"));
+
+        DataRemoval.remove(dataDir);
+
+        assertThat(dataDir.toFile().list()).containsExactly(".snapshot");
     }
 
     private static MethodCopy method(TestServer server, String command) {
