@@ -27,7 +27,10 @@ final class MountPoints {
             return;
         }
         List<String> mounts =
-                ForeignText.read(TABLE).lines().map(line -> line.split(" ", -1)[PLACE] + "/").toList();
+                ForeignText.read(TABLE)
+                        .lines()
+                        .map(line -> line.split(" ", -1)[PLACE] + "/")
+                        .toList();
         for (Path entry : ClusterLinks.entries(dataDir.toRealPath())) {
             String prefix = escaped(entry) + "/";
             if (!DataRemoval.isTheVolumes(entry)

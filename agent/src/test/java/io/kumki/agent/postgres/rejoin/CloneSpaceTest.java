@@ -1,7 +1,7 @@
 package io.kumki.agent.postgres.rejoin;
 
-import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.kumki.agent.ha.ClonePurpose;
 import java.io.IOException;
@@ -73,7 +73,9 @@ class CloneSpaceTest {
         ClonePreparation preparation = new ClonePreparation(server.config(), Optional.empty());
 
         for (ClonePurpose last :
-                List.of(ClonePurpose.REPLACE_LAST_STANDBY, ClonePurpose.REINITIALIZE_LAST_STANDBY)) {
+                List.of(
+                        ClonePurpose.REPLACE_LAST_STANDBY,
+                        ClonePurpose.REINITIALIZE_LAST_STANDBY)) {
             assertThatThrownBy(() -> preparation.prepare(Optional.empty(), last))
                     .hasMessageContaining("no room for a copy beside the old data");
         }

@@ -342,7 +342,9 @@ class CopyBesideTest {
 
         assertThat(OutsidePlaces.missing(dataDir))
                 .contains(
-                        "the WAL isn't in " + dataDir.resolve("pg_wal") + ": is its volume mounted?");
+                        "the WAL isn't in "
+                                + dataDir.resolve("pg_wal")
+                                + ": is its volume mounted?");
 
         Files.createFile(dataDir.resolve("backup_label"));
         assertThat(OutsidePlaces.missing(dataDir)).as("a restored backup has no WAL").isEmpty();
