@@ -41,7 +41,9 @@ public final class OutsidePlaces {
     public static Optional<String> missing(Path dataDir) throws IOException {
         Path wal = dataDir.resolve("pg_wal");
         boolean empty =
-                ClusterLinks.walEntries(wal).isEmpty() && !DataDirectories.backupLabel(dataDir);
+                ClusterLinks.walEntries(wal).isEmpty()
+                        && !DataDirectories.backupLabel(dataDir)
+                        && !DataDirectories.restoredByHand(dataDir);
         if (!Files.isDirectory(wal) || empty) {
             return Optional.of(without(wal, "the WAL"));
         }
