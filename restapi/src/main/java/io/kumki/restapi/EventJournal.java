@@ -114,16 +114,16 @@ public final class EventJournal {
                 add(
                         time,
                         new NodeEvent.MemberChanged(
-                                NodeEvent.Membership.LEFT, Map.of("name", name.value())));
+                                NodeEvent.Membership.LEFT, () -> Map.of("name", name.value())));
             }
         }
         for (Member member : view.members().values()) {
             ClusterDocument.Standing now = ClusterDocument.standing(view, node.settings(), member);
             ClusterDocument.Standing old = members.put(member.name(), now);
             if (old == null) {
-                add(time, new NodeEvent.MemberChanged(NodeEvent.Membership.JOINED, now.fields()));
+                add(time, new NodeEvent.MemberChanged(NodeEvent.Membership.JOINED, now::fields));
             } else if (!old.equals(now)) {
-                add(time, new NodeEvent.MemberChanged(NodeEvent.Membership.CHANGED, now.fields()));
+                add(time, new NodeEvent.MemberChanged(NodeEvent.Membership.CHANGED, now::fields));
             }
         }
     }

@@ -4,6 +4,7 @@ import java.time.Duration;
 import java.util.LinkedHashMap;
 import java.util.Map;
 import java.util.Optional;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /** Something that changed at this node, or in the cluster as this node sees it. */
@@ -72,9 +73,10 @@ public sealed interface NodeEvent {
     /**
      * A member's key.
      *
-     * @param member as in {@code /cluster}, without positions; only the name of one that left
+     * @param member as in {@code /cluster}, without positions; only the name of one that left. It
+     *     is built when a client reads the event
      */
-    record MemberChanged(Membership change, Map<String, @Nullable Object> member)
+    record MemberChanged(Membership change, Supplier<Map<String, @Nullable Object>> member)
             implements NodeEvent {
         @Override
         public String type() {
@@ -91,7 +93,7 @@ public sealed interface NodeEvent {
                         case CHANGED -> "changed";
                         case LEFT -> "left";
                     });
-            fields.put("member", member);
+            fields.put("member", member.get());
             return fields;
         }
     }

@@ -90,7 +90,7 @@ class EventsTest {
                 new NodeEvent.RoleChanged("primary", "replica"),
                 new NodeEvent.StateChanged("running", "starting"),
                 new NodeEvent.LeaderChanged(Optional.of("n1"), Optional.empty(), true),
-                new NodeEvent.MemberChanged(NodeEvent.Membership.LEFT, Map.of("name", "n3")),
+                new NodeEvent.MemberChanged(NodeEvent.Membership.LEFT, () -> Map.of("name", "n3")),
                 new NodeEvent.Decided(
                         new DecisionEntry(Api.NOW, "a.rule", "why", List.of("do"), "done", 1)),
                 new NodeEvent.OperationBegan("reinitialize"),
