@@ -65,7 +65,7 @@ public class Bench {
         try (WriteProbe probe = new WriteProbe(cluster)) {
             acknowledged(probe, 100);
             LocalCluster.Node leader = cluster.leader().orElseThrow();
-            String answer = post(leader, "/switchover", "{\"leader\":\"" + leader.name() + "\"}");
+            String answer = send(leader, "POST", "/switchover", "{\"leader\":\"" + leader.name() + "\"}");
             if (!answer.startsWith("Successfully")) {
                 throw new IllegalStateException("switchover: " + answer);
             }
@@ -75,7 +75,9 @@ public class Bench {
         }
     }
 
+    /** Switches the detection of crash loops off, because it would turn every third round into a failover. */
     long postmasterCrash() throws Exception {
+        send(cluster.leader().orElseThrow(), "PATCH", "/config", "{\"crash_loop_limit\":0}");
         try (WriteProbe probe = new WriteProbe(cluster)) {
             acknowledged(probe, 100);
             LocalCluster.Node leader = cluster.leader().orElseThrow();
@@ -141,9 +143,9 @@ public class Bench {
         return sum;
     }
 
-    private static String post(LocalCluster.Node node, String path, String body) throws Exception {
+    private static String send(LocalCluster.Node node, String method, String path, String body) throws Exception {
         HttpRequest request = HttpRequest.newBuilder(URI.create(node.rest() + path)).timeout(LIMIT)
-                .POST(HttpRequest.BodyPublishers.ofString(body)).build();
+                .method(method, HttpRequest.BodyPublishers.ofString(body)).build();
         return HttpClient.newHttpClient().send(request, HttpResponse.BodyHandlers.ofString()).body();
     }
 
