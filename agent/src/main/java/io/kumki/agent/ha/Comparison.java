@@ -73,9 +73,11 @@ final class Comparison {
 
     /** Whether comparisons keep failing, and nothing suggests that the WAL has diverged. */
     static boolean cantBeCompared(Situation s) {
+        boolean leaderAnswers = s.followsRemote() || leaderTimeline(s) > 0;
         int own = s.timeline() != 0 ? s.timeline() : newestTimeline(s);
         return verdict(s).orElse(null) instanceof Divergence.Unknown unknown
-                && (unknown.refused() || unknown.times() >= COMPARISONS_BEFORE_FOLLOWING)
+                && (unknown.refused()
+                        || unknown.times() >= COMPARISONS_BEFORE_FOLLOWING && leaderAnswers)
                 && !Lineage.suspected(s, own);
     }
 

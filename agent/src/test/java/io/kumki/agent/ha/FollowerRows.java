@@ -87,6 +87,17 @@ final class FollowerRows {
                                 .verdict(new Divergence.Unknown("timed out", 12, false)),
                         "follower.changes-upstream"),
                 row(
+                        "no comparison comes to an end, because the leader's server hangs",
+                        standby()
+                                .followsAnother()
+                                .streams("n1", Optional.empty(), 0)
+                                .rejoining(r ->
+                                        r.withVerdict(
+                                                new Divergence.Unknown("timed out", 12, false),
+                                                new Rejoin.VerdictLeader(
+                                                        Optional.of(new MemberName("n1")), 0))),
+                        "rejoin.compares-logs"),
+                row(
                         "the leader's number, written by another, can't be looked at: it waits",
                         standby()
                                 .followsAnother()
