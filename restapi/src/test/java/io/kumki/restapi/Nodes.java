@@ -273,6 +273,7 @@ final class Nodes {
                                                 new TreeMap<>(),
                                                 List.of(),
                                                 lost,
+                                                Optional.empty(),
                                                 Optional.empty()))));
     }
 

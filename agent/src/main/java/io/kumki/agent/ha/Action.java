@@ -114,6 +114,9 @@ public sealed interface Action {
     /** Let clients in again. */
     record AdmitClients() implements Action {}
 
+    /** Records in the data directory that it ran as a primary on old data ({@link EarlierCopy}). */
+    record MarkEarlierCopy() implements Action {}
+
     /** Resumes a standby's paused replay. */
     record ResumeReplay() implements Action {}
 

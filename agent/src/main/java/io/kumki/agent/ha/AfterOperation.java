@@ -106,8 +106,7 @@ public final class AfterOperation {
             case Operation.Promote() ->
                     done
                             ? memory.withYieldUntil(OptionalLong.empty())
-                            : promotionFailed(memory, outcome, nowNanos)
-                                    .withYieldUntil(OptionalLong.of(nowNanos + ttl.toNanos()));
+                            : promotionFailed(memory, outcome, ttl, nowNanos);
             case Operation.StepDown _ ->
                     memory.withStepDown(
                             memory.stepDown()
@@ -140,6 +139,10 @@ public final class AfterOperation {
                                     .withStartLimit(limit)
                             : memory;
             case Operation.DemoteCluster(), Operation.StopInTime _, Operation.FenceStop() -> memory;
+            case Operation.KeepTimeline _ ->
+                    outcome instanceof OperationOutcome.Failed
+                            ? promotionFailed(memory, outcome, ttl, nowNanos)
+                            : memory.withArchiveChecked(done);
             case Operation.CopySlots _ ->
                     memory.withSlotsCopied(
                             OptionalLong.of(nowNanos + slotsAgain(outcome, done).toNanos()));
@@ -147,10 +150,12 @@ public final class AfterOperation {
     }
 
     /** One that was cancelled, or came too late for its lease, says nothing about the server. */
-    private static Memory promotionFailed(Memory memory, OperationOutcome outcome, long nowNanos) {
+    private static Memory promotionFailed(
+            Memory memory, OperationOutcome outcome, Duration ttl, long nowNanos) {
+        Memory yielding = memory.withYieldUntil(OptionalLong.of(nowNanos + ttl.toNanos()));
         return outcome instanceof OperationOutcome.Failed(String reason)
-                ? memory.withPromotions(memory.promotions().failedOnce(reason, nowNanos))
-                : memory;
+                ? yielding.withPromotions(memory.promotions().failedOnce(reason, nowNanos))
+                : yielding;
     }
 
     private static Duration slotsAgain(OperationOutcome outcome, boolean done) {

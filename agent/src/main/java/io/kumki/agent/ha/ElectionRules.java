@@ -26,6 +26,7 @@ final class ElectionRules {
                     ElectionRules::isUnfit,
                     ElectionRules::isPaused,
                     // its data may be wrong or incomplete; a failover by hand overrides these
+                    EarlierCopyRules::candidate,
                     ElectionRules::isOnForeignTimeline,
                     ElectionRules::waitsAfterRollback,
                     ElectionRules::cannotReadSyncKey,

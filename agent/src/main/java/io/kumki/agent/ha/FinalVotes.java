@@ -48,7 +48,11 @@ public final class FinalVotes {
     public static boolean reportsAllWal(Situation s, LocalServer.Answer.Standby standby) {
         boolean elected = s.lease().leaderUntilNanos().isPresent() && !s.followsRemote();
         boolean demoting = s.ongoing().filter(work -> work.operation().demotes()).isPresent();
-        return !standby.receivedLsn().isZero() && !elected && !demoting && !s.couldWrite();
+        return !standby.receivedLsn().isZero()
+                && !elected
+                && !demoting
+                && !s.couldWrite()
+                && EarlierCopy.why(s).isEmpty();
     }
 
     /** Whether a voter's position covers all that it will ever confirm to the former leader. */

@@ -136,6 +136,7 @@ final class ForcedFailoverRules {
         return operation instanceof Operation.StartPrimary
                 || operation instanceof Operation.StartStandby
                 || operation instanceof Operation.Promote
+                || operation instanceof Operation.KeepTimeline
                 || operation instanceof Operation.Restart
                 || operation instanceof Operation.StepDown;
     }

@@ -139,6 +139,7 @@ public record LocalServer(
      * @param canRewind {@code wal_log_hints} on or data checksums: pg_rewind can work with it
      * @param restored a backup that was restored by hand ({@code recovery.signal} alone): it would
      *     recover from the archive and then take writes
+     * @param earlierCopy it has the marker of an {@link EarlierCopy}
      * @param checkpointLsn latest checkpoint's location
      * @param minRecoveryEnd minimum recovery ending location, zero if none
      */
@@ -153,9 +154,10 @@ public record LocalServer(
             boolean alone,
             boolean backupLabel,
             boolean canRewind,
-            boolean restored) {
+            boolean restored,
+            boolean earlierCopy) {
 
-        /** Not restored by hand. */
+        /** Neither restored by hand nor marked. */
         public ControlData(
                 String systemIdentifier,
                 ClusterState state,
@@ -178,6 +180,7 @@ public record LocalServer(
                     alone,
                     backupLabel,
                     canRewind,
+                    false,
                     false);
         }
 
@@ -194,6 +197,23 @@ public record LocalServer(
                     alone,
                     backupLabel,
                     canRewind,
+                    true,
+                    earlierCopy);
+        }
+
+        public ControlData asEarlierCopy() {
+            return new ControlData(
+                    systemIdentifier,
+                    state,
+                    timeline,
+                    checkpointLsn,
+                    minRecoveryEnd,
+                    minRecoveryEndTimeline,
+                    standbySignal,
+                    alone,
+                    backupLabel,
+                    canRewind,
+                    restored,
                     true);
         }
 
@@ -214,7 +234,9 @@ public record LocalServer(
                     false,
                     false,
                     backupLabel,
-                    canRewind);
+                    canRewind,
+                    false,
+                    earlierCopy);
         }
     }
 

@@ -51,8 +51,7 @@ import java.util.function.Consumer;
  * @param voteRetryAtNanos the earliest time at which this standby tries again to stop confirming
  *     commits
  * @param announcedSinceNanos when this member began to announce a new base backup
- * @param earlierCopy whether the running primary was seen with less WAL than the last leader
- *     published
+ * @param archiveChecked whether this leader has kept its standby off later timelines in the archive
  */
 public record Memory(
         Optional<LastLocked> lastLocked,
@@ -86,7 +85,7 @@ public record Memory(
         OptionalLong leaderlessSinceNanos,
         OptionalLong voteRetryAtNanos,
         OptionalLong announcedSinceNanos,
-        boolean earlierCopy) {
+        boolean archiveChecked) {
 
     public static final Memory FRESH =
             new Memory(
@@ -363,8 +362,8 @@ public record Memory(
                 : edited(d -> d.announcedSinceNanos = value);
     }
 
-    Memory withEarlierCopy(boolean value) {
-        return value == earlierCopy ? this : edited(d -> d.earlierCopy = value);
+    Memory withArchiveChecked(boolean value) {
+        return value == archiveChecked ? this : edited(d -> d.archiveChecked = value);
     }
 
     Memory withRequest(Optional<RequestSeen> value) {
@@ -409,7 +408,7 @@ public record Memory(
         OptionalLong leaderlessSinceNanos;
         OptionalLong voteRetryAtNanos;
         OptionalLong announcedSinceNanos;
-        boolean earlierCopy;
+        boolean archiveChecked;
 
         Draft(Memory from) {
             lastLocked = from.lastLocked;
@@ -443,7 +442,7 @@ public record Memory(
             leaderlessSinceNanos = from.leaderlessSinceNanos;
             voteRetryAtNanos = from.voteRetryAtNanos;
             announcedSinceNanos = from.announcedSinceNanos;
-            earlierCopy = from.earlierCopy;
+            archiveChecked = from.archiveChecked;
         }
     }
 
@@ -482,6 +481,6 @@ public record Memory(
                 d.leaderlessSinceNanos,
                 d.voteRetryAtNanos,
                 d.announcedSinceNanos,
-                d.earlierCopy);
+                d.archiveChecked);
     }
 }

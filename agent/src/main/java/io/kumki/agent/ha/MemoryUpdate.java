@@ -36,7 +36,6 @@ final class MemoryUpdate {
                         .withLineage(Lineage.refresh(s))
                         .withSlotUse(SlotUse.refresh(s))
                         .withTimelines(Timelines.refresh(s))
-                        .withEarlierCopy(StaleData.isEarlierCopy(s))
                         .withRemoteSeen(RemoteSeen.refresh(s));
         memory = memory.withLeaderlessSince(LongVacancy.since(s));
         memory = memory.withPromotions(PromotionTries.refresh(s.withMemory(memory)));
@@ -44,6 +43,9 @@ final class MemoryUpdate {
             memory = memory.withLeadLapsed(false);
         } else if (s.leaseRanOut() || !s.iHoldKey() && !s.etcdSilent()) {
             memory = memory.withLeadLapsed(true);
+        }
+        if (!s.iHoldKey() || !s.server().standby()) {
+            memory = memory.withArchiveChecked(false);
         }
         if (s.server().answer().isPresent()) {
             memory = memory.withWasPrimary(s.server().primary());

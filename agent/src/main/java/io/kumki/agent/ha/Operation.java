@@ -133,6 +133,14 @@ public sealed interface Operation {
         }
     }
 
+    /** Restarts the standby on this timeline if the archive has a later one. */
+    record KeepTimeline(int timeline) implements Operation {
+        @Override
+        public String title() {
+            return "timeline check";
+        }
+    }
+
     record Promote() implements Operation {
         @Override
         public String title() {

@@ -32,10 +32,7 @@ final class PrimaryElection {
                             + clusterTimeline);
         }
         Optional<String> stale =
-                StaleData.earlierCopy(s)
-                        .or(() ->
-                                StaleData.begunByAnother(s, primary.timeline())
-                                        .filter(_ -> !mayBeRenamedLeader(s)));
+                StaleData.begunByAnother(s, primary.timeline()).filter(_ -> !mayBeRenamedLeader(s));
         if (stale.isPresent() && !SyncTakeover.askedForByHand(s)) {
             return fence(s, "election.stale-primary-stops", stale.get());
         }

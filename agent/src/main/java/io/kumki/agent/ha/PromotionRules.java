@@ -18,6 +18,7 @@ final class PromotionRules {
                     PromotionRules::holdsKeyFromBackup,
                     PromotionRules::isOnForeignTimeline,
                     PromotionRules::isNotSynchronous,
+                    PromotionRules::keepsTimeline,
                     PromotionRules::notesSyncKey);
 
     private PromotionRules() {}
@@ -83,6 +84,31 @@ final class PromotionRules {
     private static Optional<Decision> isNotSynchronous(Situation s) {
         return SyncTakeover.barred(s)
                 .flatMap(why -> givesUp(s, "leader.not-synchronous-gives-up-lead", why));
+    }
+
+    /**
+     * A standby looks for a later timeline when its stream ends, and may be fetching one right now.
+     * After a switchover its WAL is too new for that, and a failover by hand accepts any timeline.
+     */
+    private static Optional<Decision> keepsTimeline(Situation s) {
+        boolean switchover =
+                Election.askedToStepDown(s).isPresent()
+                        && Candidates.lag(s.cluster(), s.position()) <= 0;
+        boolean due =
+                !s.memory().archiveChecked()
+                        && Timelines.hasArchive(s)
+                        && Timelines.isLast(s, s.timeline())
+                        && s.timeline() == s.memory().timelines().newest()
+                        && !switchover
+                        && !SyncTakeover.askedForByHand(s);
+        return due
+                ? Optional.of(
+                        Decision.of(
+                                "leader.keeps-timeline",
+                                "the promotion must not replay a later timeline from the archive, which no leader of this cluster began",
+                                s.memory(),
+                                new Action.Start(new Operation.KeepTimeline(s.timeline()))))
+                : Optional.empty();
     }
 
     private static Optional<Decision> notesSyncKey(Situation s) {

@@ -203,7 +203,7 @@ final class RejoinRules {
                                 .after(SOON));
     }
 
-    private static Decision needsOperator(Situation s, String why) {
+    static Decision needsOperator(Situation s, String why) {
         return Decision.of(
                 "rejoin.needs-hand",
                 why

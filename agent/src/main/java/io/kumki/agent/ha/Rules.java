@@ -21,6 +21,7 @@ public final class Rules {
                     IdentityRules::leavesNameToAnother,
                     FencingRules::stopsWhenNamesakeLeads,
                     FencingRules::stopsWhenAnotherLeads,
+                    EarlierCopyRules::stops,
                     StoreSilenceRules::decide,
                     // whose data is this
                     IdentityRules::leavesForeignCluster,
@@ -28,12 +29,14 @@ public final class Rules {
                     // work under way
                     BootstrapRules::decide,
                     ForcedFailoverRules::decide,
+                    EarlierCopyRules::leader,
                     OperatorRules::decide,
                     OngoingRules::decide,
                     // nothing to run
                     DataDirectoryRules::decide,
                     // a server that isn't up
                     OrphanRules::decide,
+                    EarlierCopyRules::staysDown,
                     StepDownRules::handsOver,
                     RecoveryRules::decide,
                     StartingRules::decide,

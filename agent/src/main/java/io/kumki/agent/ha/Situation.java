@@ -224,6 +224,7 @@ public record Situation(
                     Operation.FenceStop(),
                     Operation.Follow _,
                     Operation.CopySlots _,
+                    Operation.KeepTimeline _,
                     Operation.Assess _,
                     Operation.Rewind _,
                     Operation.SingleUserRecovery() ->

@@ -274,7 +274,16 @@ final class SlotPlan {
                 positions,
                 List.copyOf(s.memory().slotsSeenNanos().keySet()),
                 LogicalSlots.lost(s),
-                remote(s));
+                remote(s),
+                writer(s));
+    }
+
+    private static Optional<ClusterStatus.Writer> writer(Situation s) {
+        return s.server()
+                .control()
+                .filter(_ -> s.server().primary())
+                .map(control ->
+                        new ClusterStatus.Writer(s.me(), control.systemIdentifier(), s.timeline()));
     }
 
     private static Optional<String> remote(Situation s) {

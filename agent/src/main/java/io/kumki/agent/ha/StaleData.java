@@ -1,6 +1,5 @@
 package io.kumki.agent.ha;
 
-import io.kumki.dcs.cluster.Lsn;
 import io.kumki.dcs.cluster.TimelineHistory;
 import java.util.Optional;
 
@@ -14,7 +13,7 @@ final class StaleData {
         if (timeline < cluster) {
             return Optional.of("it is on timeline " + timeline + ", the cluster on " + cluster);
         }
-        return begunByAnother(s, timeline).or(() -> earlierCopy(s));
+        return begunByAnother(s, timeline).or(() -> EarlierCopy.why(s));
     }
 
     /** If two members began timelines with one number, the history shows which of them led. */
@@ -31,47 +30,6 @@ final class StaleData {
                                         + " began the cluster's timeline "
                                         + timeline
                                         + ", not this member");
-    }
-
-    /**
-     * A snapshot of the leader has its name and timeline, but less WAL than the leader published.
-     */
-    static Optional<String> earlierCopy(Situation s) {
-        boolean stoppedBehind =
-                s.server().postmaster() == LocalServer.Postmaster.STOPPED
-                        && s.server()
-                                .control()
-                                .filter(control ->
-                                        control.state() == LocalServer.ClusterState.SHUT_DOWN)
-                                .filter(control ->
-                                        isBehind(s, control.timeline(), control.checkpointLsn()))
-                                .isPresent();
-        return s.memory().earlierCopy() || stoppedBehind
-                ? Optional.of(
-                        "its data is an earlier copy, because it lacks WAL before the last leader's position "
-                                + s.cluster().status().leaderLsn().orElse(Lsn.ZERO))
-                : Optional.empty();
-    }
-
-    /**
-     * What this turn shows. A finding lasts until the server stops, because new writes soon hide
-     * the gap.
-     */
-    static boolean isEarlierCopy(Situation s) {
-        if (s.iHoldKey()
-                || s.leadsByClock()
-                || s.followsRemote()
-                || s.server().standby()
-                || s.server().postmaster() == LocalServer.Postmaster.STOPPED) {
-            return false;
-        }
-        return s.memory().earlierCopy()
-                || s.server().primary() && isBehind(s, s.timeline(), s.position());
-    }
-
-    private static boolean isBehind(Situation s, int timeline, Lsn end) {
-        return timeline == Math.max(1, s.cluster().history().clusterTimeline())
-                && Candidates.lag(s.cluster(), end) > 0;
     }
 
     /**

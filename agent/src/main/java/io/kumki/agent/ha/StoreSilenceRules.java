@@ -102,6 +102,7 @@ final class StoreSilenceRules {
         boolean demoted =
                 s.server().postmaster() == LocalServer.Postmaster.STOPPED
                         && s.server().control().isPresent()
+                        && !EarlierCopy.isMarked(s)
                         && s.cluster()
                                 .systemIdentifier()
                                 .equals(

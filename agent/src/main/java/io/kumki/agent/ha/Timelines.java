@@ -134,14 +134,22 @@ public record Timelines(int newest, boolean ownBelonged, long term, boolean told
      * @param timeline the newest that a leader had; 0 if unknown
      */
     static Operation.StartStandby start(Situation s, StandbyTarget target, int timeline) {
-        boolean there =
-                timeline > 0
-                        && Comparison.newestTimeline(s) == timeline
-                        && s.memory().timelines().told
-                        && !s.followsRemote()
-                        && !s.self().tags().nostream();
+        boolean there = Comparison.newestTimeline(s) == timeline && isLast(s, timeline);
         return new Operation.StartStandby(
                 target, there ? OptionalInt.of(timeline) : OptionalInt.empty());
+    }
+
+    /** Whether this member may ignore all timelines after the newest that a leader had. */
+    static boolean isLast(Situation s, int newest) {
+        return newest > 0
+                && s.memory().timelines().told
+                && !s.followsRemote()
+                && !s.self().tags().nostream();
+    }
+
+    static boolean hasArchive(Situation s) {
+        return s.server().answer().orElse(null) instanceof LocalServer.Answer.Standby standby
+                && standby.restoreCommand();
     }
 
     /**
@@ -158,12 +166,10 @@ public record Timelines(int newest, boolean ownBelonged, long term, boolean told
      */
     static Optional<String> foreign(Situation s) {
         int newest = s.memory().timelines().newest;
-        boolean archive =
-                s.server().answer().orElse(null) instanceof LocalServer.Answer.Standby standby
-                        && standby.restoreCommand();
+
         boolean newer = newest > 0 && s.timeline() > newest && !mayBeLastLeaders(s);
 
-        return archive
+        return hasArchive(s)
                         && !s.followsRemote()
                         && (newer || Histories.skipped(s.cluster().history(), s.timeline()))
                 ? Optional.of(

@@ -28,6 +28,16 @@ public final class Upkeep {
      * @param s the situation after the turn's decision
      */
     public static Plan plan(Situation s, Optional<ScheduledRestart> scheduledRestart) {
+        Plan usual = usual(s, scheduledRestart);
+        if (!EarlierCopy.needsMarker(s)) {
+            return usual;
+        }
+        List<Action> actions = new ArrayList<>(usual.actions());
+        actions.addFirst(new Action.MarkEarlierCopy());
+        return new Plan(usual.memory(), actions, usual.again());
+    }
+
+    private static Plan usual(Situation s, Optional<ScheduledRestart> scheduledRestart) {
         if (s.etcdSilent()) {
             return inSilence(s);
         }
@@ -43,7 +53,8 @@ public final class Upkeep {
         RollbackMark.due(s).ifPresent(actions::add);
         boolean bootstrapping = !(memory.bootstrap() instanceof Memory.BootstrapStage.None);
         boolean leads = s.server().primary() || s.server().standby() && s.followsRemote();
-        if (s.iHoldKey() && !bootstrapping && leads) {
+        // an earlier copy must not overwrite the position that shows what it lacks
+        if (s.iHoldKey() && !bootstrapping && leads && EarlierCopy.why(s).isEmpty()) {
             memory = memory.withSlotsSeen(SlotPlan.seen(s));
             leader(s.withMemory(memory), actions);
             if (s.server().answer().orElse(null) instanceof LocalServer.Answer.Primary primary

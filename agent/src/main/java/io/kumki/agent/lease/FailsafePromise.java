@@ -92,7 +92,8 @@ public final class FailsafePromise {
                 slots,
                 view.status().retainSlots(),
                 view.status().lostSlots(),
-                view.status().remote());
+                view.status().remote(),
+                view.status().writerIf(call.name()));
     }
 
     private static Member member(FailsafeCall call) {

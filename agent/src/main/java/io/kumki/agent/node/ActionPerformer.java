@@ -227,6 +227,10 @@ final class ActionPerformer {
                     local("clients can't be blocked in pg_hba.conf", server.holdClientsOff());
             case Action.AdmitClients() ->
                     local("clients can't be admitted again in pg_hba.conf", server.admitClients());
+            case Action.MarkEarlierCopy() ->
+                    local(
+                            "the data directory can't be marked as an earlier copy",
+                            server.markEarlierCopy());
             case Action.ResumeReplay() -> {
                 resumeReplay();
                 yield done();
@@ -334,7 +338,7 @@ final class ActionPerformer {
         Future<WriteOutcome> position =
                 lsn == null
                         ? Future.succeededFuture(new WriteOutcome.Applied(0))
-                        : store.putStatus(self, s.cluster().status().withLeaderLsn(lsn));
+                        : store.putStatus(self, s.cluster().status().withLeaderLsn(self, lsn));
         return position.compose(_ -> written(store.releaseLeader(self, held.createRevision())));
     }
 

@@ -94,6 +94,7 @@ final class Callbacks {
                     Operation.DiscardBootstrap(),
                     Operation.Clone _,
                     Operation.CopySlots _,
+                    Operation.KeepTimeline _,
                     Operation.Assess _,
                     Operation.Rewind _,
                     Operation.SingleUserRecovery() -> {}

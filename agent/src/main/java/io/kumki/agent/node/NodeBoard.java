@@ -1,6 +1,7 @@
 package io.kumki.agent.node;
 
 import io.kumki.agent.ha.Crashes;
+import io.kumki.agent.ha.EarlierCopy;
 import io.kumki.agent.ha.FinalVotes;
 import io.kumki.agent.ha.LocalServer;
 import io.kumki.agent.ha.PromotionTries;
@@ -72,7 +73,7 @@ final class NodeBoard {
                         s.server().health().volumes(),
                         Crashes.recent(s),
                         Crashes.impairment(s),
-                        PromotionTries.unable(s),
+                        PromotionTries.unable(s).or(() -> EarlierCopy.why(s)),
                         Crashes.trouble(s),
                         primaries,
                         Timelines.surelyForeign(s)));

@@ -186,7 +186,7 @@ final class OperationRunner {
                                 : org.slf4j.event.Level.INFO)
                 .addKeyValue("operation", run.operation.title())
                 .addKeyValue("tookMs", took.toMillis())
-                .log(sentence(run.operation, outcome, took));
+                .log(() -> sentence(run.operation, outcome, took));
         events.accept(
                 clock.wall(),
                 new NodeEvent.OperationEnded(run.operation.title(), outcome.text(), took));
@@ -256,6 +256,8 @@ final class OperationRunner {
                                             target, STANDBY_START_LIMIT, run.cancellation));
             case Operation.Restart(Duration limit) ->
                     result(server.restart(limit, run.cancellation));
+            case Operation.KeepTimeline(int timeline) ->
+                    result(server.keepTimeline(timeline, STANDBY_START_LIMIT, run.cancellation));
             case Operation.Promote() -> result(server.promote(PROMOTE_LIMIT, run.cancellation));
             case Operation.StepDown(var limit) ->
                     result(server.stop(StopMode.FAST, limit, shutdownOf(run)));

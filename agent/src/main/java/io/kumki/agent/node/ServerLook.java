@@ -25,6 +25,8 @@ final class ServerLook {
     private final Knowledge knowledge;
     private final OperationRunner operations;
     private final Runnable afterLook;
+    private long begun;
+    private long newest;
 
     ServerLook(
             LoopParts parts, Knowledge knowledge, OperationRunner operations, Runnable afterLook) {
@@ -37,6 +39,7 @@ final class ServerLook {
 
     /** Never fails: a server that can't be observed is a server without an answer. */
     Future<LocalServer> observe() {
+        long number = ++begun;
         return Within.limit(
                         parts.server().observe(),
                         OBSERVE_LIMIT,
@@ -56,10 +59,15 @@ final class ServerLook {
                             .withHealth(server.health())
                             .withClientsHeldOff(server.clientsHeldOff());
                 })
-                .onSuccess(this::observed);
+                .onSuccess(server -> observed(number, server));
     }
 
-    private void observed(LocalServer server) {
+    /** An overtaken observation is dropped, because its server would seem to have lost WAL. */
+    private void observed(long number, LocalServer server) {
+        if (number < newest) {
+            return;
+        }
+        newest = number;
         knowledge.serverObserved(server);
         if (server.running()
                 && server.answer().isPresent()

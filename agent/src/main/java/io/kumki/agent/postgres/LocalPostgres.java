@@ -203,6 +203,12 @@ public final class LocalPostgres implements PostgresServer {
     }
 
     @Override
+    public Future<OperationResult> keepTimeline(
+            int timeline, Duration limit, Cancellation cancellation) {
+        return call(() -> operations.keepTimeline(timeline, limit, cancellation));
+    }
+
+    @Override
     public Future<OperationResult> stop(
             StopMode mode, Optional<Duration> limit, ShutdownListener shutDown) {
         return call(() -> operations.stop(mode, limit, shutDown));
@@ -330,6 +336,11 @@ public final class LocalPostgres implements PostgresServer {
     @Override
     public Future<OperationResult> admitClients() {
         return call(operations.configuration()::admitClients);
+    }
+
+    @Override
+    public Future<OperationResult> markEarlierCopy() {
+        return call(operations.rejoin()::markEarlierCopy);
     }
 
     @Override

@@ -106,6 +106,12 @@ public interface PostgresServer {
             int timeline, StandbyTarget target, Duration limit, Cancellation cancellation);
 
     /**
+     * Restarts the running standby as {@link #startOnTimeline} does, but only if it could replay a
+     * newer timeline from the archive.
+     */
+    Future<OperationResult> keepTimeline(int timeline, Duration limit, Cancellation cancellation);
+
+    /**
      * Stops the server.
      *
      * @param shutDown called when the control file says "shut down", possibly before the postmaster
@@ -232,6 +238,9 @@ public interface PostgresServer {
 
     /** Admits all clients that the configuration allows again. */
     Future<OperationResult> admitClients();
+
+    /** Puts the marker of an earlier copy into the data directory. A new base backup removes it. */
+    Future<OperationResult> markEarlierCopy();
 
     /**
      * Lets a backup that was restored by hand recover by its own settings, up to its target or the

@@ -8,6 +8,7 @@ import io.kumki.agent.ha.Upstream;
 import io.kumki.agent.postgres.PostgresServer.ShutdownListener;
 import io.kumki.agent.postgres.PostgresServer.StopMode;
 import io.kumki.agent.postgres.files.ControlFile;
+import io.kumki.agent.postgres.files.EarlierCopyMarker;
 import io.kumki.agent.postgres.programs.Cancellation;
 import io.kumki.agent.postgres.programs.OperationResult;
 import io.kumki.agent.postgres.programs.PgPrograms;
@@ -91,6 +92,11 @@ final class RejoinOperations {
             Optional<Upstream> source, boolean basebackupOnly, Cancellation cancellation) {
         OperationResult stopped = stopped(StopMode.IMMEDIATE);
         return stopped.done() ? clone.run(source, basebackupOnly, cancellation) : stopped;
+    }
+
+    OperationResult markEarlierCopy() throws IOException {
+        EarlierCopyMarker.write(installation.dataDir());
+        return new OperationResult.Done("marked");
     }
 
     Prospect foresee(Upstream remote) {

@@ -254,21 +254,23 @@ final class ServerOperations {
     OperationResult startOnTimeline(
             int timeline, StandbyTarget target, Duration limit, Cancellation cancellation)
             throws IOException, InterruptedException {
-        Optional<String> command =
-                Optional.ofNullable(following.settings(target).values().get("restore_command"));
-        boolean newer = NewerTimeline.exists(installation.dataDir(), command, timeline);
-        if (newer) {
-            LOG.atWarn()
-                    .addKeyValue("timeline", timeline)
-                    .log(
-                            "the archive has a later timeline than the cluster, perhaps of a test"
-                                    + " restore: the standby ignores it");
-        }
-        return startAsStandby(
-                target,
-                newer ? List.of("--recovery_target_timeline=" + timeline) : List.of(),
-                limit,
-                cancellation);
+        List<String> options =
+                NewerTimeline.optionsToIgnore(
+                        installation.dataDir(), following.settings(target).values(), timeline);
+        return startAsStandby(target, options, limit, cancellation);
+    }
+
+    OperationResult keepTimeline(int timeline, Duration limit, Cancellation cancellation)
+            throws IOException, InterruptedException {
+        Path dataDir = installation.dataDir();
+        List<String> options =
+                NewerTimeline.isIgnored(dataDir, timeline)
+                        ? List.of()
+                        : NewerTimeline.optionsToIgnore(
+                                dataDir, files.recoverySettings(), timeline);
+        return options.isEmpty()
+                ? new OperationResult.Done("the standby stays on timeline " + timeline)
+                : restart(options, limit, cancellation);
     }
 
     private OperationResult startAsStandby(
@@ -311,6 +313,11 @@ final class ServerOperations {
 
     OperationResult restart(Duration limit, Cancellation cancellation)
             throws IOException, InterruptedException {
+        return restart(List.of(), limit, cancellation);
+    }
+
+    private OperationResult restart(List<String> options, Duration limit, Cancellation cancellation)
+            throws IOException, InterruptedException {
         Duration stopLimit = limit.compareTo(RESTART_STOP) < 0 ? RESTART_STOP : limit;
         OperationResult stopped = stopToRestart(stopLimit);
         if (!stopped.done()) {
@@ -318,7 +325,7 @@ final class ServerOperations {
         }
         return cancellation.cancelled()
                 ? new OperationResult.Cancelled()
-                : start(new Role.Unchanged(), limit, cancellation);
+                : start(new Role.Unchanged(), options, limit, cancellation);
     }
 
     /** Reads first: if there is nothing to copy the server isn't stopped. */

@@ -1,6 +1,7 @@
 package io.kumki.agent.restore;
 
 import io.kumki.agent.postgres.files.AtomicFiles;
+import io.kumki.agent.postgres.files.EarlierCopyMarker;
 import io.kumki.agent.postgres.files.ForeignText;
 import io.kumki.agent.postgres.rejoin.ClusterLinks;
 import io.kumki.agent.postgres.rejoin.DataRemoval;
@@ -46,6 +47,7 @@ final class CarriedFiles {
                 copyNested(entry, to.resolve(name));
             }
         }
+        EarlierCopyMarker.remove(to); // an operator has chosen the new data
     }
 
     /** Such as the one that let a server run without etcd, before it joined a cluster. */

@@ -11,6 +11,7 @@ import io.kumki.dcs.WriteOutcome;
 import io.kumki.dcs.cluster.ClusterStatus;
 import io.kumki.dcs.cluster.LeaderChanges;
 import io.kumki.dcs.cluster.Lsn;
+import io.kumki.dcs.cluster.MemberName;
 import io.vertx.core.Future;
 import java.util.List;
 import java.util.Optional;
@@ -34,7 +35,9 @@ class LeaderChangeRecorderTest {
                 argumentSet("asynchronous", lost(), EXPIRED + UNSURE),
                 argumentSet(
                         "behind",
-                        lost().status(ClusterStatus.NONE.withLeaderLsn(new Lsn(1200))),
+                        lost().status(
+                                        ClusterStatus.NONE.withLeaderLsn(
+                                                new MemberName("n1"), new Lsn(1200))),
                         EXPIRED + "n2 lacked at least 200 bytes of WAL"),
                 argumentSet(
                         "synchronous",
@@ -44,7 +47,9 @@ class LeaderChangeRecorderTest {
                         "synchronous, and behind",
                         lost().set("synchronous_mode", true)
                                 .sync(0, "n1", "n2")
-                                .status(ClusterStatus.NONE.withLeaderLsn(new Lsn(1200))),
+                                .status(
+                                        ClusterStatus.NONE.withLeaderLsn(
+                                                new MemberName("n1"), new Lsn(1200))),
                         EXPIRED
                                 + "no synchronous commit was lost, but n2 lacked at least 200 bytes of WAL"),
                 argumentSet(
@@ -82,7 +87,12 @@ class LeaderChangeRecorderTest {
     @Test
     void aNewAgentNamesTheLeaderThatResignedBeforeItStarted() {
         resigns();
-        assertThat(wins(lost().status(ClusterStatus.NONE.withLeaderLsn(Situations.POSITION))))
+        assertThat(
+                        wins(
+                                lost().status(
+                                                ClusterStatus.NONE.withLeaderLsn(
+                                                        new MemberName("n1"),
+                                                        Situations.POSITION))))
                 .containsExactly("n1 stepped down (its disk is full); " + UNSURE);
     }
 
@@ -90,7 +100,11 @@ class LeaderChangeRecorderTest {
     void aResignationBeforeAnUnseenTermProvesNothing() {
         resigns();
 
-        assertThat(takesOver(lost().status(ClusterStatus.NONE.withLeaderLsn(new Lsn(1200)))))
+        assertThat(
+                        takesOver(
+                                lost().status(
+                                                ClusterStatus.NONE.withLeaderLsn(
+                                                        new MemberName("n1"), new Lsn(1200)))))
                 .containsExactly(EXPIRED + "n2 lacked at least 200 bytes of WAL");
     }
 

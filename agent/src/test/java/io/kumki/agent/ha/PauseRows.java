@@ -9,7 +9,6 @@ import static io.kumki.agent.ha.Situations.standbyAnswer;
 
 import io.kumki.agent.ha.LocalServer.Answer;
 import io.kumki.agent.ha.LocalServer.ClusterState;
-import io.kumki.dcs.cluster.ClusterStatus;
 import io.kumki.dcs.cluster.Lsn;
 import io.kumki.dcs.cluster.ScheduledRestart.Conditions;
 import io.kumki.dcs.cluster.SyncState;
@@ -18,7 +17,6 @@ import io.kumki.dcs.cluster.TimelineHistory;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
-import java.util.TreeMap;
 import java.util.stream.Stream;
 import org.junit.jupiter.params.provider.Arguments;
 
@@ -38,11 +36,6 @@ final class PauseRows {
     static Stream<Arguments> all() {
         return Stream.of(electing(), synchronous(), leading(), restarting(), rejoining())
                 .flatMap(rows -> rows);
-    }
-
-    private static Situations earlierCopy() {
-        return primary()
-                .status(new ClusterStatus(Optional.of(new Lsn(1001)), new TreeMap<>(), List.of()));
     }
 
     private static Situations afterElectionOf(String successor) {
@@ -83,20 +76,6 @@ final class PauseRows {
                         "primary in pause, another began the timeline of that number",
                         primary().history(begunBy("n2")).heardNobody(),
                         "pause.primary-is-stale"),
-                row(
-                        "primary in pause, an earlier copy of the leader's data",
-                        earlierCopy().heardNobody(),
-                        "pause.primary-is-stale"),
-                row(
-                        "primary in pause, an earlier copy that has written past the leader's position",
-                        primary()
-                                .memory(_ -> Rules.decide(earlierCopy().get()).memory())
-                                .heardNobody(),
-                        "pause.primary-is-stale"),
-                row(
-                        "after the pause, an earlier copy of the leader's data",
-                        earlierCopy().set("pause", false).heardNobody(),
-                        "election.stale-primary-stops"),
                 row(
                         "after the pause, another began the timeline of that number",
                         primary()

@@ -68,6 +68,7 @@ class RulesTest {
                                         decision.severity() == Decision.Severity.NEEDS_OPERATOR)
                                 .map(Decision::rule))
                 .containsOnly(
+                        "data.earlier-copy",
                         "data.half-rewound",
                         "election.foreign-timeline",
                         "election.needs-person",
@@ -108,6 +109,7 @@ class RulesTest {
                         RecoveryRows.all(),
                         LeaderRows.all(),
                         DownLeaderRows.all(),
+                        EarlierCopyRows.all(),
                         LastingRows.all(),
                         FollowerRows.all(),
                         ElectionRows.all(),

@@ -544,6 +544,14 @@ final class Situations {
         return control(timeline, known.standbySignal(), known.alone(), known.backupLabel());
     }
 
+    /** The data directory has the marker of an earlier copy. */
+    Situations markedAsCopy() {
+        data =
+                new DataDirectory.Initialized(
+                        ((DataDirectory.Initialized) data).control().asEarlierCopy());
+        return this;
+    }
+
     Situations backupLabel() {
         ControlData known = ((DataDirectory.Initialized) data).control();
         return control(known.minRecoveryEndTimeline(), known.standbySignal(), known.alone(), true);

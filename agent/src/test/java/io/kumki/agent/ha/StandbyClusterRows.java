@@ -50,7 +50,8 @@ final class StandbyClusterRows {
                                 new TreeMap<>(),
                                 List.of(),
                                 new TreeMap<>(),
-                                Optional.of("remote:5432")));
+                                Optional.of("remote:5432"),
+                                Optional.empty()));
     }
 
     /** It hasn't streamed from the remote yet. */

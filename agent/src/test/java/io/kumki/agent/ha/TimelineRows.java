@@ -70,8 +70,35 @@ final class TimelineRows {
         return peer(false, 5000, 3, Tags.NONE).onForeignTimeline("a test restore");
     }
 
+    private static Situations elected() {
+        return standby().held("n2").answers(replayed(2));
+    }
+
     private static Stream<Arguments> onForeignTimeline() {
         return Stream.of(
+                row("elected, and it has an archive", elected(), "leader.keeps-timeline"),
+                row(
+                        "elected, and the archive was checked",
+                        elected().memory(m -> m.withArchiveChecked(true)),
+                        "leader.promotes"),
+                row(
+                        "elected, and the archive couldn't be checked",
+                        elected()
+                                .memory(m ->
+                                        AfterOperation.of(
+                                                m,
+                                                new Situation.Ongoing(
+                                                        new Operation.KeepTimeline(2),
+                                                        0,
+                                                        Optional.empty()),
+                                                new OperationOutcome.Failed("disk error"),
+                                                Duration.ofSeconds(30),
+                                                Situations.NOW)),
+                        "leader.gives-up-after-failed-promotion"),
+                row(
+                        "elected for a switchover, and it has an archive",
+                        elected().request("n1", "n2", ""),
+                        "leader.promotes"),
                 row(
                         "replayed a timeline that no leader began",
                         race(),

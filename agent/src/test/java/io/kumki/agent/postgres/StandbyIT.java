@@ -17,6 +17,7 @@ import io.kumki.agent.postgres.programs.OperationResult;
 import io.kumki.agent.postgres.rejoin.UnfinishedMarker;
 import io.kumki.dcs.TimeLimit;
 import io.kumki.dcs.cluster.Lsn;
+import io.kumki.dcs.cluster.TimelineHistory;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -113,6 +114,33 @@ class StandbyIT {
                         Answer.Primary.class, p -> assertThat(p.timeline()).isEqualTo(2));
         standby.sql("CREATE TABLE public.written (x int)");
         TimeLimit.assertWithin("the promotion", took, Duration.ofSeconds(5));
+    }
+
+    @Test
+    void restartsOnlyOnceToStayOffALaterTimeline() throws IOException {
+        expectDone(standby.server.startAsStandby(followPrimary(), LIMIT, new Cancellation()));
+        String first = startTimeAfterCheck();
+        assertThat(startTimeAfterCheck()).as("no later timeline").isEqualTo(first);
+
+        Files.writeString(
+                standby.dataDir().resolve("pg_wal/00000002.history"), "1\t1/0\ttest restore\n");
+        String second = startTimeAfterCheck();
+        assertThat(second).isNotEqualTo(first);
+        assertThat(startTimeAfterCheck()).as("it ignores that timeline already").isEqualTo(second);
+
+        expectDone(standby.server.promote(LIMIT, new Cancellation()));
+        assertThat(await(standby.server.history(3)).entries())
+                .map(TimelineHistory.Entry::timeline)
+                .containsExactly(1);
+    }
+
+    private String startTimeAfterCheck() {
+        expectDone(standby.server.keepTimeline(1, LIMIT, new Cancellation()));
+        return standby.observeUntil(StandbyIT::streaming)
+                .answer()
+                .orElseThrow()
+                .info()
+                .postmasterStartTime();
     }
 
     private static List<LocalServer.Sender> senders(LocalServer server) {

@@ -35,6 +35,11 @@ final class Branch {
         return new Branch(number, this, at, promoted);
     }
 
+    /** Whether a snapshot began it, by writing other WAL on the same timeline. */
+    boolean isOfSnapshot() {
+        return parent != null && parent.timeline == timeline;
+    }
+
     @Nullable Branch parent() {
         return parent;
     }
@@ -120,6 +125,9 @@ final class Branch {
     TimelineHistory history() {
         List<TimelineHistory.Entry> entries = new ArrayList<>();
         for (Branch step = this; step.parent != null; step = step.parent) {
+            if (step.isOfSnapshot()) {
+                continue;
+            }
             entries.add(
                     new TimelineHistory.Entry(
                             step.parent.timeline,

@@ -196,6 +196,29 @@ final class BrokenRules {
         };
     }
 
+    /** No member compares its WAL with what it had before. */
+    static Decision ignoresSnapshots(Situation s) {
+        ClusterView view = s.cluster();
+        return Rules.decide(
+                with(
+                        s,
+                        view.withStatus(view.status().withWriter(Optional.empty())),
+                        s.server(),
+                        s.peers()));
+    }
+
+    /** Data with the marker of an earlier copy is started for an election. */
+    static Decision startsMarkedSnapshots(Situation s) {
+        Decision decision = Rules.decide(s);
+        return decision.rule().equals("data.earlier-copy")
+                ? Decision.of(
+                        "broken.starts",
+                        "it has caught up",
+                        s.memory(),
+                        new Action.Start(new Operation.StartStandby(Following.target(s))))
+                : decision;
+    }
+
     private static PeerAnswer blind(PeerAnswer answer) {
         return answer instanceof PeerAnswer.Reached reached
                 ? new PeerAnswer.Reached(

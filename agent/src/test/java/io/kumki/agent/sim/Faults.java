@@ -66,12 +66,15 @@ final class Faults {
         /** An operator reinitializes one or more standbys at the same time. */
         REINITIALIZE,
         /** A copy of the leader's machine starts, with the same name, addresses and data. */
-        NAMESAKE
+        NAMESAKE,
+        /** A member's disk is reverted to a snapshot: see {@link Snapshots}. */
+        REVERTED
     }
 
     private final Cluster cluster;
     private final SimWorld world;
     private final Chance chance;
+    private final Snapshots snapshots;
     private final List<Runnable> cures = new ArrayList<>();
     private long endsAt;
     private long quietUntil;
@@ -85,6 +88,7 @@ final class Faults {
         this.cluster = cluster;
         this.world = cluster.world();
         this.chance = chance;
+        this.snapshots = new Snapshots(cluster, chance);
         this.remembers = cluster.scenario().weights().containsKey(Kind.STORE_RESTORED);
     }
 
@@ -122,6 +126,9 @@ final class Faults {
 
     /** Everything heals. */
     void end() {
+        while (snapshots.busy() && world.violation().isEmpty()) {
+            world.runUntil(world.now() + SimWorld.SECOND);
+        }
         over = true;
         List.copyOf(cures).forEach(Runnable::run);
         cures.clear();
@@ -317,6 +324,7 @@ final class Faults {
                 cure(500, 40_000, node::thaw);
             }
             case BULK_LOAD -> BulkLoad.endsWithLostLeader(cluster, chance);
+            case REVERTED -> snapshots.revertOne();
             case REINITIALIZE -> reinitialize();
             case NAMESAKE ->
                     cluster.startNamesake(chance)

@@ -443,10 +443,7 @@ final class Invariants {
             owed = null; // the one that was to take over is lost: what follows is a failover
         }
         heir = name;
-        if (remote
-                && winner != null
-                && newest != null
-                && !newest.continues(winner.server().branch(), winner.server().end())) {
+        if (remote && winner != null && (hasLeft(winner, newest) || hasLeft(winner, told))) {
             divergedStandbyLeader = true;
         }
         if (winner == null || newest == null || remote || winner.server().primary()) {
@@ -515,6 +512,10 @@ final class Invariants {
                 || told != null
                         && cluster.scenario().has(Faults.Kind.MAINTENANCE)
                         && told.timeline() < cluster.etcd().view().history().clusterTimeline();
+    }
+
+    private static boolean hasLeft(SimNode node, @Nullable Branch line) {
+        return line != null && !line.continues(node.server().branch(), node.server().end());
     }
 
     private static String describe(SimServer server) {

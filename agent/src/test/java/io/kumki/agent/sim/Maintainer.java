@@ -48,7 +48,7 @@ final class Maintainer {
         pause(false);
     }
 
-    private boolean pause(boolean on) {
+    boolean pause(boolean on) {
         return cluster.etcd()
                 .view()
                 .config()
@@ -95,7 +95,7 @@ final class Maintainer {
     }
 
     /** Whatever it was when it was stopped. */
-    private void start(SimNode node) {
+    void start(SimNode node) {
         SimServer server = node.server();
         boolean primary = !server.standbySignal();
         boolean copied = server.backupLabel() || !server.branch().writer().equals(server.name());

@@ -82,10 +82,14 @@ final class Observation {
                         server.standbySignal(),
                         server.standbySignal() && server.upstream().isEmpty(),
                         server.backupLabel(),
-                        node.parts().scenario().canRewind()));
+                        node.parts().scenario().canRewind(),
+                        false,
+                        server.earlierCopy()));
     }
 
     private static Answer answer(SimNode node, SimServer server) {
+        List<LocalServer.Sender> senders = senders(node, server);
+        senders.forEach(sender -> server.slots().replace(sender.slotName(), sender.flushedLsn()));
         List<LocalServer.Slot> slots = new ArrayList<>();
         server.slots()
                 .forEach((name, lsn) ->
@@ -94,7 +98,7 @@ final class Observation {
                 new LocalServer.ServerInfo(
                         server.startTime(),
                         VERSION,
-                        senders(node, server),
+                        senders,
                         new LocalServer.SyncSetting(server.syncNames(), true),
                         server.memoryTime());
         if (server.primary()) {

@@ -145,6 +145,9 @@ final class Rejoining {
         if (source.isEmpty() || server.unfinished().isPresent()) {
             return failed(agent, "cannot rewind: no primary answers at " + leader);
         }
+        if (server.branch().isOfSnapshot()) {
+            world.violate("a snapshot that ran as a primary is never rewound: " + node.name());
+        }
         if (server.state() == ClusterState.IN_PRODUCTION) {
             server.recoverAlone();
         }

@@ -12,6 +12,9 @@ import org.jspecify.annotations.Nullable;
  */
 final class Replication {
 
+    /** A backlog of this size or more is replayed in larger steps. */
+    private static final long LARGE_BYTES = 16_384;
+
     private final SimWorld world;
     private final SimNetwork network;
     private final Chance chance;
@@ -48,7 +51,7 @@ final class Replication {
         return upstream.equals(connectedTo) && standby.runningStandby() && life == standby.life();
     }
 
-    /** Whether anything came since the start. */
+    /** Whether it has asked for a stream since the start. PostgreSQL does after its local WAL. */
     boolean received() {
         return received && life == standby.life();
     }
@@ -91,8 +94,10 @@ final class Replication {
     }
 
     private void pump() {
-        standby.replay(standby.replayed() + chance.between(200, 2_000));
+        long large = (standby.end() - standby.replayed()) / LARGE_BYTES * LARGE_BYTES;
+        standby.replay(standby.replayed() + chance.between(200, 2_000) + large / 4);
         String wanted = standby.upstream().orElse(null);
+        received |= wanted != null && standby.replayed() == standby.end();
         if (connectedTo != null && !connectedTo.equals(wanted)) {
             disconnect("upstream changed");
         }
@@ -150,6 +155,9 @@ final class Replication {
 
     /** As a sender looks at it: by the number and the place, whatever was written there. */
     private boolean accepts(SimServer source) {
+        if (source.branch().isOfSnapshot()) {
+            return false;
+        }
         return source.takesForItsOwn(standby)
                 || source.branch().continues(standby.branch(), standby.end())
                         && source.end() >= standby.end();

@@ -1,5 +1,7 @@
 package io.kumki.agent.sim;
 
+import static java.util.Objects.requireNonNull;
+
 import io.kumki.dcs.cluster.ClusterSettings;
 import io.kumki.dcs.cluster.Tags;
 import java.time.Duration;
@@ -61,6 +63,7 @@ record Scenario(
                                 Faults.Kind.BULK_LOAD,
                                 Faults.Kind.REINITIALIZE,
                                 Faults.Kind.NAMESAKE,
+                                Faults.Kind.REVERTED,
                                 Faults.Kind.COPY_PROMOTED))) {
             weights.put(kind, chance.happens(0.3) ? 0.0 : chance.between(0.1, 1.0));
         }
@@ -256,7 +259,7 @@ record Scenario(
     }
 
     Duration ttl() {
-        return settings().timing().ttl();
+        return Duration.ofSeconds((Integer) requireNonNull(dynamic.get("ttl")));
     }
 
     /** A server that hangs, and one member whose promotion is tried twice in vain. */

@@ -36,6 +36,7 @@ final class SimNode {
     private Optional<String> asksPerson = Optional.empty();
     private long decidedAt = -1;
     private int failedPromotions;
+    private int startedOnTimeline;
     private Optional<Lasting> lasting = Optional.empty();
 
     /** As on tmpfs: it outlives the agent, and ends with the machine. */
@@ -240,6 +241,11 @@ final class SimNode {
         return failedPromotions >= 2;
     }
 
+    /** Whether the old upstream sent a new timeline after the look that began this operation. */
+    boolean changedTimelineUnseen() {
+        return startedOnTimeline != 0 && startedOnTimeline != server.branch().timeline();
+    }
+
     /** The rule that decided last. */
     String lastRule() {
         return lastRule;
@@ -300,6 +306,9 @@ final class SimNode {
         }
         inMaintenance = s.paused();
         lastRule = decision.rule();
+        if (s.ongoing().isEmpty()) {
+            startedOnTimeline = s.timeline();
+        }
         if (decision.questions().isEmpty()) {
             asksPerson =
                     decision.severity() == Decision.Severity.NEEDS_OPERATOR

@@ -213,6 +213,19 @@ final class SimPostgres implements PostgresServer {
         return startAsStandby(target, fixed, limit, cancellation);
     }
 
+    @Override
+    public Future<OperationResult> keepTimeline(
+            int timeline, Duration limit, Cancellation cancellation) {
+        if (server.fixed() || !node.parts().cluster().archive().hasAfter(timeline)) {
+            return afterwards(takes(1, 100), () -> done("stays on its timeline"));
+        }
+        return stop(StopMode.FAST, Optional.of(limit), ShutdownListener.NONE)
+                .compose(_ -> {
+                    server.fix(true);
+                    return start(false, limit, cancellation);
+                });
+    }
+
     /** By an operator, as it is: with {@code standby.signal} it is a standby. */
     Future<OperationResult> startByHand() {
         return start(!server.standbySignal(), Duration.ofSeconds(60), new Cancellation());
@@ -437,7 +450,11 @@ final class SimPostgres implements PostgresServer {
     private void pointTo(String host) {
         SimServer source = node.parts().cluster().server(host);
         boolean another = !server.upstream().filter(host::equals).isPresent();
-        if (another && source != null && reached(source) && source.takesForItsOwn(server)) {
+        if (another
+                && source != null
+                && reached(source)
+                && source.takesForItsOwn(server)
+                && !node.changedTimelineUnseen()) {
             node.parts().cluster().invariants().sentTo(server, source);
         }
         server.follow(host);
@@ -607,6 +624,16 @@ final class SimPostgres implements PostgresServer {
                 RELOAD.toNanos(),
                 () -> {
                     server.admit();
+                    return done("");
+                });
+    }
+
+    @Override
+    public Future<OperationResult> markEarlierCopy() {
+        return afterwards(
+                RELOAD.toNanos(),
+                () -> {
+                    server.markEarlierCopy();
                     return done("");
                 });
     }

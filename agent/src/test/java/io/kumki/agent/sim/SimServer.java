@@ -48,6 +48,8 @@ final class SimServer {
     private boolean confirms = true;
     private boolean standbySignal;
     private boolean backupLabel;
+    private boolean earlierCopy;
+    private boolean reverted;
     private @Nullable String upstream;
     private final SortedMap<String, Lsn> slots = new TreeMap<>();
     private String syncNames = "";
@@ -137,6 +139,15 @@ final class SimServer {
 
     boolean backupLabel() {
         return backupLabel;
+    }
+
+    /** Whether the data directory has the marker of an earlier copy. */
+    boolean earlierCopy() {
+        return earlierCopy;
+    }
+
+    void markEarlierCopy() {
+        earlierCopy = true;
     }
 
     /** {@code synchronous_standby_names}; a standby starts without. */
@@ -266,6 +277,13 @@ final class SimServer {
     /** The process begins. */
     void begin(boolean asPrimary) {
         life++;
+        if (branch.isOfSnapshot()) {
+            world.violate("a snapshot that ran as a primary is never started again: " + name());
+        }
+        if (reverted && asPrimary) {
+            branch = branch.child(end, name(), branch.timeline());
+        }
+        reverted = false;
         primary = asPrimary;
         standbySignal = !asPrimary;
         syncNames = asPrimary ? syncNames : "";
@@ -375,7 +393,8 @@ final class SimServer {
 
     /** A commit; false if it is refused. */
     boolean commit(long bytes) {
-        if (!writable() || heldOff) {
+        // no standby connects to a snapshot, so none of its commits is acknowledged
+        if (!writable() || heldOff || branch.isOfSnapshot()) {
             return false;
         }
         end += bytes;
@@ -485,6 +504,8 @@ final class SimServer {
         state = copied;
         standbySignal = false;
         backupLabel = true;
+        earlierCopy = false;
+        reverted = false;
         slots.clear();
         movedAt = world.now();
     }
@@ -515,6 +536,22 @@ final class SimServer {
     void snapshotOf(SimServer source) {
         copyOf(source, source.state);
         backupLabel = false;
+    }
+
+    SimServer snapshot() {
+        SimServer disk = new SimServer(world, node);
+        disk.snapshotOf(this);
+        disk.standbySignal = standbySignal;
+        return disk;
+    }
+
+    /** The process ends, and the disk is as it was when the snapshot was taken. */
+    void revertTo(SimServer disk) {
+        world.trace(() -> name() + " is reverted to a snapshot at " + disk.end);
+        gone();
+        snapshotOf(disk);
+        standbySignal = disk.standbySignal;
+        reverted = true;
     }
 
     void writeWithoutCommit(long bytes) {

@@ -69,7 +69,9 @@ final class Simulation {
          */
         REINIT,
         /** Copies of the leader's machine start beside it. */
-        NAMESAKE;
+        NAMESAKE,
+        /** The disk of a member that the key {@code sync} names is reverted to a snapshot. */
+        SNAPSHOT;
 
         private Scenario of(Scenario drawn, long seed) {
             return switch (this) {
@@ -89,6 +91,8 @@ final class Simulation {
                         (seed % 3 == 0 ? drawn.withSync(seed / 3) : drawn)
                                 .withGoneLog()
                                 .withMore(Faults.Kind.REINITIALIZE);
+                case SNAPSHOT ->
+                        drawn.withSilentStandbys().withSync(seed).withOnly(Faults.Kind.REVERTED);
                 case NAMESAKE ->
                         (seed % 3 == 0 ? drawn.withSync(seed / 3) : drawn)
                                 .withOnly(Faults.Kind.NAMESAKE);

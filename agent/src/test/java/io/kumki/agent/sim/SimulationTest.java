@@ -38,7 +38,8 @@ class SimulationTest {
         "UNFENCED, 60",
         "BULK, 10",
         "REINIT, 40",
-        "NAMESAKE, 10"
+        "NAMESAKE, 10",
+        "SNAPSHOT, 40"
     })
     @Timeout(value = 10, unit = TimeUnit.MINUTES)
     void invariantsHoldOverManySeeds(Mode mode, long seeds) throws Exception {
@@ -68,6 +69,16 @@ class SimulationTest {
 
     static Stream<Arguments> brokenRules() {
         return Stream.of(
+                argumentSet(
+                        "a snapshot may lead",
+                        Mode.SNAPSHOT,
+                        (Function<Situation, Decision>) BrokenRules::ignoresSnapshots,
+                        "no acknowledged commit is lost"),
+                argumentSet(
+                        "a marked snapshot is started",
+                        Mode.SNAPSHOT,
+                        (Function<Situation, Decision>) BrokenRules::startsMarkedSnapshots,
+                        "never started again"),
                 argumentSet(
                         "votes aren't final",
                         Mode.UNFENCED,
@@ -231,6 +242,11 @@ class SimulationTest {
                         "a standby followed a hanging leader with other WAL",
                         Mode.LASTING,
                         9_017_970L),
+                argumentSet("comparisons with a hanging leader ran out", Mode.LASTING, 20_001_201L),
+                argumentSet(
+                        "a promotion replayed a restored copy's timeline",
+                        Mode.COPIES,
+                        30_000_464L),
                 argumentSet("a view from before a freeze took the key", Mode.FAILSAFE, 2038L),
                 argumentSet("no alarm rang in the last turn of a lease", Mode.FAILSAFE, 5547L));
     }

@@ -18,18 +18,24 @@ import java.util.TreeMap;
  *     changes
  * @param remote the remote server ({@code HOST:PORT}) that this standby cluster has streamed from,
  *     and whose WAL it therefore shares
+ * @param writer the primary whose positions these are; empty if a standby leader or Patroni wrote
+ *     them
  */
 public record ClusterStatus(
         Optional<Lsn> leaderLsn,
         SortedMap<String, Lsn> slots,
         List<String> retainSlots,
         SortedMap<String, Lsn> lostSlots,
-        Optional<String> remote) {
+        Optional<String> remote,
+        Optional<Writer> writer) {
+
+    /** A member with its data. The data of a later cluster has another system identifier. */
+    public record Writer(MemberName name, String systemIdentifier, int timeline) {}
 
     /** For an ordinary cluster without lost slots. */
     public ClusterStatus(
             Optional<Lsn> leaderLsn, SortedMap<String, Lsn> slots, List<String> retainSlots) {
-        this(leaderLsn, slots, retainSlots, new TreeMap<>(), Optional.empty());
+        this(leaderLsn, slots, retainSlots, new TreeMap<>(), Optional.empty(), Optional.empty());
     }
 
     public static final ClusterStatus NONE =
@@ -41,8 +47,18 @@ public record ClusterStatus(
         lostSlots = Collections.unmodifiableSortedMap(new TreeMap<>(lostSlots));
     }
 
-    /** Returns a copy with another leader position. */
-    public ClusterStatus withLeaderLsn(Lsn lsn) {
-        return new ClusterStatus(Optional.of(lsn), slots, retainSlots, lostSlots, remote);
+    /** Returns a copy with the position of this leader. Another member's name is dropped. */
+    public ClusterStatus withLeaderLsn(MemberName leader, Lsn lsn) {
+        return new ClusterStatus(
+                Optional.of(lsn), slots, retainSlots, lostSlots, remote, writerIf(leader));
+    }
+
+    public ClusterStatus withWriter(Optional<Writer> other) {
+        return new ClusterStatus(leaderLsn, slots, retainSlots, lostSlots, remote, other);
+    }
+
+    /** The writer, if it is this member. */
+    public Optional<Writer> writerIf(MemberName member) {
+        return writer.filter(known -> known.name().equals(member));
     }
 }

@@ -2,6 +2,7 @@ package io.kumki.dcs.json;
 
 import io.kumki.dcs.cluster.ClusterStatus;
 import io.kumki.dcs.cluster.Lsn;
+import io.kumki.dcs.cluster.MemberName;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -20,6 +21,8 @@ public final class StatusJson {
 
     private static final String REMOTE = "standby_of";
 
+    private static final String WRITER = "written_by";
+
     private StatusJson() {}
 
     public static String write(ClusterStatus status) {
@@ -36,6 +39,15 @@ public final class StatusJson {
         }
         put(fields, LOST, status.lostSlots());
         status.remote().ifPresent(remote -> fields.put(REMOTE, remote));
+        status.writer().ifPresent(writer -> fields.put(WRITER, tree(writer)));
+        return fields;
+    }
+
+    private static Map<String, @Nullable Object> tree(ClusterStatus.Writer writer) {
+        Map<String, @Nullable Object> fields = new LinkedHashMap<>();
+        fields.put("name", writer.name().value());
+        fields.put("system_identifier", writer.systemIdentifier());
+        fields.put("timeline", (long) writer.timeline());
         return fields;
     }
 
@@ -84,8 +96,23 @@ public final class StatusJson {
                         slots(fields, "slots"),
                         retainSlots(fields),
                         slots(fields, LOST),
-                        Optional.ofNullable(fields.object().get(REMOTE)).map(Object::toString)),
+                        Optional.ofNullable(fields.object().get(REMOTE)).map(Object::toString),
+                        fields.map(WRITER)
+                                .flatMap(map -> writer(new Fields(map, fields.problems())))),
                 fields.problems());
+    }
+
+    private static Optional<ClusterStatus.Writer> writer(Fields fields) {
+        Optional<MemberName> name = fields.memberName("name");
+        Optional<String> identifier = fields.text("system_identifier");
+        long timeline = fields.integer("timeline").orElse(0);
+        return name.isPresent()
+                        && identifier.isPresent()
+                        && timeline > 0
+                        && timeline <= Integer.MAX_VALUE
+                ? Optional.of(
+                        new ClusterStatus.Writer(name.get(), identifier.get(), (int) timeline))
+                : Optional.empty();
     }
 
     private static SortedMap<String, Lsn> slots(Fields fields, String field) {

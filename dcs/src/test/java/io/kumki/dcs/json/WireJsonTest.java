@@ -173,6 +173,19 @@ class WireJsonTest {
     }
 
     @Test
+    void a_status_names_its_writer() {
+        ClusterStatus status =
+                ClusterStatus.NONE.withWriter(Optional.of(new ClusterStatus.Writer(A, "7001", 3)));
+        String text =
+                "{\"written_by\":{\"name\":\"pg-a\",\"system_identifier\":\"7001\",\"timeline\":3}}";
+
+        assertThat(StatusJson.write(status)).isEqualTo(text);
+        assertThat(StatusJson.read(text)).isEqualTo(Parsed.fine(status));
+        assertThat(StatusJson.read("{\"written_by\":{\"name\":\"pg-a\"}}").value().writer())
+                .isEmpty();
+    }
+
+    @Test
     void a_status_is_read_in_all_its_forms() {
         ClusterStatus position =
                 new ClusterStatus(Optional.of(new Lsn(42)), new TreeMap<>(), List.of());

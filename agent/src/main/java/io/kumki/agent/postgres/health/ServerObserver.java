@@ -8,6 +8,7 @@ import io.kumki.agent.ha.LocalServer.Postmaster;
 import io.kumki.agent.ha.LocalServer.UnfinishedWork;
 import io.kumki.agent.postgres.files.ControlFile;
 import io.kumki.agent.postgres.files.DataDirectories;
+import io.kumki.agent.postgres.files.EarlierCopyMarker;
 import io.kumki.agent.postgres.files.PostmasterPid;
 import io.kumki.agent.postgres.files.ProcessIdentity;
 import io.kumki.agent.postgres.process.Heartbeat;
@@ -262,6 +263,9 @@ public final class ServerObserver {
                                             && !files.recoverySettings()
                                                     .containsKey(RecoverySettings.CONNINFO),
                                     DataDirectories.backupLabel(dataDir));
+            if (EarlierCopyMarker.exists(dataDir)) {
+                control = control.asEarlierCopy();
+            }
             return new DataDirectory.Initialized(
                     DataDirectories.restoredByHand(dataDir) ? control.asRestored() : control);
         } catch (IOException e) {

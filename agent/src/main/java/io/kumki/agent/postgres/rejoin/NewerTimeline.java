@@ -1,5 +1,6 @@
 package io.kumki.agent.postgres.rejoin;
 
+import io.kumki.agent.postgres.files.ForeignText;
 import io.kumki.agent.postgres.programs.ProgramCall;
 import io.kumki.agent.postgres.programs.Programs;
 import java.io.IOException;
@@ -7,7 +8,10 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /**
  * Whether a standby that looks for the newest timeline would leave the one that it is on.
@@ -16,12 +20,39 @@ import java.util.Optional;
  */
 public final class NewerTimeline {
 
+    private static final Logger LOG = LoggerFactory.getLogger(NewerTimeline.class);
+
     private static final Duration LIMIT = Duration.ofSeconds(10);
 
     /** Where a restore_command may put files, and where no server looks for it. */
     private static final String PROBE = "pg_wal/KUMKI_HISTORY";
 
     private NewerTimeline() {}
+
+    /** The options with which a standby stays on its timeline; none if there is no newer one. */
+    public static List<String> optionsToIgnore(
+            Path dataDir, Map<String, String> recoverySettings, int timeline)
+            throws IOException, InterruptedException {
+        if (!exists(
+                dataDir, Optional.ofNullable(recoverySettings.get("restore_command")), timeline)) {
+            return List.of();
+        }
+        LOG.atWarn()
+                .addKeyValue("timeline", timeline)
+                .log(
+                        "the archive has a later timeline than the cluster, perhaps of a test restore: the standby ignores it");
+        return List.of(option(timeline));
+    }
+
+    /** Whether the running server was started with those options. */
+    public static boolean isIgnored(Path dataDir, int timeline) throws IOException {
+        return ForeignText.read(dataDir.resolve("postmaster.opts"))
+                .contains('"' + option(timeline) + '"');
+    }
+
+    private static String option(int timeline) {
+        return "--recovery_target_timeline=" + timeline;
+    }
 
     /**
      * @param restoreCommand as configured; blank: there is no archive

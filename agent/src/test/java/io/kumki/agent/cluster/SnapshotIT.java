@@ -1,0 +1,85 @@
+package io.kumki.agent.cluster;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.kumki.agent.postgres.files.EarlierCopyMarker;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import org.junit.jupiter.api.Test;
+
+/** An operator puts an earlier snapshot of the leader's data in its place. */
+class SnapshotIT {
+
+    private static final TestCluster.Settings SYNCHRONOUS =
+            new TestCluster.Settings(20, 1, 5, "synchronous_mode: true", "");
+
+    @Test
+    void aSnapshotThatWasStartedByHandNeverLeads() throws Exception {
+        try (TestCluster cluster = TestCluster.start(2, SYNCHRONOUS)) {
+            TestNode leader = cluster.leader().orElseThrow();
+            TestNode standby = cluster.others(leader).getFirst();
+            InProcessCtl ctl = new InProcessCtl(leader);
+            Path snapshot = leader.dir.resolve("snapshot");
+            takeSnapshot(leader, snapshot);
+            leader.execute("SELECT pg_switch_wal()");
+            leader.execute("CREATE TABLE orders AS SELECT generate_series(1, 100) AS id");
+            ctl.exits(0, "wait --timeout 90");
+            ctl.exits(0, "pause --wait");
+            pgCtl(leader, "stop");
+            awaitDecision(cluster, leader, "pause.leaves-server-stopped");
+            standby.killAgent();
+
+            Files.move(leader.data(), leader.dir.resolve("real"));
+            Files.move(snapshot, leader.data());
+            pgCtl(leader, "--no-wait", "start");
+
+            awaitDecision(cluster, leader, "data.earlier-copy");
+            assertThat(leader.postmaster()).isEmpty();
+            ctl.exits(0, "resume");
+            leader.killAgent();
+            leader.start();
+            awaitDecision(cluster, leader, "data.earlier-copy");
+            standby.start();
+            assertThat(cluster.awaitLeader(TestCluster.HEALTHY)).isSameAs(standby);
+            cluster.awaitHealthy();
+            assertThat(leader.query("SELECT count(*) FROM orders")).isEqualTo("100");
+            assertThat(leader.data().resolve(EarlierCopyMarker.NAME)).doesNotExist();
+        }
+    }
+
+    /** The server is idle, so its files are copied as at one instant. */
+    private static void takeSnapshot(TestNode node, Path snapshot) throws Exception {
+        node.execute("CHECKPOINT");
+        run(List.of("cp", "-a", node.data().toString(), snapshot.toString()));
+        Files.delete(snapshot.resolve("postmaster.pid"));
+    }
+
+    private static void pgCtl(TestNode node, String... arguments) {
+        List<String> command =
+                new ArrayList<>(
+                        List.of(
+                                "/usr/lib/postgresql/15/bin/pg_ctl",
+                                "-D",
+                                node.data().toString(),
+                                "-l",
+                                node.dir.resolve("by-hand.log").toString()));
+        command.addAll(List.of(arguments));
+        run(command);
+    }
+
+    private static void run(List<String> command) {
+        Programs.Result result = Programs.run(Duration.ofSeconds(60), command);
+        assertThat(result.exitCode()).as(result.output()).isZero();
+    }
+
+    private static void awaitDecision(TestCluster cluster, TestNode node, String rule) {
+        Await.until(
+                rule,
+                TestCluster.HEALTHY,
+                () -> node.json("/decisions").toString().contains(rule),
+                cluster::describe);
+    }
+}
