@@ -46,19 +46,21 @@ final class LogicalSlots {
     }
 
     /**
-     * Used slots that this primary can't serve, with their consumers' positions. Their WAL is gone,
-     * or they weren't copied before the failover. A new slot would silently skip changes. So it is
-     * created only after an operator removes it from the configuration and adds it again.
+     * Used slots that this leader can't serve, with their consumers' positions. Their WAL is gone,
+     * they weren't copied before the failover, or the cluster was demoted. A new slot would
+     * silently skip changes. So it is created only after an operator removes it from the
+     * configuration and adds it again.
      */
     static SortedMap<String, Lsn> lost(Situation s) {
         SortedMap<String, Lsn> lost = new TreeMap<>();
-        if (!s.self().slots().used() || !s.server().primary()) {
+        if (!s.self().slots().used() || s.server().answer().isEmpty()) {
             return lost;
         }
         SortedMap<String, LocalServer.Slot> present = new TreeMap<>();
         SlotPlan.slots(s).forEach(slot -> present.put(slot.name(), slot));
         ClusterStatus published = s.cluster().status();
-        PermanentSlots.logical(s)
+
+        PermanentSlots.configuredLogical(s)
                 .forEach((name, wanted) -> {
                     LocalServer.Slot slot = present.get(name);
                     Lsn known =

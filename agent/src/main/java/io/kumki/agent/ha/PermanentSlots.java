@@ -43,11 +43,15 @@ final class PermanentSlots {
      * physical slot there holds back the catalog rows they need.
      */
     static SortedMap<String, PermanentSlot.Logical> logical(Situation s) {
+        return s.self().tags().nofailover() || s.followsRemote() || withoutStream(s)
+                ? new TreeMap<>()
+                : configuredLogical(s);
+    }
+
+    /** All logical ones, whether this server can have them or not. */
+    static SortedMap<String, PermanentSlot.Logical> configuredLogical(Situation s) {
         SortedMap<String, PermanentSlot.Logical> slots = new TreeMap<>();
-        if (s.self().slots().permanent().isEmpty()
-                || s.self().tags().nofailover()
-                || s.followsRemote()
-                || withoutStream(s)) {
+        if (s.self().slots().permanent().isEmpty()) {
             return slots;
         }
         SortedSet<String> ofMembers = ofMembers(s);

@@ -253,7 +253,7 @@ final class SlotPlan {
         boolean ofMembers = !s.settings().memberSlotsTtl().isZero();
         if (s.self().slots().used()) {
             SortedSet<String> wanted = ofMembers ? wanted(s) : PermanentSlots.physical(s);
-            SortedMap<String, PermanentSlot.Logical> logical = PermanentSlots.logical(s);
+            SortedMap<String, PermanentSlot.Logical> logical = PermanentSlots.configuredLogical(s);
             for (LocalServer.Slot slot : slots(s)) {
                 if (lost(slot) || slot.leftover() || slot.restartLsn().isZero()) {
                     continue;

@@ -173,6 +173,37 @@ class PermanentSlotsTest {
                 .containsExactly(create);
     }
 
+    @Test
+    void aLeaderThatCannotServeALogicalSlotRemembersItsConsumer() {
+        Situations standbyLeader =
+                standby().named("n1").set("standby_cluster", Map.of("host", "remote"));
+        for (Situations between :
+                List.of(standbyLeader, leader().tagged(Map.of("nofailover", true)))) {
+            ClusterStatus published =
+                    SlotPlan.status(between.permanent("feed", APP).status(at(950)).get());
+
+            assertThat(onPrimary(leader().permanent("feed", APP).status(published), N2, N3))
+                    .containsExactly(new SlotChange.Lost("feed", new Lsn(950), new Lsn(1000)));
+        }
+    }
+
+    @Test
+    void aWorkingLogicalSlotIsNotLostBecauseTheLeaderIsTaggedNofailover() {
+        Situations tagged =
+                leader().tagged(Map.of("nofailover", true))
+                        .permanent("feed", APP)
+                        .status(at(950))
+                        .answers(
+                                new LocalServer.Answer.Primary(
+                                        Situations.INFO,
+                                        2,
+                                        Situations.POSITION,
+                                        List.of(logical("feed", "app", "pgoutput", 960))));
+
+        assertThat(SlotPlan.status(tagged.get()).lostSlots()).isEmpty();
+        assertThat(SlotPlan.status(tagged.get()).slots()).containsKey("feed");
+    }
+
     private static Slot lost(String name) {
         return new Slot(
                 name,
