@@ -173,7 +173,8 @@ final class Invariants {
     /** In maintenance mode a primary goes on without the leader key. */
     private boolean goesOnWithoutKey(SimServer server) {
         boolean byHand = Objects.equals(withoutGate.get(server.name()), server.startedAt());
-        long resumes = RESUMED + cluster.settings().timing().retryTimeout().toNanos();
+        // taking the key back needs two requests: one for the lease, one for the key
+        long resumes = RESUMED + 2 * cluster.settings().timing().retryTimeout().toNanos();
         return byHand
                 || server.node().inMaintenance()
                 || world().now() - server.node().maintenanceEnded() < resumes;
