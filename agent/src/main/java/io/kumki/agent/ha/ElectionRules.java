@@ -138,7 +138,8 @@ final class ElectionRules {
                 Candidates.syncActive(s)
                         && !StoreTrust.commitsInDoubt(s)
                         && !s.cluster().sync().names(s.me())
-                        && s.synchronousMode() != ClusterSettings.SynchronousMode.QUORUM;
+                        && (s.synchronousMode() != ClusterSettings.SynchronousMode.QUORUM
+                                || !Lineage.isOfSyncLeader(s));
         boolean chosen = dueRequest(s).isPresent() && SyncTakeover.askedForByHand(s);
         return outsider && !chosen
                 ? abstains(s, "election.not-synchronous", "this member isn't a synchronous standby")

@@ -139,6 +139,18 @@ public record Lineage(MemberName leader, int timeline) {
                 && known(s, own).isEmpty();
     }
 
+    /**
+     * Whether the local WAL came from the leader in the key {@code sync}. Votes compare only
+     * positions, which say nothing about WAL of a timeline that an operator gave up.
+     */
+    static boolean isOfSyncLeader(Situation s) {
+        return s.timeline() <= Math.max(FIRST, s.cluster().history().clusterTimeline())
+                && (s.timeline() == FIRST
+                        || known(s, s.timeline())
+                                .map(Lineage::leader)
+                                .equals(s.cluster().sync().leader()));
+    }
+
     private static Optional<Lineage> known(Situation s, int own) {
         return s.memory().lineage().filter(line -> line.timeline == own);
     }

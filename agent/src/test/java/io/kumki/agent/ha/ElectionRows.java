@@ -111,7 +111,8 @@ final class ElectionRows {
                         "election.lacks-votes"),
                 row(
                         "an outsider needs one vote more",
-                        race().set("synchronous_mode", "quorum")
+                        race().wrote("n1", 2)
+                                .set("synchronous_mode", "quorum")
                                 .sync(0, "n1", "n3")
                                 .heardNobody()
                                 .voted(),
@@ -124,8 +125,24 @@ final class ElectionRows {
                                 .voted(),
                         "election.lacks-votes"),
                 row(
+                        "an outsider with that vote, whose WAL came from another primary",
+                        race().wrote("n2", 2)
+                                .set("synchronous_mode", "quorum")
+                                .sync(0, "n1", "n3")
+                                .heard("n3", peer(900)),
+                        "election.not-synchronous"),
+                row(
+                        "an outsider with that vote, on a timeline that was given up",
+                        race().answers(standbyAnswer(1000, false).withTimeline(3))
+                                .wrote("n1", 3)
+                                .set("synchronous_mode", "quorum")
+                                .sync(0, "n1", "n3")
+                                .heard("n3", peer(900)),
+                        "election.not-synchronous"),
+                row(
                         "an outsider with that vote",
-                        race().set("synchronous_mode", "quorum")
+                        race().wrote("n1", 2)
+                                .set("synchronous_mode", "quorum")
                                 .sync(0, "n1", "n3")
                                 .heard("n3", peer(900)),
                         "election.wins"),
