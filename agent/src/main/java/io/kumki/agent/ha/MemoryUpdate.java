@@ -111,6 +111,15 @@ final class MemoryUpdate {
         if (s.server().primary()) {
             return Rejoin.FRESH;
         }
+        // a late promotion may have come and gone between two looks
+        boolean wrote =
+                s.server()
+                        .control()
+                        .filter(control -> control.state().unclean() && !control.standbySignal())
+                        .isPresent();
+        if (wrote && Comparison.fits(s)) {
+            return rejoin.withoutVerdict();
+        }
         if (s.server().postmaster() == LocalServer.Postmaster.STARTING) {
             return waitsForStream(s, rejoin);
         }

@@ -73,6 +73,13 @@ public record Rejoin(
         });
     }
 
+    Rejoin withoutVerdict() {
+        return edited(d -> {
+            d.verdict = Optional.empty();
+            d.verdictLeader = Optional.empty();
+        });
+    }
+
     Rejoin withRewind(int failures, boolean succeeded, OptionalLong retryAt) {
         return edited(d -> {
             d.verdict = succeeded ? Optional.empty() : verdict;

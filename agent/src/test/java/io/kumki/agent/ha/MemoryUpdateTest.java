@@ -213,6 +213,18 @@ class MemoryUpdateTest {
     }
 
     @Test
+    void aComparisonEndsIfTheServerWasAPrimarySince() {
+        Divergence fits = new Divergence.None("a prefix");
+        Situations promoted =
+                standby().verdict(fits).stopped(LocalServer.ClusterState.IN_PRODUCTION, false);
+        Situations stopped =
+                standby().verdict(fits).stopped(LocalServer.ClusterState.IN_ARCHIVE_RECOVERY, true);
+
+        assertThat(MemoryUpdate.refresh(promoted.get()).rejoin().verdict()).isEmpty();
+        assertThat(MemoryUpdate.refresh(stopped.get()).rejoin().verdict()).contains(fits);
+    }
+
+    @Test
     void aHandOverEndsWithTheKey() {
         Situations given =
                 leader().steppingDown(Optional.of(ofSeconds(1)), Optional.empty()).held("n2");

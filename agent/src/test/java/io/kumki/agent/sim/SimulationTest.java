@@ -247,6 +247,11 @@ class SimulationTest {
                         "a promotion replayed a restored copy's timeline",
                         Mode.COPIES,
                         30_000_464L),
+                argumentSet(
+                        "an outsider won with a timeline that was given up",
+                        Mode.PAUSED,
+                        50_002_301L),
+                argumentSet("a comparison outlived a late promotion", Mode.GONE, 50_003_351L),
                 argumentSet("a view from before a freeze took the key", Mode.FAILSAFE, 2038L),
                 argumentSet("no alarm rang in the last turn of a lease", Mode.FAILSAFE, 5547L));
     }
