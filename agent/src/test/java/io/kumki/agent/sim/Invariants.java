@@ -60,7 +60,7 @@ final class Invariants {
     /** An agent that reads of the end of maintenance mode looks first who leads. */
     private static final long RESUMED = 3 * SimWorld.SECOND;
 
-    /** Who began to promote before it read that the cluster follows a remote is done by then. */
+    /** By then a leader has read that the cluster follows a remote, and begins no promotion. */
     private static final long PROMOTION = 15 * SimWorld.SECOND;
 
     private final Cluster cluster;
@@ -343,7 +343,7 @@ final class Invariants {
             leadsByChoice(server);
         }
         keepsWhatWasAcknowledged(server);
-        if (remote && server.writable() && world().now() - remoteAt > PROMOTION) {
+        if (remote && server.writable() && server.promotionAskedAt() - remoteAt > PROMOTION) {
             world().violate(
                             "a standby cluster is not promoted: "
                                     + server.name()

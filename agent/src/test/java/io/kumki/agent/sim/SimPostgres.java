@@ -379,6 +379,7 @@ final class SimPostgres implements PostgresServer {
             return afterwards(chance.millis(0, 5), () -> failed("the standby isn't up"));
         }
         int life = server.life();
+        server.askForPromotion();
         if (node.has(Lasting.PROMOTIONS_FAIL)) {
             if (chance.happens(0.4)) {
                 return afterwards(takes(30, 400), () -> failed("pre_promote failed"));

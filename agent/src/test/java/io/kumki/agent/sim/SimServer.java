@@ -65,6 +65,7 @@ final class SimServer {
     private boolean plannedStop;
     private int life;
     private long startedAt;
+    private long promotionAskedAt;
     private String startTime = "";
     private String memoryTime = "";
     private long changedAt;
@@ -402,6 +403,15 @@ final class SimServer {
         movedAt = world.now();
         node.commits().written();
         return true;
+    }
+
+    void askForPromotion() {
+        promotionAskedAt = world.now();
+    }
+
+    /** A promotion can end long after this, even if its agent is gone. */
+    long promotionAskedAt() {
+        return promotionAskedAt;
     }
 
     /** Ends recovery: everything that is on disk is replayed, a new timeline begins. */
