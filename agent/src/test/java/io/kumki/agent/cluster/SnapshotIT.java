@@ -23,10 +23,10 @@ class SnapshotIT {
             TestNode standby = cluster.others(leader).getFirst();
             InProcessCtl ctl = new InProcessCtl(leader);
             Path snapshot = leader.dir.resolve("snapshot");
+            ctl.exits(0, "wait --timeout 90");
             takeSnapshot(leader, snapshot);
             leader.execute("SELECT pg_switch_wal()");
             leader.execute("CREATE TABLE orders AS SELECT generate_series(1, 100) AS id");
-            ctl.exits(0, "wait --timeout 90");
             ctl.exits(0, "pause --wait");
             pgCtl(leader, "stop");
             awaitDecision(cluster, leader, "pause.leaves-server-stopped");
@@ -50,10 +50,12 @@ class SnapshotIT {
         }
     }
 
-    /** The server is idle, so its files are copied as at one instant. */
+    /** The server is idle and the agent frozen, so no file changes during the copy. */
     private static void takeSnapshot(TestNode node, Path snapshot) throws Exception {
         node.execute("CHECKPOINT");
+        node.freezeAgent();
         run(List.of("cp", "-a", node.data().toString(), snapshot.toString()));
+        node.thawAgent();
         Files.delete(snapshot.resolve("postmaster.pid"));
     }
 
