@@ -561,7 +561,7 @@ final class Invariants {
 
     /** An agent tells its server whom to follow from now on; that one's log is another. */
     void sentTo(SimServer standby, SimServer source) {
-        if (remote) {
+        if (remote || standby.node().startedInStandbyCluster()) {
             return; // the members' logs are the remote's, and that one is asked
         }
         world().violate(

@@ -37,6 +37,7 @@ final class SimNode {
     private long decidedAt = -1;
     private int failedPromotions;
     private int startedOnTimeline;
+    private boolean startedInStandbyCluster;
     private Optional<Lasting> lasting = Optional.empty();
 
     /** As on tmpfs: it outlives the agent, and ends with the machine. */
@@ -227,6 +228,11 @@ final class SimNode {
         return loop != null && loop.settings().pause();
     }
 
+    /** Whether the agent began its operation as a member of a standby cluster. */
+    boolean startedInStandbyCluster() {
+        return startedInStandbyCluster;
+    }
+
     /** When the agent learnt that maintenance mode is over. */
     long maintenanceEnded() {
         return maintenanceEnded;
@@ -308,6 +314,7 @@ final class SimNode {
         lastRule = decision.rule();
         if (s.ongoing().isEmpty()) {
             startedOnTimeline = s.timeline();
+            startedInStandbyCluster = s.settings().standbyCluster().isPresent();
         }
         if (decision.questions().isEmpty()) {
             asksPerson =
