@@ -117,7 +117,7 @@ final class MemoryUpdate {
                         .control()
                         .filter(control -> control.state().unclean() && !control.standbySignal())
                         .isPresent();
-        if (wrote && Comparison.fits(s)) {
+        if (wrote && !s.server().standby() && rejoin.verdict().isPresent()) {
             return rejoin.withoutVerdict();
         }
         if (s.server().postmaster() == LocalServer.Postmaster.STARTING) {

@@ -221,6 +221,7 @@ class MemoryUpdateTest {
                 standby().verdict(fits).stopped(LocalServer.ClusterState.IN_ARCHIVE_RECOVERY, true);
 
         assertThat(MemoryUpdate.refresh(promoted.get()).rejoin().verdict()).isEmpty();
+        assertThat(MemoryUpdate.refresh(promoted.vacant().get()).rejoin().verdict()).isEmpty();
         assertThat(MemoryUpdate.refresh(stopped.get()).rejoin().verdict()).contains(fits);
     }
 

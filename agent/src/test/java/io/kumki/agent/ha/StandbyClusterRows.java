@@ -323,7 +323,7 @@ final class StandbyClusterRows {
     }
 
     private static Situations moved() {
-        return ofNewRemote(standby().named("n1")).leaseLeft(ofSeconds(20)).followsAnother();
+        return ofNewRemote(leader()).answers(standbyAnswer(1000, true)).followsAnother();
     }
 
     private static Situations withoutOthersData(Situations given) {
