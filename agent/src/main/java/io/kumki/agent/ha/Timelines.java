@@ -212,7 +212,7 @@ public record Timelines(int newest, boolean ownBelonged, long term, boolean told
         boolean beganNone =
                 answer.orElse(null) instanceof PeerAnswer.Reached now
                         && !now.primary()
-                        && now.timeline() < s.timeline();
+                        && (now.timeline() < s.timeline() || now.foreignTimeline().isPresent());
         return !s.memory().timelines().told
                 && !beganNone
                 && s.timeline() != s.memory().timelines().stray;

@@ -76,6 +76,10 @@ final class TimelineRows {
 
     private static Stream<Arguments> onForeignTimeline() {
         return Stream.of(
+                row(
+                        "the last leader returns, and calls this timeline foreign",
+                        lastLeaderTold(false).heard("n1", foreignPeer()),
+                        "election.foreign-timeline"),
                 row("elected, and it has an archive", elected(), "leader.keeps-timeline"),
                 row(
                         "elected, and the archive was checked",
