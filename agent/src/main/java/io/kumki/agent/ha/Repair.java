@@ -1,6 +1,7 @@
 package io.kumki.agent.ha;
 
 import io.kumki.dcs.cluster.ClusterSettings;
+import io.kumki.dcs.cluster.Leadership;
 import java.time.Duration;
 import java.util.Optional;
 
@@ -61,6 +62,18 @@ final class Repair {
 
     /** Keeps local data that may be the last copy of something, instead of rejoining. */
     private static Optional<Decision> kept(Situation s, String why) {
+        if (s.cluster().leadership() instanceof Leadership.Held held
+                && held.createRevision() == 0) {
+            return Optional.of(
+                    Decision.of(
+                            "rejoin.waits-for-leader",
+                            why
+                                    + "; "
+                                    + held.holder()
+                                    + " was only confirmed in failsafe mode, and etcd doesn't show that it leads",
+                            s.memory()));
+        }
+
         return s.followsRemote()
                 ? SiteData.keptBecause(s).map(because -> SiteData.keeps(s, why + "; " + because))
                 : keepsNewerWal(s, why);

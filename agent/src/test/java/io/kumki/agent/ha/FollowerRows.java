@@ -53,6 +53,14 @@ final class FollowerRows {
                         standby().followsAnother().wrote("n2", 2).verdict(FITS),
                         "follower.changes-upstream"),
                 row(
+                        "the log differs from that of a leader without the key",
+                        standby()
+                                .promisedTo("n1")
+                                .followsAnother()
+                                .wrote("n2", 2)
+                                .verdict(DIVERGED),
+                        "rejoin.waits-for-leader"),
+                row(
                         "a primary until now, the log differs",
                         standby().followsAnother().wrote("n2", 2).verdict(DIVERGED),
                         "rejoin.needs-hand"),

@@ -315,6 +315,12 @@ final class Situations {
         return this;
     }
 
+    /** The leader key is free, and this member has confirmed that one in failsafe mode. */
+    Situations promisedTo(String name) {
+        leadership = new Leadership.Held(new MemberName(name), 0, 0, 0);
+        return this;
+    }
+
     /** Another instant than {@link #NOW}. */
     Situations at(long nanos) {
         now = nanos;

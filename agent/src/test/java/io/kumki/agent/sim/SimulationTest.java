@@ -252,6 +252,10 @@ class SimulationTest {
                         Mode.PAUSED,
                         50_002_301L),
                 argumentSet("a comparison outlived a late promotion", Mode.GONE, 50_003_351L),
+                argumentSet(
+                        "the last leader was rewound to a stale primary",
+                        Mode.UNFENCED,
+                        50_021_029L),
                 argumentSet("a view from before a freeze took the key", Mode.FAILSAFE, 2038L),
                 argumentSet("no alarm rang in the last turn of a lease", Mode.FAILSAFE, 5547L));
     }
