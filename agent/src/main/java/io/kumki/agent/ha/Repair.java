@@ -62,8 +62,7 @@ final class Repair {
 
     /** Keeps local data that may be the last copy of something, instead of rejoining. */
     private static Optional<Decision> kept(Situation s, String why) {
-        if (s.cluster().leadership() instanceof Leadership.Held held
-                && held.createRevision() == 0) {
+        if (s.cluster().leadership() instanceof Leadership.Held held && held.isByFailsafeCall()) {
             return Optional.of(
                     Decision.of(
                             "rejoin.waits-for-leader",

@@ -77,7 +77,7 @@ public final class FailsafePromise {
         members.putIfAbsent(call.name(), member(call));
         ClusterView completed = view.withMembers(members).withStatus(status(view, call));
         return view.leadership() instanceof Leadership.Vacant
-                ? completed.withLeadership(new Leadership.Held(call.name(), 0, 0, 0))
+                ? completed.withLeadership(Leadership.Held.byFailsafeCall(call.name()))
                 : completed;
     }
 

@@ -13,7 +13,18 @@ public sealed interface Leadership {
      * @param leaseId the etcd lease that the key is attached to; 0 if none
      */
     record Held(MemberName holder, long createRevision, long modRevision, long leaseId)
-            implements Leadership {}
+            implements Leadership {
+
+        /** A leader that called this member in failsafe mode. etcd hasn't shown its key. */
+        public static Held byFailsafeCall(MemberName holder) {
+            return new Held(holder, 0, 0, 0);
+        }
+
+        /** Whether only a call in failsafe mode names the holder. */
+        public boolean isByFailsafeCall() {
+            return createRevision == 0;
+        }
+    }
 
     /**
      * The key has this member's name, but no agent on this machine has held its lease. Either its
