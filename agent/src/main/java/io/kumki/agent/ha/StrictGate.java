@@ -34,9 +34,7 @@ final class StrictGate {
     /** The start of a server that will be, or was, this leader's primary. */
     static List<Action> start(Situation s, Operation operation) {
         Action start = new Action.Start(operation);
-        return wanted(s) && s.iHoldKey()
-                ? List.of(new Action.HoldClientsOff(), start)
-                : List.of(start);
+        return wanted(s) ? List.of(new Action.HoldClientsOff(), start) : List.of(start);
     }
 
     private static boolean wanted(Situation s) {
@@ -55,14 +53,15 @@ final class StrictGate {
         if (!(answer instanceof Answer.Primary primary) || !wanted(s)) {
             return admitted(s.memory());
         }
-        if (!s.iHoldKey() && !s.etcdSilent()) {
-            // in maintenance mode it continues without the key, and nothing is promised
-            return s.paused()
-                    ? admitted(s.memory())
-                    : new Next(s.memory(), Optional.empty(), Optional.empty());
+        boolean keyless = !s.iHoldKey() && !s.etcdSilent();
+        if (keyless && !s.paused()) {
+            return new Next(s.memory(), Optional.empty(), Optional.empty());
+        }
+        if (keyless && !ownsSyncKey(s)) {
+            return admitted(s.memory()); // an operator runs it beside the cluster
         }
         SyncDemand demand = SyncDemand.parse(primary.info().sync().inForce());
-        Memory memory = s.etcdSilent() ? looked(s, demand, primary) : s.memory();
+        Memory memory = keyless || s.etcdSilent() ? looked(s, demand, primary) : s.memory();
         boolean settled = memory.sync().proof().filter(SyncProof::settled).isPresent();
         return settled && backed(s, demand)
                 ? admitted(memory)
@@ -71,8 +70,8 @@ final class StrictGate {
     }
 
     /**
-     * Updates the proof while etcd is unreachable. Otherwise {@link SyncPlan} does, and one
-     * observation must not count twice.
+     * Updates the proof without the leader key, or while etcd is unreachable. Otherwise {@link
+     * SyncPlan} does, and one observation must not count twice.
      */
     private static Memory looked(Situation s, SyncDemand demand, Answer.Primary primary) {
         Memory.Sync before = s.memory().sync();
@@ -81,6 +80,10 @@ final class StrictGate {
                 .withSync(
                         new Memory.Sync(
                                 Optional.of(proof), before.namesAreTheUsers(), before.silence()));
+    }
+
+    private static boolean ownsSyncKey(Situation s) {
+        return s.cluster().sync().leader().filter(s.me()::equals).isPresent();
     }
 
     private static Next admitted(Memory memory) {
@@ -93,7 +96,7 @@ final class StrictGate {
      */
     private static boolean backed(Situation s, SyncDemand demand) {
         SyncState key = s.cluster().sync();
-        return key.leader().filter(s.me()::equals).isPresent()
+        return ownsSyncKey(s)
                 && SyncSteps.backs(
                         demand,
                         SyncSteps.Key.of(key.syncQuorum(), SyncDemand.texts(key.standbys())));

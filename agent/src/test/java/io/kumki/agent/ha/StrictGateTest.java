@@ -36,7 +36,7 @@ class StrictGateTest {
                 argumentSet(
                         "in pause, no member leads",
                         strict(leader()).vacant().paused().command(RESTART),
-                        false),
+                        true),
                 argumentSet("a standby", strict(standby()).command(RESTART), false),
                 argumentSet("not strict", crashed().set("synchronous_mode", true), false),
                 argumentSet(
@@ -87,8 +87,16 @@ class StrictGateTest {
                         held("n2", false).sync(0, "n1", "n2").paused(),
                         false),
                 argumentSet(
-                        "in pause, without the key",
+                        "in pause without the leader key, not confirmed",
                         held("n2", false).sync(0, "n1", "n2").vacant().paused(),
+                        false),
+                argumentSet(
+                        "in pause without the leader key, confirmed",
+                        held("n2", true).sync(0, "n1", "n2").vacant().paused(),
+                        true),
+                argumentSet(
+                        "in pause without either key",
+                        held("n2", false).sync(0, "n3", "n2").held("n3").paused(),
                         true),
                 argumentSet(
                         "another leads", held("n2", true).sync(0, "n1", "n2").held("n3"), false),
