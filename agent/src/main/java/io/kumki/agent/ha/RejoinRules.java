@@ -272,10 +272,9 @@ final class RejoinRules {
             return wait.get();
         }
         Optional<Divergence> verdict = Comparison.verdict(s);
-        boolean timelineDiffers =
-                !s.followsRemote()
-                        && s.timeline() != 0
-                        && s.timeline() != Comparison.leaderTimeline(s);
+        // a leader that restarts publishes no timeline, and can't be compared with
+        int leaders = Comparison.leaderTimeline(s);
+        boolean timelineDiffers = leaders != 0 && s.timeline() != 0 && s.timeline() != leaders;
         boolean due = timelineDiffers || stalled.compareTo(STALL_BEFORE_CHECK) > 0;
         if (verdict.isEmpty() || verdict.get() instanceof Divergence.Unknown) {
             return due && Comparison.mayCompare(s)

@@ -183,6 +183,10 @@ final class FollowerRows {
         Situations stalled = standby().answers(STALLED);
         return Stream.of(
                 row("stopped standby", stoppedStandby(), "rejoin.starts-standby"),
+                row(
+                        "the leader restarts after a crash, and publishes no timeline",
+                        standby().answers(STALLED).streams("n1", Optional.empty(), 0),
+                        "rejoin.waits-for-stream"),
                 row("it follows no member", stoppedStandby().alone(), "rejoin.compares-logs"),
                 row(
                         "it follows no member, but its log fits",
