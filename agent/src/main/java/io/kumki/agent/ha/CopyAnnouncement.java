@@ -23,17 +23,22 @@ final class CopyAnnouncement {
 
     /** Waits until etcd shows the announcement; empty if the copy may begin. */
     static Optional<Decision> first(Situation s, String rule) {
+        return s.server().control().isEmpty() || isPublished(s)
+                ? Optional.empty()
+                : waits(
+                        s,
+                        rule,
+                        "this member announces its new base backup, so that two standbys don't remove their data at once");
+    }
+
+    /** Keeps the announcement up for another turn; empty once its time is over. */
+    static Optional<Decision> waits(Situation s, String rule, String reason) {
         long since = s.memory().announcedSinceNanos().orElse(s.nowNanos());
-        if (s.server().control().isEmpty()
-                || isPublished(s)
-                || s.since(since).compareTo(LIMIT) >= 0) {
+        if (s.since(since).compareTo(LIMIT) >= 0) {
             return Optional.empty();
         }
         return Optional.of(
-                Decision.of(
-                                rule,
-                                "this member announces its new base backup, so that two standbys don't remove their data at once",
-                                s.memory().withAnnouncedSince(OptionalLong.of(since)))
+                Decision.of(rule, reason, s.memory().withAnnouncedSince(OptionalLong.of(since)))
                         .after(Duration.ofMillis(50)));
     }
 

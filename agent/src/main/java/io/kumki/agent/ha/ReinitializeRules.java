@@ -17,6 +17,9 @@ final class ReinitializeRules {
         if (leader.isEmpty()) {
             return OperatorRules.refuse(s, "reinitialize.no-leader", new CommandRefusal.NoLeader());
         }
+        if (s.server().control().isPresent() && s.leaderAwaitsPromotion()) {
+            return waitsForPromotion(s);
+        }
         if (s.ongoing().isPresent()) {
             return command.force()
                     ? Decision.of(
@@ -41,6 +44,19 @@ final class ReinitializeRules {
         }
         return CopyAnnouncement.first(s, CopyAnnouncement.ON_REQUEST)
                 .orElseGet(() -> clones(s, command, leader));
+    }
+
+    /** If the promotion fails, the data that a copy would replace may be the best that is left. */
+    private static Decision waitsForPromotion(Situation s) {
+        return CopyAnnouncement.waits(
+                        s,
+                        CopyAnnouncement.ON_REQUEST,
+                        "the new base backup waits until the leader is a primary")
+                .orElseGet(() ->
+                        OperatorRules.refuse(
+                                s,
+                                "reinitialize.leader-not-promoted",
+                                new CommandRefusal.Busy("the leader's promotion")));
     }
 
     private static Decision clones(

@@ -141,6 +141,14 @@ public record Situation(
         return cluster.leader().filter(name -> !name.equals(me())).isPresent();
     }
 
+    /** Whether the leader's member key shows a standby. Without a member key, nothing is known. */
+    boolean leaderAwaitsPromotion() {
+        return cluster.leaderMember()
+                .map(member -> member.status().role())
+                .filter(role -> role.equals("replica") || role.equals("promoted"))
+                .isPresent();
+    }
+
     /**
      * Lease left as leader; zero without leadership or past its deadline. An armed watchdog ends it
      * earlier: a server that isn't stopped by then goes down with the machine.

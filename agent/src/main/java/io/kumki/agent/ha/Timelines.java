@@ -4,7 +4,6 @@ import io.kumki.dcs.cluster.Leadership;
 import io.kumki.dcs.cluster.Member;
 import java.util.Optional;
 import java.util.OptionalInt;
-import java.util.TreeMap;
 
 /**
  * Which timelines belong to the cluster: those that one of its leaders began. A standby may replay
@@ -18,7 +17,7 @@ import java.util.TreeMap;
  *     decreases, so an etcd that was restored from a backup takes nothing back
  * @param ownBelonged whether this agent has seen the local server on a timeline of the cluster
  * @param term the revision at which the last leader key of another member was created; 0 for none
- * @param told whether a leader has published its timeline since
+ * @param told whether a leader has published its timeline since, or has reported that it began none
  * @param stray a newer timeline that the local standby had while every leader had published its
  *     own; 0 for none. No later leader began it
  */
@@ -49,10 +48,11 @@ public record Timelines(int newest, boolean ownBelonged, long term, boolean told
                         : before.term;
         boolean told =
                 leader.isPresent()
+                        || s.vacant() && lastLeaderBeganNone(s)
                         || (term == before.term
                                 ? before.told
                                 : (before.term == 0 && s.memory().lastLocked().isEmpty()
-                                        || !isToBePromoted(s)));
+                                        || !s.leaderAwaitsPromotion()));
         boolean unexplained =
                 before.told
                         && told
@@ -70,14 +70,17 @@ public record Timelines(int newest, boolean ownBelonged, long term, boolean told
     }
 
     /**
-     * The leader's server is still a standby. Of a leader without a member key nothing is known.
+     * The last leader is a standby on a timeline that it didn't begin, so it has none to publish.
      */
-    private static boolean isToBePromoted(Situation s) {
-        return s.cluster()
-                .leaderMember()
-                .map(member -> member.status().role())
-                .filter(role -> role.equals("replica") || role.equals("promoted"))
-                .isPresent();
+    private static boolean lastLeaderBeganNone(Situation s) {
+        return lastLeadersAnswer(s).flatMap(PeerAnswer.Reached::foreignTimeline).isPresent();
+    }
+
+    private static Optional<PeerAnswer.Reached> lastLeadersAnswer(Situation s) {
+        return s.peers()
+                .flatMap(peers -> s.memory().lastLocked().map(last -> peers.get(last.leader())))
+                .filter(PeerAnswer.Reached.class::isInstance)
+                .map(PeerAnswer.Reached.class::cast);
     }
 
     /** A leader whose server is a primary, or follows the remote of a standby cluster. */
@@ -203,16 +206,11 @@ public record Timelines(int newest, boolean ownBelonged, long term, boolean told
      * The last leader was lost before it published its timeline, and hasn't returned without one.
      */
     private static boolean mayBeLastLeaders(Situation s) {
-        Optional<PeerAnswer> answer =
-                s.memory()
-                        .lastLocked()
-                        .flatMap(last ->
-                                Optional.ofNullable(
-                                        s.peers().orElse(new TreeMap<>()).get(last.leader())));
         boolean beganNone =
-                answer.orElse(null) instanceof PeerAnswer.Reached now
-                        && !now.primary()
-                        && (now.timeline() < s.timeline() || now.foreignTimeline().isPresent());
+                lastLeadersAnswer(s)
+                        .filter(now -> !now.primary())
+                        .filter(now -> now.timeline() < s.timeline())
+                        .isPresent();
         return !s.memory().timelines().told
                 && !beganNone
                 && s.timeline() != s.memory().timelines().stray;

@@ -20,9 +20,11 @@ import static java.time.Duration.ofSeconds;
 
 import io.kumki.agent.ha.LocalServer.Postmaster;
 import io.kumki.dcs.cluster.ScheduledRestart.Conditions;
+import io.kumki.dcs.cluster.Tags;
 import java.util.Map;
 import java.util.Optional;
 import java.util.OptionalInt;
+import java.util.OptionalLong;
 import java.util.stream.Stream;
 import org.junit.jupiter.params.provider.Arguments;
 
@@ -83,6 +85,19 @@ final class OperatorRows {
                         "reinit of a standby that doesn't come up",
                         standby().mute(Postmaster.STARTING).command(reinit(false)).copying("n2"),
                         "reinitialize.clones"),
+                row(
+                        "reinit during the leader's promotion",
+                        duringPromotion().command(reinit(true)),
+                        "reinitialize.announces"),
+                row(
+                        "reinit, and the leader's promotion doesn't end",
+                        duringPromotion()
+                                .memory(m ->
+                                        m.withAnnouncedSince(
+                                                OptionalLong.of(
+                                                        Situations.NOW - ofSeconds(5).toNanos())))
+                                .command(reinit(true)),
+                        "reinitialize.leader-not-promoted"),
                 row(
                         "restart of a synchronous standby",
                         synchronous("n1", "n2").command(RESTART),
@@ -200,5 +215,9 @@ final class OperatorRows {
                         "promotion without it",
                         race().doing(new Operation.Promote()),
                         "promote.lost-the-key"));
+    }
+
+    private static Situations duringPromotion() {
+        return standby().member("n1", "replica", Tags.NONE).copying("n2");
     }
 }

@@ -66,6 +66,10 @@ final class TimelineRows {
                 race().ledBy("n1").held("n3").memory(m -> m.withTimelines(before)).get());
     }
 
+    private static Timelines afterForeignReport() {
+        return Timelines.refresh(lastLeaderTold(false).heard("n1", foreignPeer()).get());
+    }
+
     private static PeerAnswer.Reached foreignPeer() {
         return peer(false, 5000, 3, Tags.NONE).onForeignTimeline("a test restore");
     }
@@ -79,6 +83,10 @@ final class TimelineRows {
                 row(
                         "the last leader returns, and calls this timeline foreign",
                         lastLeaderTold(false).heard("n1", foreignPeer()),
+                        "election.foreign-timeline"),
+                row(
+                        "the last leader called this timeline foreign, and is gone again",
+                        race().ledBy("n1").memory(m -> m.withTimelines(afterForeignReport())),
                         "election.foreign-timeline"),
                 row("elected, and it has an archive", elected(), "leader.keeps-timeline"),
                 row(

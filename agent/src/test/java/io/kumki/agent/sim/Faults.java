@@ -164,12 +164,15 @@ final class Faults {
         }
         SimNode most =
                 cluster.nodes().stream()
-                        .filter(node -> !SimArchive.isOfCopy(node.server().branch()))
                         .max(
-                                Comparator.<SimNode>comparingInt(
-                                                node -> node.server().branch().timeline())
+                                Comparator.<SimNode, Boolean>comparing(node ->
+                                                !SimArchive.isOfCopy(node.server().branch()))
+                                        .thenComparingInt(node -> node.server().branch().timeline())
                                         .thenComparingLong(node -> node.server().end()))
                         .orElseThrow();
+        if (SimArchive.isOfCopy(most.server().branch())) {
+            cluster.archive().operatorAcceptsCopy();
+        }
         cluster.invariants().requested();
         cluster.etcd()
                 .put(

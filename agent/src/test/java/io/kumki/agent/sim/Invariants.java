@@ -328,7 +328,7 @@ final class Invariants {
         mustBeOriginal(server);
         promotions++;
         Branch branch = server.branch();
-        if (SimArchive.isOfCopy(branch)) {
+        if (SimArchive.isOfCopy(branch) && !cluster.archive().copyAccepted()) {
             world().violate(
                             "a restored copy never leads: "
                                     + server.name()

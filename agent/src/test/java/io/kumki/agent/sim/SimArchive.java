@@ -19,6 +19,7 @@ final class SimArchive {
     private final boolean used;
     private final SortedSet<Integer> timelines = new TreeSet<>();
     private @Nullable Branch copy;
+    private boolean copyAccepted;
 
     /**
      * @param used whether the members have a {@code restore_command}
@@ -39,6 +40,16 @@ final class SimArchive {
             }
         }
         return false;
+    }
+
+    /** Every member has replayed the copy's timeline, so no other data is left. */
+    void operatorAcceptsCopy() {
+        world.trace(() -> "operator: accepts the restored copy's timeline");
+        copyAccepted = true;
+    }
+
+    boolean copyAccepted() {
+        return copyAccepted;
     }
 
     /** The copy has all that this server has, and is promoted. */

@@ -256,6 +256,22 @@ class SimulationTest {
                         "the last leader was rewound to a stale primary",
                         Mode.UNFENCED,
                         50_021_029L),
+                argumentSet(
+                        "a reinit copied from a leader that wasn't promoted",
+                        Mode.REINIT,
+                        50_015_252L),
+                argumentSet(
+                        "the last leader's report of a foreign timeline was forgotten",
+                        Mode.COPIES,
+                        50_020_615L),
+                argumentSet(
+                        "a restart without the leader key showed unconfirmed commits",
+                        Mode.PAUSED,
+                        60_001_314L),
+                argumentSet(
+                        "an old primary took the key when maintenance mode ended",
+                        Mode.PAUSED,
+                        80_000_175L),
                 argumentSet("a view from before a freeze took the key", Mode.FAILSAFE, 2038L),
                 argumentSet("no alarm rang in the last turn of a lease", Mode.FAILSAFE, 5547L));
     }
