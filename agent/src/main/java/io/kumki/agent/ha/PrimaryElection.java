@@ -62,14 +62,7 @@ final class PrimaryElection {
                                         : " is on timeline " + reached.timeline()));
             }
         }
-        return StaleData.unpublishedPromotion(s, primary.timeline())
-                .filter(_ -> !SyncTakeover.askedForByHand(s))
-                .map(why -> fence(s, "election.primary-meets-newer", why))
-                .orElseGet(() ->
-                        take(
-                                s,
-                                "election.primary-takes-key-back",
-                                "no member has seen another primary"));
+        return take(s, "election.primary-takes-key-back", "no member has seen another primary");
     }
 
     /** The history keeps the name that a leader had at its promotion. */

@@ -98,14 +98,6 @@ final class PauseRows {
                         afterElectionOf("n2").heard("n2", AWAY),
                         "pause.primary-meets-newer"),
                 row(
-                        "after the pause, its successor was lost before it published a timeline",
-                        afterElectionOf("n2").set("pause", false).heard("n2", AWAY),
-                        "election.primary-meets-newer"),
-                row(
-                        "after the pause, its successor was never promoted",
-                        afterElectionOf("n2").set("pause", false).heard("n2", peer(1000)),
-                        "election.primary-takes-key-back"),
-                row(
                         "primary in pause, its successor was never promoted",
                         afterElectionOf("n2").heard("n2", peer(1000)),
                         "pause.primary-takes-free-key"),

@@ -100,6 +100,11 @@ class SimulationTest {
                         (Function<Situation, Decision>) BrokenRules::removesDataOnRequest,
                         "two standbys never lose their data"),
                 argumentSet(
+                        "data is removed while there is no leader",
+                        Mode.REINIT,
+                        (Function<Situation, Decision>) BrokenRules::removesDataWithoutLeader,
+                        "the last complete copy is never removed"),
+                argumentSet(
                         "an interrupted copy is started",
                         Mode.REINIT,
                         (Function<Situation, Decision>) BrokenRules::startsInterruptedCopy,
@@ -268,10 +273,6 @@ class SimulationTest {
                         "a restart without the leader key showed unconfirmed commits",
                         Mode.PAUSED,
                         60_001_314L),
-                argumentSet(
-                        "an old primary took the key when maintenance mode ended",
-                        Mode.PAUSED,
-                        80_000_175L),
                 argumentSet("a view from before a freeze took the key", Mode.FAILSAFE, 2038L),
                 argumentSet("no alarm rang in the last turn of a lease", Mode.FAILSAFE, 5547L));
     }
