@@ -155,12 +155,9 @@ public record Timelines(int newest, boolean ownBelonged, long term, boolean told
                 && standby.restoreCommand();
     }
 
-    /**
-     * As {@link #start} where there is no leader; every other try looks for the newest timeline.
-     */
+    /** As {@link #start} where there is no leader. */
     static Operation.StartStandby startAlone(Situation s) {
-        boolean looks = s.memory().rejoin().failedStarts() % 2 == 1;
-        return start(s, Following.noUpstream(s), looks ? 0 : s.memory().timelines().newest);
+        return start(s, Following.noUpstream(s), s.memory().timelines().newest);
     }
 
     /**

@@ -72,6 +72,8 @@ class TimelinesTest {
         assertThat(lastTimeline(stopped(2))).hasValue(2);
         assertThat(lastTimeline(stopped(2).held("n1").wrote("n1", 2))).hasValue(2);
         assertThat(lastTimeline(stopped(2).silent())).hasValue(2);
+        assertThat(lastTimeline(stopped(2).rejoining(r -> r.withStart(1, OptionalLong.empty()))))
+                .hasValue(2);
     }
 
     @Test
@@ -81,8 +83,6 @@ class TimelinesTest {
         assertThat(lastTimeline(stopped(2).set("standby_cluster", Map.of("host", "remote"))))
                 .isEmpty();
         assertThat(lastTimeline(stopped(2).memory(m -> m.withTimelines(LEADER_LOST_EARLY))))
-                .isEmpty();
-        assertThat(lastTimeline(stopped(2).rejoining(r -> r.withStart(1, OptionalLong.empty()))))
                 .isEmpty();
     }
 

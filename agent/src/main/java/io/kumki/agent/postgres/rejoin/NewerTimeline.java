@@ -2,6 +2,7 @@ package io.kumki.agent.postgres.rejoin;
 
 import io.kumki.agent.postgres.files.ForeignText;
 import io.kumki.agent.postgres.programs.ProgramCall;
+import io.kumki.agent.postgres.programs.ProgramRun;
 import io.kumki.agent.postgres.programs.Programs;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -9,7 +10,6 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
-import java.util.Optional;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -27,21 +27,37 @@ public final class NewerTimeline {
     /** Where a restore_command may put files, and where no server looks for it. */
     private static final String PROBE = "pg_wal/KUMKI_HISTORY";
 
+    enum Finding {
+        FOUND,
+        /** Also if the command fails, because the server then finds nothing either. */
+        NONE,
+        /** The server would wait longer for the command, and might find a timeline. */
+        NO_ANSWER
+    }
+
     private NewerTimeline() {}
 
     /** The options with which a standby stays on its timeline; none if there is no newer one. */
     public static List<String> optionsToIgnore(
-            Path dataDir, Map<String, String> recoverySettings, int timeline)
-            throws IOException, InterruptedException {
-        if (!exists(
-                dataDir, Optional.ofNullable(recoverySettings.get("restore_command")), timeline)) {
-            return List.of();
-        }
-        LOG.atWarn()
-                .addKeyValue("timeline", timeline)
-                .log(
-                        "the archive has a later timeline than the cluster, perhaps of a test restore: the standby ignores it");
-        return List.of(option(timeline));
+            Path dataDir, Map<String, String> recoverySettings, int timeline) throws IOException {
+        String restoreCommand = recoverySettings.getOrDefault("restore_command", "");
+        return switch (find(dataDir, restoreCommand, timeline, LIMIT)) {
+            case NONE -> List.of();
+            case FOUND -> {
+                LOG.atWarn()
+                        .addKeyValue("timeline", timeline)
+                        .log(
+                                "the archive has a later timeline than the cluster, perhaps of a test restore: the standby ignores it");
+                yield List.of(option(timeline));
+            }
+            case NO_ANSWER -> {
+                LOG.atWarn()
+                        .addKeyValue("timeline", timeline)
+                        .log(
+                                "restore_command gave no answer in time, so the standby ignores any later timeline in the archive");
+                yield List.of(option(timeline));
+            }
+        };
     }
 
     /** Whether the running server was started with those options. */
@@ -56,22 +72,27 @@ public final class NewerTimeline {
 
     /**
      * @param restoreCommand as configured; blank: there is no archive
-     * @return false also if the command fails: then the server finds nothing either
      */
-    public static boolean exists(Path dataDir, Optional<String> restoreCommand, int timeline)
-            throws IOException, InterruptedException {
+    static Finding find(Path dataDir, String restoreCommand, int timeline, Duration limit)
+            throws IOException {
         Path there = HistoryFile.file(dataDir, timeline + 1);
-        Optional<String> command = restoreCommand.filter(text -> !text.isBlank());
-        if (Files.exists(there) || command.isEmpty()) {
-            return Files.exists(there);
+        if (Files.exists(there)) {
+            return Finding.FOUND;
         }
-        String filled = WalCommand.fill(command.get(), there.getFileName().toString(), PROBE);
+        if (restoreCommand.isBlank()) {
+            return Finding.NONE;
+        }
+        String filled = WalCommand.fill(restoreCommand, there.getFileName().toString(), PROBE);
         try {
-            return Programs.run(
+            ProgramRun run =
+                    Programs.run(
                             ProgramCall.of(List.of("/bin/sh", "-c", filled))
                                     .in(dataDir)
-                                    .within(LIMIT))
-                    .succeeded();
+                                    .within(limit));
+            if (run.ending() == ProgramRun.Ending.TIMED_OUT) {
+                return Finding.NO_ANSWER;
+            }
+            return run.succeeded() ? Finding.FOUND : Finding.NONE;
         } finally {
             Files.deleteIfExists(dataDir.resolve(PROBE));
         }
