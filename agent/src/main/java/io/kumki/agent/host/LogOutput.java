@@ -38,6 +38,9 @@ public final class LogOutput {
     // held, because java.util.logging drops unreferenced loggers
     private static final java.util.List<Logger> KEPT = new java.util.ArrayList<>();
 
+    /** Looked up once, because each {@code GET /patroni} reads its handler. */
+    private static final Logger ROOT = Logger.getLogger("");
+
     private LogOutput() {}
 
     /**
@@ -49,12 +52,11 @@ public final class LogOutput {
         Handler handler = handler(settings);
         LogManager.getLogManager().reset();
         KEPT.clear();
-        Logger root = Logger.getLogger("");
         Level level = level(settings.level());
         handler.setLevel(Level.ALL);
         handler.setFormatter(settings.json() ? new JsonLine(settings.staticFields()) : new Line());
-        root.addHandler(handler);
-        root.setLevel(level);
+        ROOT.addHandler(handler);
+        ROOT.setLevel(level);
         for (String name : QUIET) {
             keep(name, Level.SEVERE);
         }
@@ -63,7 +65,7 @@ public final class LogOutput {
 
     /** How many records the log file couldn't take since {@link #configure}. On any thread. */
     public static long recordsLost() {
-        for (Handler handler : Logger.getLogger("").getHandlers()) {
+        for (Handler handler : ROOT.getHandlers()) {
             if (handler instanceof LogFile file) {
                 return file.lost();
             }
