@@ -22,22 +22,8 @@ class SnapshotIT {
             TestNode leader = cluster.leader().orElseThrow();
             TestNode standby = cluster.others(leader).getFirst();
             InProcessCtl ctl = new InProcessCtl(leader);
-            Path snapshot = leader.dir.resolve("snapshot");
-            ctl.exits(0, "wait --timeout 90");
-            takeSnapshot(leader, snapshot);
-            leader.execute("SELECT pg_switch_wal()");
-            leader.execute("CREATE TABLE orders AS SELECT generate_series(1, 100) AS id");
-            ctl.exits(0, "pause --wait");
-            pgCtl(leader, "stop");
-            awaitDecision(cluster, leader, "pause.leaves-server-stopped");
-            standby.killAgent();
+            startSnapshotByHand(cluster, leader, standby);
 
-            Files.move(leader.data(), leader.dir.resolve("real"));
-            Files.move(snapshot, leader.data());
-            pgCtl(leader, "--no-wait", "start");
-
-            awaitDecision(cluster, leader, "data.earlier-copy");
-            assertThat(leader.postmaster()).isEmpty();
             ctl.exits(0, "resume");
             leader.killAgent();
             leader.start();
@@ -48,6 +34,50 @@ class SnapshotIT {
             assertThat(leader.query("SELECT count(*) FROM orders")).isEqualTo("100");
             assertThat(leader.data().resolve(EarlierCopyMarker.NAME)).doesNotExist();
         }
+    }
+
+    @Test
+    void theStepsInTheMarkerMakeTheSnapshotLead() throws Exception {
+        try (TestCluster cluster = TestCluster.start(2, SYNCHRONOUS)) {
+            TestNode leader = cluster.leader().orElseThrow();
+            TestNode standby = cluster.others(leader).getFirst();
+            InProcessCtl ctl = new InProcessCtl(leader);
+            startSnapshotByHand(cluster, leader, standby);
+
+            pgCtl(standby, "stop");
+            Files.delete(leader.data().resolve(EarlierCopyMarker.NAME));
+            ctl.exits(0, "resume");
+            awaitDecision(cluster, leader, "election.earlier-copy");
+            ctl.exits(0, "failover --force --candidate " + leader.name);
+            Files.move(standby.data(), standby.dir.resolve("given-up"));
+            standby.start();
+
+            cluster.awaitHealthy();
+            assertThat(cluster.leader()).containsSame(leader);
+            assertThat(standby.query("SELECT to_regclass('orders') IS NULL")).isEqualTo("t");
+        }
+    }
+
+    /** The snapshot lacks the table {@code orders}. Afterwards the standby's agent is down. */
+    private static void startSnapshotByHand(TestCluster cluster, TestNode leader, TestNode standby)
+            throws Exception {
+        InProcessCtl ctl = new InProcessCtl(leader);
+        Path snapshot = leader.dir.resolve("snapshot");
+        ctl.exits(0, "wait --timeout 90");
+        takeSnapshot(leader, snapshot);
+        leader.execute("SELECT pg_switch_wal()");
+        leader.execute("CREATE TABLE orders AS SELECT generate_series(1, 100) AS id");
+        ctl.exits(0, "pause --wait");
+        pgCtl(leader, "stop");
+        awaitDecision(cluster, leader, "pause.leaves-server-stopped");
+        standby.killAgent();
+
+        Files.move(leader.data(), leader.dir.resolve("real"));
+        Files.move(snapshot, leader.data());
+        pgCtl(leader, "--no-wait", "start");
+
+        awaitDecision(cluster, leader, "data.earlier-copy");
+        assertThat(leader.postmaster()).isEmpty();
     }
 
     /** The server is idle and the agent frozen, so no file changes during the copy. */
