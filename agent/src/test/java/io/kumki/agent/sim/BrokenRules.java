@@ -148,6 +148,18 @@ final class BrokenRules {
         return decision;
     }
 
+    /** After the loss of a leader, each member removes its data to copy the next leader's. */
+    static Decision removesDataWithoutLeader(Situation s) {
+        boolean lost = s.vacant() && s.memory().lastLocked().isPresent();
+        return lost && s.server().control().isPresent() && s.ongoing().isEmpty()
+                ? Decision.of(
+                        "broken.discards",
+                        "another member will lead",
+                        s.memory(),
+                        new Action.Start(new Operation.DiscardBootstrap()))
+                : Rules.decide(s);
+    }
+
     /** A directory that a crash left half removed or half copied is started. */
     static Decision startsInterruptedCopy(Situation s) {
         boolean interrupted =

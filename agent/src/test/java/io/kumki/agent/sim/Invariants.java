@@ -3,6 +3,7 @@ package io.kumki.agent.sim;
 import io.kumki.agent.ha.LocalServer.ClusterState;
 import io.kumki.dcs.cluster.ClusterSettings.SynchronousMode;
 import io.kumki.dcs.cluster.FailoverRequest;
+import io.kumki.dcs.cluster.MemberName;
 import io.kumki.dcs.cluster.SyncState;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -92,6 +93,9 @@ final class Invariants {
     private String lastHolder = "";
 
     /** When a primary was started by hand, or in maintenance mode without the leader key. */
+    private final Map<String, Long> withoutKey = new TreeMap<>();
+
+    /** When a primary was started by hand, or with neither the leader key nor the sync key. */
     private final Map<String, Long> withoutGate = new TreeMap<>();
 
     /** The member that an operator chose to lead, until its server is a primary. */
@@ -145,7 +149,7 @@ final class Invariants {
                                     + " commits, and the leader key is held by "
                                     + cluster.etcd().leader().orElse("nobody"));
         }
-        boolean twin = server.node().inMaintenance() && twins.contains(server.branch().timeline());
+        boolean twin = goesOnWithoutKey(server) && twins.contains(server.branch().timeline());
         if (newest == null || twin || begun.indexOf(server.branch()) > begun.indexOf(newest)) {
             newest = server.branch();
         } else if (server.branch() != newest) {
@@ -160,6 +164,10 @@ final class Invariants {
         }
     }
 
+    boolean sawCommits() {
+        return commits > 0;
+    }
+
     /** In maintenance mode no agent stops it: what is written to it is the operator's affair. */
     private boolean isSecondPrimary(SimServer server) {
         return goesOnWithoutKey(server) && !server.name().equals(lastHolder);
@@ -172,10 +180,15 @@ final class Invariants {
 
     /** In maintenance mode a primary goes on without the leader key. */
     private boolean goesOnWithoutKey(SimServer server) {
-        boolean byHand = Objects.equals(withoutGate.get(server.name()), server.startedAt());
+        boolean byHand = Objects.equals(withoutKey.get(server.name()), server.startedAt());
         // taking the key back needs two requests: one for the lease, one for the key
         long resumes = RESUMED + 2 * cluster.settings().timing().retryTimeout().toNanos();
+        boolean stillAsks =
+                cluster.etcd().leader().isEmpty()
+                        && server.name().equals(lastHolder)
+                        && cluster.etcd().leaderLostAt() < server.node().maintenanceEnded();
         return byHand
+                || stillAsks
                 || server.node().inMaintenance()
                 || world().now() - server.node().maintenanceEnded() < resumes;
     }
@@ -294,7 +307,8 @@ final class Invariants {
     }
 
     /** Nothing is promised to the clients of a server that was started by hand. */
-    void startedWithoutGate(SimServer server) {
+    void startedByHand(SimServer server) {
+        withoutKey.put(server.name(), server.startedAt());
         withoutGate.put(server.name(), server.startedAt());
     }
 
@@ -308,7 +322,14 @@ final class Invariants {
         mustBeOriginal(server);
         boolean leads = cluster.etcd().leader().filter(server.name()::equals).isPresent();
         if (server.node().inMaintenance() && !leads) {
-            startedWithoutGate(server);
+            withoutKey.put(server.name(), server.startedAt());
+            if (!cluster.etcd()
+                    .view()
+                    .sync()
+                    .leader()
+                    .equals(Optional.of(new MemberName(server.name())))) {
+                withoutGate.put(server.name(), server.startedAt());
+            }
         }
         Branch branch = server.branch();
         if (!branch.writer().equals(server.name())) {

@@ -4,17 +4,23 @@ import io.kumki.agent.ha.LocalServer.UnfinishedWork;
 import java.util.List;
 import java.util.Optional;
 
-/** The invariants of removing a complete data directory before its replacement is complete. */
+/** The invariants of removing or overwriting a data directory. */
 final class LastCopies {
 
     private LastCopies() {}
 
+    /** After any work has removed or begun to overwrite a data directory. */
+    static void afterLoss(SimNode node) {
+        Cluster cluster = node.parts().cluster();
+        if (cluster.invariants().sawCommits()
+                && cluster.nodes().stream().noneMatch(one -> one.server().hasCompleteCopy())) {
+            cluster.world().violate("the last complete copy is never removed: " + node.name());
+        }
+    }
+
     static void beforeRemoval(Cluster cluster, SimNode node, long decidedAt) {
         List<SimNode> others = cluster.nodes().stream().filter(other -> other != node).toList();
         long copies = others.stream().filter(other -> other.server().hasCompleteCopy()).count();
-        if (copies == 0) {
-            cluster.world().violate("the last complete copy is never removed: " + node.name());
-        }
         // a rewind needs no announcement: its data is of no use to the cluster as it is
         boolean rewinds =
                 others.stream()

@@ -104,7 +104,7 @@ final class Maintainer {
                 && !(primary && copied)) { // those are given a standby.signal
             world.trace(() -> "operator: pg_ctl start on " + node.name());
             shell(node).startByHand();
-            cluster.invariants().startedWithoutGate(server);
+            cluster.invariants().startedByHand(server);
         }
     }
 

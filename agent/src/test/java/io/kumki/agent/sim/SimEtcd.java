@@ -43,6 +43,7 @@ final class SimEtcd {
     private long disturbedAt = Long.MIN_VALUE / 2;
     private @Nullable String brokenPromiseTo;
     private long restoredAt;
+    private long leaderLostAt;
 
     /** A key's value and where it comes from. */
     record Entry(Object value, long createRevision, long modRevision, long leaseId) {}
@@ -228,11 +229,17 @@ final class SimEtcd {
             revision++;
             boolean leader = key.equals(LEADER);
             if (leader) {
+                leaderLostAt = world.now();
                 world.trace(() -> "etcd leader key of " + before.value() + " is gone");
             }
             tell(key, true);
         }
         return revision;
+    }
+
+    /** When the leader key was last deleted. */
+    long leaderLostAt() {
+        return leaderLostAt;
     }
 
     long deleteAll() {

@@ -498,6 +498,7 @@ final class SimServer {
         data = true;
         unfinished = work;
         changedAt = world.now();
+        LastCopies.afterLoss(node);
     }
 
     /** What a finished clone or rewind leaves: the source's log, to be started as a standby. */
@@ -581,6 +582,7 @@ final class SimServer {
     void discard() {
         data = false;
         unfinished = null;
+        LastCopies.afterLoss(node);
     }
 
     Lsn position() {
