@@ -211,8 +211,10 @@ public record Memory(
     /**
      * @param receivedAtStart the local position when the vacancy was first seen: growth since then
      *     shows a living primary
+     * @param leaderLsn the position in the key {@code status} then. A change shows that a leader
+     *     came and went between two turns
      */
-    public record Vacancy(long sinceNanos, Lsn receivedAtStart) {}
+    public record Vacancy(long sinceNanos, Lsn receivedAtStart, Optional<Lsn> leaderLsn) {}
 
     Memory withLastLocked(LastLocked value) {
         return edited(d -> d.lastLocked = Optional.of(value));

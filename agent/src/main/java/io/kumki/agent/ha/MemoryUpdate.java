@@ -5,6 +5,7 @@ import io.kumki.agent.ha.Memory.RequestSeen;
 import io.kumki.agent.ha.Memory.StepDown;
 import io.kumki.agent.ha.Memory.Vacancy;
 import io.kumki.dcs.cluster.Leadership;
+import io.kumki.dcs.cluster.Lsn;
 import io.kumki.dcs.cluster.Member;
 import io.kumki.dcs.cluster.MemberName;
 import java.util.Optional;
@@ -104,7 +105,11 @@ final class MemoryUpdate {
         if (!s.vacant()) {
             return Optional.empty();
         }
-        return s.memory().vacancy().or(() -> Optional.of(new Vacancy(s.nowNanos(), s.position())));
+        Optional<Lsn> leaderLsn = s.cluster().status().leaderLsn();
+        return s.memory()
+                .vacancy()
+                .filter(known -> known.leaderLsn().equals(leaderLsn))
+                .or(() -> Optional.of(new Vacancy(s.nowNanos(), s.position(), leaderLsn)));
     }
 
     private static Rejoin rejoin(Situation s, Rejoin rejoin) {

@@ -310,6 +310,14 @@ final class ElectionRows {
                                 .heard("n3", peer(1000)),
                         "election.lacks-last-record"),
                 row(
+                        "lacks the last record of a leader whose whole term it missed",
+                        race().request("n1", "n2", "")
+                                .vacantFor(ofSeconds(30))
+                                .vacantSince(Optional.empty())
+                                .answers(standbyAnswer(999, false))
+                                .heardNobody(),
+                        "election.lacks-last-record"),
+                row(
                         "asked for by a switchover, lacks the last record, and no member comes",
                         race().request("n1", "n2", "")
                                 .vacantFor(ofSeconds(30))

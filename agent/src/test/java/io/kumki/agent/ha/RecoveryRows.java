@@ -16,7 +16,6 @@ import io.kumki.agent.ha.LocalServer.ClusterState;
 import io.kumki.agent.ha.LocalServer.Postmaster;
 import io.kumki.dcs.cluster.Tags;
 import java.util.Map;
-import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.stream.Stream;
 import org.junit.jupiter.params.provider.Arguments;
@@ -259,15 +258,7 @@ final class RecoveryRows {
                         "election.wins"),
                 row(
                         "election: the other has room, but not in time",
-                        race().walRoom(1 << 20)
-                                .heard("n3", better)
-                                .memory(m ->
-                                        m.withVacancy(
-                                                Optional.of(
-                                                        new Memory.Vacancy(
-                                                                Situations.NOW
-                                                                        - ofSeconds(5).toNanos(),
-                                                                Situations.POSITION)))),
+                        race().walRoom(1 << 20).heard("n3", better).vacantFor(ofSeconds(5)),
                         "election.wins"),
                 row(
                         "election: what the other lacks counts more than room",

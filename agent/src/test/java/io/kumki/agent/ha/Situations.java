@@ -328,12 +328,7 @@ final class Situations {
     }
 
     Situations vacant() {
-        leadership = new Leadership.Vacant();
-        return memory(m ->
-                m.withVacancy(
-                        Optional.of(
-                                new Memory.Vacancy(
-                                        NOW - Duration.ofSeconds(1).toNanos(), POSITION))));
+        return vacantFor(Duration.ofSeconds(1));
     }
 
     Situations silent() {
@@ -373,7 +368,7 @@ final class Situations {
 
     Situations status(ClusterStatus other) {
         status = other;
-        return this;
+        return vacantSince(other.leaderLsn());
     }
 
     /** It has told the leader so long ago that it goes. */
@@ -776,9 +771,26 @@ final class Situations {
     }
 
     Situations vacantFor(Duration time) {
-        vacant();
+        return vacantFor(time, POSITION);
+    }
+
+    Situations vacantFor(Duration time, Lsn receivedAtStart) {
+        leadership = new Leadership.Vacant();
+        Memory.Vacancy vacancy =
+                new Memory.Vacancy(NOW - time.toNanos(), receivedAtStart, status.leaderLsn());
+        return memory(m -> m.withVacancy(Optional.of(vacancy)));
+    }
+
+    /** The position that the key {@code status} had when the vacancy was first seen. */
+    Situations vacantSince(Optional<Lsn> leaderLsn) {
         return memory(m ->
-                m.withVacancy(Optional.of(new Memory.Vacancy(NOW - time.toNanos(), POSITION))));
+                m.withVacancy(
+                        m.vacancy()
+                                .map(known ->
+                                        new Memory.Vacancy(
+                                                known.sinceNanos(),
+                                                known.receivedAtStart(),
+                                                leaderLsn))));
     }
 
     Situations verdict(Divergence divergence) {

@@ -29,10 +29,7 @@ final class VoteRows {
     }
 
     private static Situations votedAfterWalGrew(int vacantSeconds) {
-        Memory.Vacancy vacancy =
-                new Memory.Vacancy(
-                        Situations.NOW - ofSeconds(vacantSeconds).toNanos(), new Lsn(900));
-        return voted().memory(m -> m.withVacancy(Optional.of(vacancy))).heard("n3", peer(1000));
+        return voted().vacantFor(ofSeconds(vacantSeconds), new Lsn(900)).heard("n3", peer(1000));
     }
 
     private static Situations cutOff() {

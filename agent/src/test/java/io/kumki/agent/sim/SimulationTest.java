@@ -273,6 +273,10 @@ class SimulationTest {
                         "a restart without the leader key showed unconfirmed commits",
                         Mode.PAUSED,
                         60_001_314L),
+                argumentSet(
+                        "a member that missed a term didn't wait for the switchover",
+                        Mode.PAUSED,
+                        100_004_131L),
                 argumentSet("a view from before a freeze took the key", Mode.FAILSAFE, 2038L),
                 argumentSet("no alarm rang in the last turn of a lease", Mode.FAILSAFE, 5547L));
     }
