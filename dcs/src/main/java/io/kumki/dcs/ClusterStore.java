@@ -40,9 +40,10 @@ public interface ClusterStore {
     Future<LeaseRenewal> refreshLease(OptionalLong current);
 
     /**
-     * Takes the leader key with the lease, if the key is absent. The {@code failsafe} key must be
-     * unchanged since the view that led to this decision, because it lists the members that may be
-     * promoted.
+     * Takes the leader key with the lease, if the key is absent. The keys {@code failsafe}, {@code
+     * sync} and {@code status} must be unchanged since the view that led to this decision. They
+     * show which members may be promoted, and a whole term of another leader may have passed
+     * meanwhile.
      *
      * @param seenRevision {@link ClusterView#revision} of that view
      */

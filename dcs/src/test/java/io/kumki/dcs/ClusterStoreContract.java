@@ -377,6 +377,22 @@ public abstract class ClusterStoreContract {
     }
 
     @Test
+    void the_leader_key_is_not_taken_after_an_unseen_term() {
+        long term = applied(store.acquireLeader(A, lease(store).leaseId(), ANY_REVISION));
+        long status = applied(store.putStatus(A, ClusterStatus.NONE));
+        applied(release(store, A));
+        rejected(other.acquireLeader(B, lease(other).leaseId(), term));
+
+        long sync =
+                applied(
+                        store.putSync(
+                                new SyncState(Optional.of(A), 0, List.of(), 0),
+                                OptionalLong.empty()));
+        rejected(other.acquireLeader(B, lease(other).leaseId(), status));
+        applied(other.acquireLeader(B, lease(other).leaseId(), sync));
+    }
+
+    @Test
     void deleting_the_cluster_leaves_nothing() {
         applied(store.beginBootstrap());
         applied(store.acquireLeader(A, lease(store).leaseId(), ANY_REVISION));

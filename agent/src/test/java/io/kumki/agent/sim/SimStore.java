@@ -24,6 +24,7 @@ import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 import java.util.function.LongSupplier;
 import java.util.function.Supplier;
+import java.util.stream.Stream;
 
 /**
  * One agent's client of the simulated store. A request can be lost on its way (not done), or its
@@ -226,9 +227,9 @@ final class SimStore implements ClusterStore {
                 leaseId,
                 () ->
                         etcd.leader().isEmpty()
-                                && etcd.entry("failsafe")
-                                        .filter(entry -> entry.modRevision() > seenRevision)
-                                        .isEmpty());
+                                && Stream.of("failsafe", "sync", "status")
+                                        .flatMap(key -> etcd.entry(key).stream())
+                                        .noneMatch(entry -> entry.modRevision() > seenRevision));
     }
 
     @Override

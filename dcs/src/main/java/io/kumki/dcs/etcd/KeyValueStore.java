@@ -83,7 +83,9 @@ abstract class KeyValueStore implements OperatorStore {
                                         kv.getLease() == leaseId
                                                 && kv.getValue()
                                                         .equals(EtcdApi.bytes(self.value())))
-                        .unlessNewer(path.key("failsafe"), seenRevision));
+                        .unlessNewer(path.key("failsafe"), seenRevision)
+                        .unlessNewer(path.key("sync"), seenRevision)
+                        .unlessNewer(path.key("status"), seenRevision));
     }
 
     @Override
