@@ -400,14 +400,14 @@ public final class HaLoop {
         return performer
                 .perform(action, s)
                 .compose(outcome -> {
-                    afterAction(action, outcome);
+                    afterAction(s, action, outcome);
                     return outcome instanceof ActionPerformer.Outcome.Done
                             ? performInOrder(s, actions, index + 1)
                             : Future.succeededFuture(outcome);
                 });
     }
 
-    private void afterAction(Action action, ActionPerformer.Outcome outcome) {
+    private void afterAction(Situation s, Action action, ActionPerformer.Outcome outcome) {
         switch (action) {
             case Action.AcquireLeadership() -> {
                 if (outcome instanceof ActionPerformer.Outcome.Done) {
@@ -420,7 +420,7 @@ public final class HaLoop {
                 if (outcome instanceof ActionPerformer.Outcome.Done) {
                     etcd.released();
                 } else if (outcome instanceof ActionPerformer.Outcome.StoreSilent) {
-                    etcd.releaseUnanswered();
+                    etcd.releaseUnanswered(s.cluster());
                 }
             }
             default -> {}

@@ -39,6 +39,7 @@ public final class NodePublisher {
 
     private Optional<NodeSnapshot.CloneProgress> reportedProgress = Optional.empty();
     private @Nullable Future<NodeSnapshot> refreshing;
+    private @Nullable Future<NodeSnapshot> queued;
     private volatile NodeSnapshot snapshot;
     private volatile long snapshotNanos;
     private volatile Optional<WatchdogMetrics> watchdog = Optional.empty();
@@ -128,9 +129,25 @@ public final class NodePublisher {
             return Future.succeededFuture(recent.get());
         }
         Future<NodeSnapshot> under = refreshing;
-        if (under != null) {
-            return under;
+        if (under == null) {
+            return refresh();
         }
+        return maxAge.isZero() ? after(under) : under;
+    }
+
+    /** A vote must not come from an observation that began before the question. */
+    private Future<NodeSnapshot> after(Future<NodeSnapshot> under) {
+        if (queued == null) {
+            queued =
+                    under.transform(_ -> {
+                        queued = null;
+                        return refresh();
+                    });
+        }
+        return queued;
+    }
+
+    private Future<NodeSnapshot> refresh() {
         Future<NodeSnapshot> fresh =
                 look.observe()
                         .map(_ -> {

@@ -167,9 +167,13 @@ final class StoreExchange {
                 });
     }
 
-    /** etcd did not answer the release of the leader key; see {@link #finishRelease}. */
-    void releaseUnanswered() {
-        if (knowledge.view().leadership() instanceof Leadership.Held held) {
+    /**
+     * etcd did not answer the release of the leader key; see {@link #finishRelease}.
+     *
+     * @param decidedOn the view that led to the release. The lease alarm may have replaced it since
+     */
+    void releaseUnanswered(ClusterView decidedOn) {
+        if (decidedOn.leadership() instanceof Leadership.Held held) {
             givenUpTerm = OptionalLong.of(held.createRevision());
         }
     }

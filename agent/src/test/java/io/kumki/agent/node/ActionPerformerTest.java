@@ -88,7 +88,7 @@ public class ActionPerformerTest {
         return new ActionPerformer(ME, parts, own, new Knowledge(parts, own), () -> {});
     }
 
-    private record Now() implements LoopClock {
+    record Now() implements LoopClock {
         @Override
         public long nanos() {
             return System.nanoTime();

@@ -41,7 +41,7 @@ final class SimPeers implements Peers {
         for (Member member : members) {
             ask(
                     member.name().value(),
-                    loop -> loop.fresh(Duration.ofMillis(50)),
+                    loop -> loop.fresh(Duration.ZERO),
                     snapshot -> {
                         answers.put(member.name(), answer(snapshot));
                         if (answers.size() == members.size()) {

@@ -1,0 +1,112 @@
+package io.kumki.agent.node;
+
+import static io.kumki.agent.node.ActionPerformerTest.answering;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.kumki.agent.ha.LocalServer;
+import io.kumki.agent.ha.Rules;
+import io.kumki.agent.lease.Guard;
+import io.kumki.agent.peers.Peers;
+import io.kumki.agent.postgres.PostgresServer;
+import io.kumki.dcs.ClusterStore;
+import io.kumki.dcs.WriteOutcome;
+import io.kumki.dcs.cluster.ClusterSettings;
+import io.kumki.dcs.cluster.ClusterView;
+import io.kumki.dcs.cluster.Leadership;
+import io.kumki.dcs.cluster.MemberName;
+import io.kumki.restapi.NodeSnapshot;
+import io.vertx.core.Future;
+import io.vertx.core.Promise;
+import java.time.Duration;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.TreeMap;
+import org.junit.jupiter.api.Test;
+
+/** Facts that change while the loop waits for an answer. */
+class StaleFactsTest {
+
+    private static final MemberName ME = new MemberName("n1");
+
+    private final Map<String, Object> server =
+            new HashMap<>(
+                    Map.of(
+                            "canRewind",
+                            false,
+                            "slotsReady",
+                            new TreeMap<>(),
+                            "parameterProblems",
+                            List.of(),
+                            "cloneProgress",
+                            Optional.empty()));
+
+    private final LoopParts parts =
+            new LoopParts(
+                    "main",
+                    answering(
+                            ConfigurationSource.class,
+                            Map.of(
+                                    "initialSettings", ClusterSettings.DEFAULT,
+                                    "self", PlainSelf.named(ME),
+                                    "parameterProblems", List.of())),
+                    answering(
+                            ClusterStore.class,
+                            Map.of(
+                                    "releaseLeader",
+                                    Future.succeededFuture(new WriteOutcome.Applied(9)))),
+                    answering(PostgresServer.class, server),
+                    answering(Peers.class, Map.of()),
+                    Guard.NONE,
+                    new ActionPerformerTest.Now(),
+                    Rules::decide,
+                    _ -> {});
+
+    @Test
+    void aVoteWaitsForAnObservationThatBeginsAfterTheQuestion() {
+        HaLoop loop = new HaLoop(parts);
+        Promise<LocalServer> earlier = nextObservation();
+        Future<NodeSnapshot> monitoring = loop.fresh(Duration.ZERO);
+        Promise<LocalServer> later = nextObservation();
+
+        Future<NodeSnapshot> vote = loop.fresh(Duration.ZERO);
+
+        earlier.complete(PlainSituation.NO_SERVER);
+        assertThat(monitoring.succeeded()).isTrue();
+        assertThat(vote.isComplete()).isFalse();
+        later.complete(PlainSituation.NO_SERVER);
+        assertThat(vote.succeeded()).isTrue();
+    }
+
+    @Test
+    void anUnansweredReleaseIsRepeatedAlsoAfterTheLeaseAlarm() {
+        Commitments own =
+                Commitments.none(
+                        ME,
+                        parts.store(),
+                        new OperationRunner(
+                                parts.server(),
+                                parts.config(),
+                                parts.clock(),
+                                () -> {},
+                                (_, _) -> {}));
+        Knowledge knowledge = new Knowledge(parts, own);
+        StoreExchange etcd =
+                new StoreExchange(ME, parts, knowledge, own, new LoopMeter(parts.clock(), ME));
+        ClusterView leading = ClusterView.EMPTY.withLeadership(new Leadership.Held(ME, 5, 5, 1));
+        knowledge.leadInDoubt("the lease is about to end");
+        etcd.releaseUnanswered(leading);
+        knowledge.etcdAnswered(leading);
+
+        assertThat(etcd.finishRelease().succeeded()).isTrue();
+
+        assertThat(knowledge.view().leadership()).isEqualTo(new Leadership.Vacant());
+    }
+
+    private Promise<LocalServer> nextObservation() {
+        Promise<LocalServer> observation = Promise.promise();
+        server.put("observe", observation.future());
+        return observation;
+    }
+}
