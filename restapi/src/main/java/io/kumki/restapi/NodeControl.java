@@ -141,6 +141,9 @@ public interface NodeControl {
 
         record RunningAsLeader() implements FailsafeAnswer {}
 
+        /** Another member has led since the caller did. */
+        record Replaced(String successor) implements FailsafeAnswer {}
+
         /**
          * @param promised how long this member will stay out of elections
          */

@@ -90,6 +90,8 @@ final class NodeHandler {
                             case FailsafeAnswer.ModeOff _ -> failsafeModeOff();
                             case FailsafeAnswer.RunningAsLeader _ ->
                                     Answer.text(500, "Running as a leader");
+                            case FailsafeAnswer.Replaced(String successor) ->
+                                    Answer.text(500, "The last leader is " + successor);
                             case FailsafeAnswer.Accepted(Optional<Lsn> lsn, Duration promised) ->
                                     Answer.text(200, "Accepted", headers(lsn, promised));
                         });

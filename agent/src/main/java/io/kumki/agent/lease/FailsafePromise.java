@@ -39,11 +39,26 @@ public final class FailsafePromise {
         if (leads || call.name().equals(s.me())) {
             return new FailsafeAnswer.RunningAsLeader();
         }
+        Optional<MemberName> successor = successor(call.name(), s);
+        if (successor.isPresent()) {
+            return new FailsafeAnswer.Replaced(successor.get().value());
+        }
         Duration ttl = s.settings().timing().ttl();
         leader = Optional.of(call);
         untilNanos = s.nowNanos() + ttl.toNanos();
         return new FailsafeAnswer.Accepted(
                 s.position().isZero() ? Optional.empty() : Optional.of(s.position()), ttl);
+    }
+
+    /**
+     * A primary whose clock stood still may call after it was replaced. This member would follow
+     * it, and confirm commits that the leader in the key {@code sync} lacks.
+     */
+    private static Optional<MemberName> successor(MemberName caller, Situation s) {
+        // a new leader writes the key "sync" just after it has taken the leader key
+        boolean ledLast =
+                s.memory().lastLocked().filter(last -> last.leader().equals(caller)).isPresent();
+        return s.cluster().sync().leader().filter(named -> !named.equals(caller) && !ledLast);
     }
 
     /** The leader that this member has confirmed. */

@@ -2,6 +2,7 @@ package io.kumki.agent.lease;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.kumki.agent.ha.Rules;
 import io.kumki.agent.ha.Situation;
 import io.kumki.agent.node.ActionPerformerTest;
 import io.kumki.agent.node.PlainSelf;
@@ -17,11 +18,13 @@ import io.kumki.dcs.cluster.DynamicConfig;
 import io.kumki.dcs.cluster.Leadership;
 import io.kumki.dcs.cluster.Lsn;
 import io.kumki.dcs.cluster.MemberName;
+import io.kumki.dcs.cluster.SyncState;
 import io.kumki.restapi.NodeControl.FailsafeAnswer;
 import io.kumki.restapi.NodeControl.FailsafeCall;
 import io.vertx.core.Future;
 import java.time.Duration;
 import java.time.Instant;
+import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.OptionalLong;
@@ -51,6 +54,42 @@ class FailsafePromiseTest {
         assertThat(promise.leader(NOW + TTL - 1)).contains(LEADER);
         assertThat(promise.leader(NOW + TTL)).isEmpty();
         assertThat(promise.until(NOW)).hasValue(NOW + TTL);
+    }
+
+    @Test
+    void isRefusedIfTheSyncKeyNamesAnotherLeader() {
+        assertThat(promise.answer(CALL, situation(syncLeader("n3"), true)))
+                .isEqualTo(new FailsafeAnswer.Replaced("n3"));
+        assertThat(promise.leader(NOW)).isEmpty();
+        assertThat(promise.answer(CALL, situation(syncLeader("n1"), true)))
+                .isInstanceOf(FailsafeAnswer.Accepted.class);
+    }
+
+    @Test
+    void isGivenToANewLeaderThatHadNotWrittenTheSyncKeyYet() {
+        Situation seen =
+                situation(
+                        syncLeader("n3").withLeadership(new Leadership.Held(LEADER, 7, 7, 1)),
+                        true);
+        Situation silent =
+                situation(syncLeader("n3").silent(), true).withMemory(Rules.decide(seen).memory());
+
+        assertThat(promise.answer(CALL, silent)).isInstanceOf(FailsafeAnswer.Accepted.class);
+    }
+
+    private static ClusterView syncLeader(String name) {
+        ClusterView none = ClusterView.EMPTY;
+        return new ClusterView(
+                none.initialize(),
+                none.leadership(),
+                none.members(),
+                none.config(),
+                none.failover(),
+                new SyncState(Optional.of(new MemberName(name)), 0, List.of(), 5),
+                none.status(),
+                none.history(),
+                none.failsafe(),
+                9);
     }
 
     @Test
