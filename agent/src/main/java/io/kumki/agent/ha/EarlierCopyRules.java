@@ -46,7 +46,10 @@ final class EarlierCopyRules {
                 ? EarlierCopy.gap(s).map(gap -> accepts(s, gap))
                 : Optional.of(
                         PromotionRules.givesBothKeysBack(
-                                s, "leader.earlier-copy-gives-up-lead", why.get()));
+                                s,
+                                Optional.empty(),
+                                "leader.earlier-copy-gives-up-lead",
+                                why.get()));
     }
 
     /** Removes the evidence, which could stop this standby after its promotion. */

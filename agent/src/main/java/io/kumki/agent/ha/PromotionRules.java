@@ -1,6 +1,7 @@
 package io.kumki.agent.ha;
 
 import io.kumki.dcs.cluster.FailoverRequest;
+import io.kumki.dcs.cluster.Lsn;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
@@ -33,6 +34,7 @@ final class PromotionRules {
                 ? Optional.of(
                         givesBothKeysBack(
                                 s,
+                                Optional.empty(),
                                 "pause.standby-gives-up-lead",
                                 "maintenance mode, and the server isn't a primary any more"))
                 : Optional.empty();
@@ -46,6 +48,7 @@ final class PromotionRules {
     static Decision givesUpAfterFailure(Situation s) {
         return givesBothKeysBack(
                 s,
+                Optional.empty(),
                 "leader.gives-up-after-failed-promotion",
                 "the promotion failed a moment ago, or this member confirmed another leader in failsafe mode");
     }
@@ -53,9 +56,10 @@ final class PromotionRules {
     /**
      * Releases the leader key, and first restores the sync key that a failed promotion replaced.
      */
-    static Decision givesBothKeysBack(Situation s, String rule, String reason) {
+    static Decision givesBothKeysBack(
+            Situation s, Optional<Lsn> finalLsn, String rule, String reason) {
         List<Action> actions = new ArrayList<>(PromotionTries.putsKeyBack(s).stream().toList());
-        actions.add(new Action.ReleaseLeadership(Optional.empty()));
+        actions.add(new Action.ReleaseLeadership(finalLsn));
         return new Decision(rule, reason, actions, s.memory(), new Decision.Next.LoopWait());
     }
 

@@ -2,6 +2,7 @@ package io.kumki.agent.ha;
 
 import io.kumki.agent.ha.LocalServer.ControlData;
 import io.kumki.dcs.cluster.FailoverRequest;
+import io.kumki.dcs.cluster.Lsn;
 import io.kumki.dcs.cluster.Member;
 import io.kumki.dcs.cluster.MemberName;
 import java.time.Duration;
@@ -48,12 +49,22 @@ final class RecoveryRules {
         return s.iHoldKey()
                 ? PromotionRules.givesBothKeysBack(
                         s,
+                        lastRecordForSwitchover(s),
                         "pause.stopped-leader-gives-up",
                         "maintenance mode, and the server was stopped")
                 : Decision.of(
                         "pause.leaves-server-stopped",
                         "maintenance mode: a stopped server stays stopped",
                         s.memory());
+    }
+
+    /** The candidate of a pending switchover takes over once it has this WAL record. */
+    private static Optional<Lsn> lastRecordForSwitchover(Situation s) {
+        return s.server()
+                .control()
+                .filter(_ -> Election.askedToStepDown(s).isPresent())
+                .filter(control -> control.state() == LocalServer.ClusterState.SHUT_DOWN)
+                .map(LocalServer.ControlData::checkpointLsn);
     }
 
     /**

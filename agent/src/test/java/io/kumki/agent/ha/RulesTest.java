@@ -79,6 +79,15 @@ class RulesTest {
     }
 
     @Test
+    void aLeaderStoppedByHandPublishesItsLastRecordForAPendingSwitchover() {
+        Situations stopped =
+                leader().paused().stopped(ClusterState.SHUT_DOWN, false).request("n1", "n2", "");
+
+        assertThat(Rules.decide(stopped.get()).actions())
+                .containsExactly(new Action.ReleaseLeadership(Optional.of(Situations.POSITION)));
+    }
+
+    @Test
     void aRemedyNamesTheClusterAndTheMember() {
         assertThat(
                         decisions()

@@ -277,6 +277,14 @@ class SimulationTest {
                         "a member that missed a term didn't wait for the switchover",
                         Mode.PAUSED,
                         100_004_131L),
+                argumentSet(
+                        "a replaced primary was confirmed in failsafe mode",
+                        Mode.UNFENCED,
+                        110_000_429L),
+                argumentSet(
+                        "a leader stopped by hand didn't publish its last record",
+                        Mode.PAUSED,
+                        110_003_270L),
                 argumentSet("a view from before a freeze took the key", Mode.FAILSAFE, 2038L),
                 argumentSet("no alarm rang in the last turn of a lease", Mode.FAILSAFE, 5547L));
     }
