@@ -63,6 +63,23 @@ final class FencingRules {
                         .atOnce());
     }
 
+    /**
+     * An earlier agent asked for the promotion, so nothing watches it or ends it in time. If this
+     * member still leads, it starts the server again and repeats the promotion.
+     */
+    static Optional<Decision> stopsInheritedPromotion(Situation s) {
+        if (s.paused() || !s.server().promotionAsked() || s.ongoing().isPresent()) {
+            return Optional.empty();
+        }
+        return Optional.of(
+                Decision.of(
+                                "fence.unfinished-promotion",
+                                "an earlier promotion hasn't ended, and could make this server a primary at any time",
+                                s.memory(),
+                                new Action.Fence())
+                        .atOnce());
+    }
+
     /** A hard stop is already under way. */
     static boolean fencing(Situation s) {
         return s.ongoing().isPresent()

@@ -23,6 +23,8 @@ import java.util.TreeMap;
  *     roles
  * @param refuses whether it refused to answer, with an error of its own: it is alive, although
  *     nothing else is known of it
+ * @param promotionAsked whether an agent has asked this standby for a promotion. The request can't
+ *     be withdrawn, and may take effect minutes later
  */
 public record LocalServer(
         DataDirectory data,
@@ -32,7 +34,8 @@ public record LocalServer(
         SortedMap<String, Boolean> slotsReady,
         Health health,
         boolean clientsHeldOff,
-        boolean refuses) {
+        boolean refuses,
+        boolean promotionAsked) {
 
     public LocalServer {
         pendingRestart = Collections.unmodifiableSortedMap(new TreeMap<>(pendingRestart));
@@ -53,6 +56,7 @@ public record LocalServer(
                 new TreeMap<>(),
                 Health.UNKNOWN,
                 false,
+                false,
                 false);
     }
 
@@ -66,19 +70,50 @@ public record LocalServer(
                 slotsReady,
                 other,
                 clientsHeldOff,
-                refuses);
+                refuses,
+                promotionAsked);
     }
 
     /** The same, which answered with an error. */
     public LocalServer refusing() {
         return new LocalServer(
-                data, postmaster, answer, pendingRestart, slotsReady, health, clientsHeldOff, true);
+                data,
+                postmaster,
+                answer,
+                pendingRestart,
+                slotsReady,
+                health,
+                clientsHeldOff,
+                true,
+                promotionAsked);
+    }
+
+    /** The same, which was asked for a promotion. */
+    public LocalServer askedForPromotion() {
+        return new LocalServer(
+                data,
+                postmaster,
+                answer,
+                pendingRestart,
+                slotsReady,
+                health,
+                clientsHeldOff,
+                refuses,
+                true);
     }
 
     /** The same, with the answer whether clients are held off. */
     public LocalServer withClientsHeldOff(boolean heldOff) {
         return new LocalServer(
-                data, postmaster, answer, pendingRestart, slotsReady, health, heldOff, refuses);
+                data,
+                postmaster,
+                answer,
+                pendingRestart,
+                slotsReady,
+                health,
+                heldOff,
+                refuses,
+                promotionAsked);
     }
 
     /** The same with these logical slots. */
@@ -87,7 +122,15 @@ public record LocalServer(
             return this;
         }
         return new LocalServer(
-                data, postmaster, answer, pendingRestart, ready, health, clientsHeldOff, refuses);
+                data,
+                postmaster,
+                answer,
+                pendingRestart,
+                ready,
+                health,
+                clientsHeldOff,
+                refuses,
+                promotionAsked);
     }
 
     /** The state of the postmaster. */

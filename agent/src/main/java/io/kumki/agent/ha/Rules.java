@@ -21,6 +21,7 @@ public final class Rules {
                     IdentityRules::leavesNameToAnother,
                     FencingRules::stopsWhenNamesakeLeads,
                     FencingRules::stopsWhenAnotherLeads,
+                    FencingRules::stopsInheritedPromotion,
                     EarlierCopyRules::stops,
                     StoreSilenceRules::decide,
                     // whose data is this

@@ -205,7 +205,8 @@ public record Situation(
      * primary, or it can't be asked and nothing shows that it is a standby.
      */
     public boolean couldWrite() {
-        if (ongoing.filter(work -> makesPrimary(work.operation())).isPresent()) {
+        if (server.promotionAsked()
+                || ongoing.filter(work -> makesPrimary(work.operation())).isPresent()) {
             return true;
         }
         if (server.answer().isPresent()) {

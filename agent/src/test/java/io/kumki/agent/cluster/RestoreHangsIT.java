@@ -2,6 +2,7 @@ package io.kumki.agent.cluster;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.kumki.agent.postgres.files.PromotionMarker;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -57,6 +58,40 @@ class RestoreHangsIT {
             node.start();
             cluster.awaitHealthy();
             assertThat(node.query("SELECT n FROM t")).isEqualTo("1");
+        }
+    }
+
+    @Test
+    void aNewAgentStopsAndRepeatsAPromotionThatHangs() throws Exception {
+        try (TestCluster cluster = TestCluster.start(1, TestCluster.Settings.USUAL)) {
+            TestNode leader = cluster.nodes.getFirst();
+            TestNode node = cluster.addNode("n2");
+            Path pid = cluster.home().resolve("restore-pid");
+            String hangsOnce =
+                    "test -e %s && test ! -e %s && echo $$ > %2$s && exec sleep 600; false"
+                            .formatted(PromotionMarker.NAME, pid);
+            node.writeConfig(
+                    cluster.yaml(node)
+                            .replace(
+                                    "  pgpass:",
+                                    "  recovery_conf: {restore_command: '"
+                                            + hangsOnce
+                                            + "'}\n  pgpass:"));
+            node.start();
+            cluster.awaitHealthy();
+            assertThat(leader.stop()).isZero();
+            Await.until("the hanging promotion", LIMIT, () -> Files.exists(pid), cluster::describe);
+
+            node.killAgent();
+            node.start();
+
+            Await.until(
+                    "the repeated promotion",
+                    LIMIT,
+                    () -> node.json("/patroni").path("role").asText().equals("primary"),
+                    cluster::describe);
+            assertThat(node.json("/decisions").toString()).contains("fence.unfinished-promotion");
+            assertThat(node.query("SELECT pg_is_in_recovery()")).isEqualTo("f");
         }
     }
 

@@ -39,6 +39,18 @@ final class FollowerRows {
     private static Stream<Arguments> following() {
         return Stream.of(
                 row("streams", standby(), "follower.streams"),
+                row(
+                        "an earlier agent began a promotion",
+                        standby().promotionAsked(),
+                        "fence.another-leads"),
+                row(
+                        "an earlier agent began a promotion, and the key is free",
+                        standby().vacant().promotionAsked(),
+                        "fence.unfinished-promotion"),
+                row(
+                        "an earlier agent began a promotion, in pause",
+                        standby().vacant().paused().promotionAsked(),
+                        "election.paused"),
                 row("mute", standby().mute(Postmaster.RUNNING), "follower.server-silent"),
                 row(
                         "other upstream, and whose log the local one is hasn't been seen",

@@ -107,6 +107,7 @@ final class Situations {
     private final TreeMap<String, Boolean> slotsReady = new TreeMap<>();
     private boolean clientsHeldOff;
     private boolean refuses;
+    private boolean promotionAsked;
     private Self.SlotPolicy slotPolicy =
             new Self.SlotPolicy(
                     true,
@@ -618,6 +619,11 @@ final class Situations {
     }
 
     /** It runs, and answers with an error of its own. */
+    Situations promotionAsked() {
+        promotionAsked = true;
+        return this;
+    }
+
     Situations refuses() {
         refuses = true;
         return mute(Postmaster.RUNNING);
@@ -894,7 +900,8 @@ final class Situations {
                         slotsReady,
                         health,
                         clientsHeldOff,
-                        refuses),
+                        refuses,
+                        promotionAsked),
                 followsTarget,
                 lease,
                 ongoing,

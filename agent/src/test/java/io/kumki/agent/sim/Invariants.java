@@ -375,7 +375,6 @@ final class Invariants {
                 && !leads
                 && !server.node().guard().withinDeadline()
                 && !server.node().inMaintenance()
-                && !cluster.scenario().unfenced() // nothing ends the promotion of a killed agent
                 && server.node().looksAfterItself()) {
             world().violate(
                             "one writer: "

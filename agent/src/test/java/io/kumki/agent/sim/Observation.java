@@ -36,7 +36,8 @@ final class Observation {
                 new TreeMap<>(),
                 health(server),
                 server.gate(),
-                false);
+                false,
+                answer.isPresent() && server.awaitsPromotion());
     }
 
     private static Health health(SimServer server) {

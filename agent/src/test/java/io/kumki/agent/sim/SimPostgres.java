@@ -379,11 +379,11 @@ final class SimPostgres implements PostgresServer {
             return afterwards(chance.millis(0, 5), () -> failed("the standby isn't up"));
         }
         int life = server.life();
+        if (node.has(Lasting.PROMOTIONS_FAIL) && chance.happens(0.4)) {
+            return afterwards(takes(30, 400), () -> failed("pre_promote failed"));
+        }
         server.askForPromotion();
         if (node.has(Lasting.PROMOTIONS_FAIL)) {
-            if (chance.happens(0.4)) {
-                return afterwards(takes(30, 400), () -> failed("pre_promote failed"));
-            }
             if (chance.happens(0.5)) {
                 server.later(takes(10, 300), server::gone);
             }

@@ -66,6 +66,7 @@ final class SimServer {
     private int life;
     private long startedAt;
     private long promotionAskedAt;
+    private int promotionAskedInLife = -1;
     private String startTime = "";
     private String memoryTime = "";
     private long changedAt;
@@ -407,6 +408,11 @@ final class SimServer {
 
     void askForPromotion() {
         promotionAskedAt = world.now();
+        promotionAskedInLife = life();
+    }
+
+    boolean awaitsPromotion() {
+        return runningStandby() && promotionAskedInLife == life();
     }
 
     /** A promotion can end long after this, even if its agent is gone. */

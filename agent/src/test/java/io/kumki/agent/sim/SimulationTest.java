@@ -285,6 +285,14 @@ class SimulationTest {
                         "a leader stopped by hand didn't publish its last record",
                         Mode.PAUSED,
                         110_003_270L),
+                argumentSet(
+                        "a promotion outlived its agent and the leader key",
+                        Mode.LASTING,
+                        120_005_094L),
+                argumentSet(
+                        "a new agent voted while its server was promoted",
+                        Mode.UNFENCED,
+                        120_006_757L),
                 argumentSet("a view from before a freeze took the key", Mode.FAILSAFE, 2038L),
                 argumentSet("no alarm rang in the last turn of a lease", Mode.FAILSAFE, 5547L));
     }

@@ -11,6 +11,7 @@ import io.kumki.agent.postgres.files.DataDirectories;
 import io.kumki.agent.postgres.files.EarlierCopyMarker;
 import io.kumki.agent.postgres.files.PostmasterPid;
 import io.kumki.agent.postgres.files.ProcessIdentity;
+import io.kumki.agent.postgres.files.PromotionMarker;
 import io.kumki.agent.postgres.process.Heartbeat;
 import io.kumki.agent.postgres.process.Orphans;
 import io.kumki.agent.postgres.process.ServerProcess;
@@ -123,7 +124,23 @@ public final class ServerObserver {
             }
         }
         LocalServer seen = new LocalServer(data, state, answer, pendingRestart.get());
-        return refuses ? seen.refusing() : seen;
+        return withPromotion(refuses ? seen.refusing() : seen, postmaster.get());
+    }
+
+    private LocalServer withPromotion(LocalServer seen, ProcessIdentity postmaster) {
+        try {
+            return seen.standby() && PromotionMarker.names(installation.dataDir(), postmaster)
+                    ? seen.askedForPromotion()
+                    : seen;
+        } catch (IOException e) {
+            LOG.atWarn()
+                    .addKeyValue("error", e.getMessage())
+                    .log(
+                            "can't read "
+                                    + PromotionMarker.NAME
+                                    + ", so the server counts as being promoted");
+            return seen.askedForPromotion();
+        }
     }
 
     /** An error from the server, or a refused connection. A hung server causes neither. */

@@ -4,6 +4,7 @@ import io.kumki.agent.ha.LocalServer.ClusterState;
 import io.kumki.agent.postgres.files.ControlFile;
 import io.kumki.agent.postgres.files.DataDirectories;
 import io.kumki.agent.postgres.files.ProcessIdentity;
+import io.kumki.agent.postgres.files.PromotionMarker;
 import io.kumki.agent.postgres.process.ServerProcess.Signal;
 import io.kumki.agent.postgres.programs.Cancellation;
 import io.kumki.agent.postgres.programs.OperationResult;
@@ -84,13 +85,16 @@ public final class ServerPromoter {
             return new OperationResult.Postponed("not promoted: " + lost.get());
         }
         Path request = installation.dataDir().resolve("promote");
+        PromotionMarker.write(installation.dataDir(), server);
         Files.writeString(request, "");
         if (!process.signal(server, Signal.USR1)) {
             Files.deleteIfExists(request);
             return new OperationResult.Failed("cannot promote: the server can't be signalled");
         }
         OperationResult result = await(server, limit, cancellation);
-        if (!result.done()) {
+        if (result.done()) {
+            PromotionMarker.remove(installation.dataDir());
+        } else {
             // an unread request would promote the standby unexpectedly later
             Files.deleteIfExists(request);
         }
