@@ -29,6 +29,7 @@ public final class FailsafePromise {
     private Optional<FailsafeCall> leader = Optional.empty();
     private long untilNanos;
     private boolean mayHoldKey;
+    private Leadership shownLeadership = new Leadership.Vacant();
 
     /** Answers a leader that asks. */
     public FailsafeAnswer answer(FailsafeCall call, Situation s) {
@@ -54,11 +55,11 @@ public final class FailsafePromise {
      * A primary whose clock stood still may call after it was replaced. This member would follow
      * it, and confirm commits that the leader in the key {@code sync} lacks.
      */
-    private static Optional<MemberName> successor(MemberName caller, Situation s) {
+    private Optional<MemberName> successor(MemberName caller, Situation s) {
         // a new leader writes the key "sync" just after it has taken the leader key
-        boolean ledLast =
-                s.memory().lastLocked().filter(last -> last.leader().equals(caller)).isPresent();
-        return s.cluster().sync().leader().filter(named -> !named.equals(caller) && !ledLast);
+        return shownLeadership.heldBy(caller)
+                ? Optional.empty()
+                : s.cluster().sync().leader().filter(named -> !named.equals(caller));
     }
 
     /** The leader that this member has confirmed. */
@@ -77,7 +78,8 @@ public final class FailsafePromise {
     }
 
     /** The store answered, and what it shows is known. */
-    public void storeShown() {
+    public void storeShown(Leadership shown) {
+        shownLeadership = shown;
         mayHoldKey = false;
     }
 

@@ -87,7 +87,7 @@ final class StoreExchange {
         if (knowledge.lastGood().isEmpty()) {
             own.restarts().takeOver(fresh);
         }
-        own.promise().storeShown();
+        own.promise().storeShown(fresh.leadership());
         meter.saw(fresh.leadership());
         own.names().saw(fresh, clock.nanos(), knowledge.settings().timing().ttl());
         knowledge.etcdAnswered(fresh);

@@ -2,7 +2,6 @@ package io.kumki.agent.lease;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.kumki.agent.ha.Rules;
 import io.kumki.agent.ha.Situation;
 import io.kumki.agent.node.ActionPerformerTest;
 import io.kumki.agent.node.PlainSelf;
@@ -67,14 +66,19 @@ class FailsafePromiseTest {
 
     @Test
     void isGivenToANewLeaderThatHadNotWrittenTheSyncKeyYet() {
-        Situation seen =
-                situation(
-                        syncLeader("n3").withLeadership(new Leadership.Held(LEADER, 7, 7, 1)),
-                        true);
-        Situation silent =
-                situation(syncLeader("n3").silent(), true).withMemory(Rules.decide(seen).memory());
+        promise.storeShown(new Leadership.Held(LEADER, 7, 7, 1));
 
-        assertThat(promise.answer(CALL, silent)).isInstanceOf(FailsafeAnswer.Accepted.class);
+        assertThat(promise.answer(CALL, situation(syncLeader("n3").silent(), true)))
+                .isInstanceOf(FailsafeAnswer.Accepted.class);
+    }
+
+    @Test
+    void isRefusedToTheLastLeaderThatWasSeenIfAnotherHasLedSince() {
+        promise.storeShown(new Leadership.Held(LEADER, 7, 7, 1));
+        promise.storeShown(new Leadership.Vacant());
+
+        assertThat(promise.answer(CALL, situation(syncLeader("n3").silent(), true)))
+                .isEqualTo(new FailsafeAnswer.Replaced("n3"));
     }
 
     private static ClusterView syncLeader(String name) {
@@ -104,7 +108,7 @@ class FailsafePromiseTest {
         promise.asksForKey();
         assertThat(promise.answer(CALL, situation(ClusterView.EMPTY, true)))
                 .isEqualTo(new FailsafeAnswer.RunningAsLeader());
-        promise.storeShown();
+        promise.storeShown(new Leadership.Vacant());
         assertThat(
                         promise.answer(
                                 CALL,
