@@ -255,7 +255,7 @@ final class ServerOperations {
             int timeline, StandbyTarget target, Duration limit, Cancellation cancellation)
             throws IOException, InterruptedException {
         List<String> options =
-                NewerTimeline.optionsToIgnore(
+                NewerTimeline.optionsForStart(
                         installation.dataDir(), following.settings(target).values(), timeline);
         return startAsStandby(target, options, limit, cancellation);
     }
@@ -266,7 +266,7 @@ final class ServerOperations {
         List<String> options =
                 NewerTimeline.isIgnored(dataDir, timeline)
                         ? List.of()
-                        : NewerTimeline.optionsToIgnore(
+                        : NewerTimeline.optionsForRestart(
                                 dataDir, files.recoverySettings(), timeline);
         return options.isEmpty()
                 ? new OperationResult.Done("the standby stays on timeline " + timeline)

@@ -37,11 +37,31 @@ public final class NewerTimeline {
 
     private NewerTimeline() {}
 
-    /** The options with which a standby stays on its timeline; none if there is no newer one. */
-    public static List<String> optionsToIgnore(
+    /**
+     * The options with which a stopped standby stays on its timeline; none if there is no newer
+     * one.
+     */
+    public static List<String> optionsForStart(
             Path dataDir, Map<String, String> recoverySettings, int timeline) throws IOException {
-        String restoreCommand = recoverySettings.getOrDefault("restore_command", "");
-        return switch (find(dataDir, restoreCommand, timeline, LIMIT)) {
+        return options(find(dataDir, restoreCommand(recoverySettings), timeline, LIMIT), timeline);
+    }
+
+    /**
+     * The same for an elected standby. A slow archive doesn't justify its restart, because replay
+     * would wait for that archive at each segment.
+     */
+    public static List<String> optionsForRestart(
+            Path dataDir, Map<String, String> recoverySettings, int timeline) throws IOException {
+        Finding finding = find(dataDir, restoreCommand(recoverySettings), timeline, LIMIT);
+        return finding == Finding.FOUND ? options(finding, timeline) : List.of();
+    }
+
+    private static String restoreCommand(Map<String, String> recoverySettings) {
+        return recoverySettings.getOrDefault("restore_command", "");
+    }
+
+    private static List<String> options(Finding finding, int timeline) {
+        return switch (finding) {
             case NONE -> List.of();
             case FOUND -> {
                 LOG.atWarn()
