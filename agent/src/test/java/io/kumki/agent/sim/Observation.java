@@ -37,7 +37,7 @@ final class Observation {
                 health(server),
                 server.gate(),
                 false,
-                answer.isPresent() && server.awaitsPromotion());
+                server.awaitsPromotion());
     }
 
     private static Health health(SimServer server) {

@@ -128,8 +128,13 @@ public final class ServerObserver {
     }
 
     private LocalServer withPromotion(LocalServer seen, ProcessIdentity postmaster) {
+        // PostgreSQL removes standby.signal at the end of a promotion
+        boolean inRecovery =
+                seen.answer().isPresent()
+                        ? seen.standby()
+                        : seen.control().filter(ControlData::standbySignal).isPresent();
         try {
-            return seen.standby() && PromotionMarker.names(installation.dataDir(), postmaster)
+            return inRecovery && PromotionMarker.names(installation.dataDir(), postmaster)
                     ? seen.askedForPromotion()
                     : seen;
         } catch (IOException e) {

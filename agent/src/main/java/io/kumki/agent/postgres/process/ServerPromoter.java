@@ -85,7 +85,7 @@ public final class ServerPromoter {
             return new OperationResult.Postponed("not promoted: " + lost.get());
         }
         Path request = installation.dataDir().resolve("promote");
-        PromotionMarker.write(installation.dataDir(), server);
+        mark(server);
         Files.writeString(request, "");
         if (!process.signal(server, Signal.USR1)) {
             Files.deleteIfExists(request);
@@ -99,6 +99,20 @@ public final class ServerPromoter {
             Files.deleteIfExists(request);
         }
         return result;
+    }
+
+    /** A full data volume must not prevent a failover. */
+    private void mark(ProcessIdentity server) {
+        try {
+            PromotionMarker.write(installation.dataDir(), server);
+        } catch (IOException e) {
+            LOG.atWarn()
+                    .addKeyValue("error", e.getMessage())
+                    .log(
+                            "can't write "
+                                    + PromotionMarker.NAME
+                                    + "; don't restart the agent until the promotion has ended");
+        }
     }
 
     private Optional<OperationResult> runPrePromote(Deadline deadline, Cancellation cancellation) {
