@@ -143,7 +143,7 @@ public final class ServerObserver {
                     .log(
                             "can't read "
                                     + PromotionMarker.NAME
-                                    + ", so the server counts as being promoted");
+                                    + ", so the server counts as being promoted; make the file readable or delete it");
             return seen.askedForPromotion();
         }
     }
@@ -176,12 +176,18 @@ public final class ServerObserver {
 
     /** The observation of a server that runs but doesn't answer in time. */
     public LocalServer observeWithoutQuery() {
+        Optional<ProcessIdentity> postmaster = process.postmaster();
         Postmaster state =
-                process.postmaster().isEmpty()
+                postmaster.isEmpty()
                         ? withoutPostmaster()
                         : process.file().map(ServerObserver::state).orElse(Postmaster.STARTING);
-        return new LocalServer(
-                data(state != Postmaster.STOPPED), state, Optional.empty(), pendingRestart.get());
+        LocalServer seen =
+                new LocalServer(
+                        data(state != Postmaster.STOPPED),
+                        state,
+                        Optional.empty(),
+                        pendingRestart.get());
+        return postmaster.map(running -> withPromotion(seen, running)).orElse(seen);
     }
 
     /** Whether the server refused the agent's last connection. */
