@@ -618,12 +618,12 @@ final class Situations {
         return this;
     }
 
-    /** It runs, and answers with an error of its own. */
     Situations promotionAsked() {
         promotionAsked = true;
         return this;
     }
 
+    /** It runs, and answers with an error of its own. */
     Situations refuses() {
         refuses = true;
         return mute(Postmaster.RUNNING);

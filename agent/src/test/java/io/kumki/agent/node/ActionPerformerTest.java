@@ -75,17 +75,16 @@ public class ActionPerformerTest {
                         new Now(),
                         s -> Decision.of("none", "", s.memory()),
                         _ -> {});
-        Commitments own =
-                Commitments.none(
-                        ME,
-                        parts.store(),
-                        new OperationRunner(
-                                parts.server(),
-                                parts.config(),
-                                parts.clock(),
-                                () -> {},
-                                (_, _) -> {}));
+        Commitments own = noCommitments(parts);
         return new ActionPerformer(ME, parts, own, new Knowledge(parts, own), () -> {});
+    }
+
+    static Commitments noCommitments(LoopParts parts) {
+        return Commitments.none(
+                ME,
+                parts.store(),
+                new OperationRunner(
+                        parts.server(), parts.config(), parts.clock(), () -> {}, (_, _) -> {}));
     }
 
     record Now() implements LoopClock {

@@ -81,16 +81,7 @@ class StaleFactsTest {
 
     @Test
     void anUnansweredReleaseIsRepeatedAlsoAfterTheLeaseAlarm() {
-        Commitments own =
-                Commitments.none(
-                        ME,
-                        parts.store(),
-                        new OperationRunner(
-                                parts.server(),
-                                parts.config(),
-                                parts.clock(),
-                                () -> {},
-                                (_, _) -> {}));
+        Commitments own = ActionPerformerTest.noCommitments(parts);
         Knowledge knowledge = new Knowledge(parts, own);
         StoreExchange etcd =
                 new StoreExchange(ME, parts, knowledge, own, new LoopMeter(parts.clock(), ME));
