@@ -218,9 +218,11 @@ final class Rejoining {
 
     private BooleanSupplier canCopy(SimServer source, Cancellation cancellation) {
         int life = source.life();
+        long started = server.startedAt();
         boolean breaks = mishaps.fails(chance);
         return () ->
                 !breaks
+                        && server.startedAt() == started
                         && !server.diskFull()
                         && !cancellation.cancelled()
                         && source.life() == life

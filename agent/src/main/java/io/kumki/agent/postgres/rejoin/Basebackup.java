@@ -76,6 +76,7 @@ final class Basebackup {
                                 .addKeyValue("option", problem)
                                 .log("option in postgresql.basebackup is left out"));
         Path dataDir = config.files().dataDir();
+        IdleData old = IdleData.of(dataDir);
         CopyTargets targets =
                 CopyTargets.of(ClusterLinks.of(dataDir), locations(), options.arguments());
         try (PgPass.Temporary passwords = source.replicationPasswords()) {
@@ -85,15 +86,18 @@ final class Basebackup {
                     && (canRehearse(targets) || UnfinishedMarker.isWhole(dataDir))) {
                 mustReadSource();
             }
+            old.mustBeUnused();
             CopyBeside copy = CopyBeside.begin(config, targets, oldGoesFirst, major);
             List<String> arguments = new ArrayList<>(List.of("-X", "stream"));
             arguments.addAll(copy.arguments());
             ProgramRun run = attempts(call(passwords, arguments), copy);
             if (!run.succeeded()) {
                 copy.abandon();
+                old.mustBeUnused(); // otherwise the next method would replace it
                 return run;
             }
             try {
+                old.mustBeUnused();
                 copy.takePlace(cluster);
             } catch (IOException e) {
                 copy.abandon();

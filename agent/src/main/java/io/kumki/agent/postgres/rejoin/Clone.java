@@ -198,6 +198,8 @@ public final class Clone {
                 if (ended.isPresent()) {
                     return ended.get();
                 }
+            } catch (IdleData.UsedException e) {
+                return new OperationResult.Failed("clone: " + e.getMessage());
             } catch (IOException e) {
                 failures.add(name + ": " + e.getMessage());
                 LOG.atWarn()

@@ -45,13 +45,21 @@ final class MethodCopy {
             Optional<Upstream> upstream, boolean room, boolean mayGoFirst, Optional<String> cluster)
             throws IOException {
         Path dataDir = config.files().dataDir();
+        IdleData idle = IdleData.of(dataDir);
         if (method.keepData()) {
             if (!mayGoFirst && UnfinishedMarker.isWhole(dataDir)) {
                 throw new IOException(refusal(config));
             }
             return inPlace(upstream, cluster);
         }
-        KeptData old = KeptData.begin(dataDir, room, () -> checkRemoval(upstream, mayGoFirst));
+        KeptData old =
+                KeptData.begin(
+                        dataDir,
+                        room,
+                        () -> {
+                            checkRemoval(upstream, mayGoFirst);
+                            idle.mustBeUnused();
+                        });
         ProgramRun run;
         try {
             run = copy(upstream, cluster);
