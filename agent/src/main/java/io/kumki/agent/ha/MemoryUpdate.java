@@ -131,6 +131,17 @@ final class MemoryUpdate {
         if (!(s.server().answer().orElse(null) instanceof LocalServer.Answer.Standby standby)) {
             return rejoin;
         }
+        // the former upstream, or the archive, has supplied a timeline that wasn't compared
+        boolean moved = rejoin.timelineLast() != 0 && standby.timeline() > rejoin.timelineLast();
+        Rejoin current =
+                moved && !s.followsTarget() && Comparison.fits(s)
+                        ? rejoin.withoutVerdict()
+                        : rejoin;
+        return ofStandby(s, standby, current).withTimelineLast(standby.timeline());
+    }
+
+    private static Rejoin ofStandby(
+            Situation s, LocalServer.Answer.Standby standby, Rejoin rejoin) {
         boolean streams = standby.receiver().filter(LocalServer.Receiver::streaming).isPresent();
         // a WAL receiver briefly reports "streaming" before each error about missing WAL
         boolean stands =

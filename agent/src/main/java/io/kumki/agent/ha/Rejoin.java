@@ -22,6 +22,7 @@ import java.util.function.Consumer;
  * @param compareAtNanos the earliest time for the next comparison
  * @param stalledSinceNanos when streaming and replay stopped although there is a leader
  * @param replayedLast the replay position of the last observation
+ * @param timelineLast the timeline of the last observation; 0 if unknown
  * @param failedAtNanos when the last start failed
  */
 public record Rejoin(
@@ -37,6 +38,7 @@ public record Rejoin(
         OptionalLong compareAtNanos,
         OptionalLong stalledSinceNanos,
         Lsn replayedLast,
+        int timelineLast,
         OptionalLong failedAtNanos) {
 
     public static final Rejoin FRESH =
@@ -53,6 +55,7 @@ public record Rejoin(
                     OptionalLong.empty(),
                     OptionalLong.empty(),
                     Lsn.ZERO,
+                    0,
                     OptionalLong.empty());
 
     /**
@@ -146,6 +149,13 @@ public record Rejoin(
         return edited(d -> d.replayedLast = position);
     }
 
+    /** A server that doesn't report its timeline changes nothing. */
+    Rejoin withTimelineLast(int timeline) {
+        return timeline == 0 || timeline == timelineLast
+                ? this
+                : edited(d -> d.timelineLast = timeline);
+    }
+
     /** A copy to change. */
     private static final class Draft {
         Optional<Divergence> verdict;
@@ -160,6 +170,7 @@ public record Rejoin(
         OptionalLong compareAtNanos;
         OptionalLong stalledSinceNanos;
         Lsn replayedLast;
+        int timelineLast;
         OptionalLong failedAtNanos;
 
         Draft(Rejoin from) {
@@ -175,6 +186,7 @@ public record Rejoin(
             compareAtNanos = from.compareAtNanos;
             stalledSinceNanos = from.stalledSinceNanos;
             replayedLast = from.replayedLast;
+            timelineLast = from.timelineLast;
             failedAtNanos = from.failedAtNanos;
         }
     }
@@ -195,6 +207,7 @@ public record Rejoin(
                 d.compareAtNanos,
                 d.stalledSinceNanos,
                 d.replayedLast,
+                d.timelineLast,
                 d.failedAtNanos);
     }
 }

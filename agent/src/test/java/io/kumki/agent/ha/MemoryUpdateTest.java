@@ -74,7 +74,18 @@ class MemoryUpdateTest {
                         .rejoining(r -> r.withStart(3, OptionalLong.of(NOW + 5)))
                         .verdict(new Divergence.None(""));
         Rejoin rejoin = MemoryUpdate.refresh(given.get()).rejoin();
-        assertThat(rejoin).isEqualTo(Rejoin.FRESH.withRetryAt(OptionalLong.of(NOW + 5)));
+        assertThat(rejoin)
+                .isEqualTo(Rejoin.FRESH.withRetryAt(OptionalLong.of(NOW + 5)).withTimelineLast(2));
+    }
+
+    @Test
+    void aMatchIsForgottenWhenTheFormerUpstreamSendsALaterTimeline() {
+        Situations compared = standby().followsAnother().verdict(new Divergence.None(""));
+
+        Situation same = compared.rejoining(r -> r.withTimelineLast(2)).get();
+        assertThat(MemoryUpdate.refresh(same).rejoin().verdict()).isPresent();
+        Situation moved = compared.rejoining(r -> r.withTimelineLast(1)).get();
+        assertThat(MemoryUpdate.refresh(moved).rejoin().verdict()).isEmpty();
     }
 
     @Test
