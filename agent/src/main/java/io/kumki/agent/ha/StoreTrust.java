@@ -126,12 +126,17 @@ public record StoreTrust(ClusterView seen, Duration ttl, Optional<Doubt> doubt) 
                         .isPresent();
     }
 
-    /** How long a member may still lead with a lease that etcd has lost. */
+    /**
+     * How long a member may still lead without its leader key. If it read the key just before the
+     * rollback, it renews its lease once more. The read and the renewal may each take a {@code
+     * retry_timeout}.
+     */
     static Duration lostLeaseLeft(Situation s) {
+        Duration lastRenewal = s.settings().timing().retryTimeout().multipliedBy(2);
         return s.memory()
                 .storeTrust()
                 .doubt
-                .map(doubt -> doubt.ttl.minus(s.since(doubt.sinceNanos)))
+                .map(doubt -> doubt.ttl.plus(lastRenewal).minus(s.since(doubt.sinceNanos)))
                 .filter(left -> !left.isNegative() && !s.followsRemote())
                 .orElse(Duration.ZERO);
     }

@@ -153,11 +153,11 @@ final class RollbackRows {
                 row("commits never waited", asynchronous(ofSeconds(1)), "election.set-back-asks"),
                 row(
                         "commits never waited, one may lead by the lost etcd's lease",
-                        asynchronous(ofMillis(29_999)).heard("n1", AWAY).heard("n3", peer(1000)),
+                        asynchronous(ofMillis(49_999)).heard("n1", AWAY).heard("n3", peer(1000)),
                         "election.set-back-lease"),
                 row(
                         "commits never waited, one leads by the lost etcd's lease",
-                        asynchronous(ofMillis(29_999))
+                        asynchronous(ofMillis(49_999))
                                 .heard("n1", peer(true, 0, 2, Tags.NONE))
                                 .heard("n3", peer(1000)),
                         "election.set-back-lease"),
@@ -167,7 +167,7 @@ final class RollbackRows {
                         "election.wins"),
                 row(
                         "commits never waited, that lease is over",
-                        asynchronous(ofSeconds(30)).heard("n1", AWAY).heard("n3", peer(1000)),
+                        asynchronous(ofSeconds(50)).heard("n1", AWAY).heard("n3", peer(1000)),
                         "election.wins"),
                 row(
                         "a standby cluster",
