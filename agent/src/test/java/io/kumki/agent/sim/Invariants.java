@@ -363,14 +363,16 @@ final class Invariants {
         if (server.name().equals(chosen)) {
             leadsByChoice(server);
         }
-        keepsWhatWasAcknowledged(server);
+        boolean leads = cluster.etcd().leader().filter(server.name()::equals).isPresent();
+        if (!isSecondPrimary(server)) { // that one is checked if it takes the key
+            keepsWhatWasAcknowledged(server);
+        }
         if (remote && server.writable() && server.promotionAskedAt() - remoteAt > PROMOTION) {
             world().violate(
                             "a standby cluster is not promoted: "
                                     + server.name()
                                     + " becomes a primary");
         }
-        boolean leads = cluster.etcd().leader().filter(server.name()::equals).isPresent();
         if (server.writable()
                 && !leads
                 && !server.node().guard().withinDeadline()
@@ -385,6 +387,13 @@ final class Invariants {
         if (leads) {
             told = branch;
         }
+        if (server.name().equals(heir)) { // not a former leader's late promotion
+            keepsWhatWasHandedOver(server);
+        }
+        lastCommit.values().forEach(commit -> lostCommits += holds(server, commit) ? 0 : 1);
+    }
+
+    private void keepsWhatWasHandedOver(SimServer server) {
         Commit mustHave = owed;
         owed = null;
         if (mustHave != null && !holds(server, mustHave) && !onTwin(server)) {
@@ -396,7 +405,6 @@ final class Invariants {
                                     + " without the commit at "
                                     + mustHave.at());
         }
-        lastCommit.values().forEach(commit -> lostCommits += holds(server, commit) ? 0 : 1);
     }
 
     /** Whether a number on the way to the server's branch was given away twice. */
