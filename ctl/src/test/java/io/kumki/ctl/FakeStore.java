@@ -14,6 +14,7 @@ import io.kumki.dcs.cluster.ClusterView;
 import io.kumki.dcs.cluster.DynamicConfig;
 import io.kumki.dcs.cluster.FailoverRequest;
 import io.kumki.dcs.cluster.LeaderChanges;
+import io.kumki.dcs.cluster.Leadership;
 import io.kumki.dcs.cluster.Member;
 import io.kumki.dcs.cluster.MemberName;
 import io.kumki.dcs.cluster.RestoreState;
@@ -151,7 +152,7 @@ public final class FakeStore implements OperatorStore {
     }
 
     @Override
-    public Future<WriteOutcome> reattachLeader(MemberName self, long createRevision, long leaseId) {
+    public Future<WriteOutcome> reattachLeader(Leadership.Held held, long leaseId) {
         throw notForClients();
     }
 
@@ -161,7 +162,7 @@ public final class FakeStore implements OperatorStore {
     }
 
     @Override
-    public Future<WriteOutcome> releaseLeader(MemberName self, long createRevision) {
+    public Future<WriteOutcome> releaseLeader(Leadership.Held held) {
         throw notForClients();
     }
 

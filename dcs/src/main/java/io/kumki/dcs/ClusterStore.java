@@ -4,6 +4,7 @@ import io.kumki.dcs.cluster.ClusterSettings.Timing;
 import io.kumki.dcs.cluster.ClusterStatus;
 import io.kumki.dcs.cluster.ClusterView;
 import io.kumki.dcs.cluster.FailoverRequest;
+import io.kumki.dcs.cluster.Leadership;
 import io.kumki.dcs.cluster.Member;
 import io.kumki.dcs.cluster.MemberName;
 import io.kumki.dcs.cluster.SyncState;
@@ -50,10 +51,10 @@ public interface ClusterStore {
     Future<WriteOutcome> acquireLeader(MemberName self, long leaseId, long seenRevision);
 
     /**
-     * Moves the leader key of {@code self} to another lease. The key must still have its create
-     * revision, which proves that no other member has led since.
+     * Writes the leader key again, with this lease. The key must still have its create revision,
+     * which proves that no other member has led since.
      */
-    Future<WriteOutcome> reattachLeader(MemberName self, long createRevision, long leaseId);
+    Future<WriteOutcome> reattachLeader(Leadership.Held held, long leaseId);
 
     /**
      * Puts the leader key without any condition: only for the member that has just bootstrapped the
@@ -62,12 +63,10 @@ public interface ClusterStore {
     Future<WriteOutcome> takeLeaderAfterBootstrap(MemberName self, long leaseId);
 
     /**
-     * Deletes the leader key of this term. A delayed request leaves a later term alone, even one of
-     * the same member.
-     *
-     * @param createRevision the key's create revision, from {@link Leadership.Held}
+     * Deletes the leader key, unless it was written since it was read. So a delayed request leaves
+     * a later term alone, and also a key that the next agent has taken over.
      */
-    Future<WriteOutcome> releaseLeader(MemberName self, long createRevision);
+    Future<WriteOutcome> releaseLeader(Leadership.Held held);
 
     /** Puts the member's key with the lease. Not repeated. */
     Future<WriteOutcome> putMember(Member member, long leaseId);

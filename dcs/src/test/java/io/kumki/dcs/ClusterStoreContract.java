@@ -154,7 +154,7 @@ public abstract class ClusterStoreContract {
     void an_own_leader_key_moves_to_another_lease_and_keeps_its_term() {
         long first = applied(store.acquireLeader(A, lease(store).leaseId(), ANY_REVISION));
         long lease = lease(store).leaseId();
-        long second = applied(store.reattachLeader(A, first, lease));
+        long second = applied(store.reattachLeader(held(A, first), lease));
 
         assertThat(read().leadership()).isEqualTo(new Leadership.Held(A, first, second, lease));
     }
@@ -163,9 +163,9 @@ public abstract class ClusterStoreContract {
     void a_leader_key_of_another_term_is_not_moved() {
         long first = applied(store.acquireLeader(A, lease(store).leaseId(), ANY_REVISION));
         applied(release(store, A));
-        rejected(store.reattachLeader(A, first, lease(store).leaseId()));
+        rejected(store.reattachLeader(held(A, first), lease(store).leaseId()));
         applied(store.acquireLeader(A, lease(store).leaseId(), ANY_REVISION));
-        rejected(store.reattachLeader(A, first, lease(store).leaseId()));
+        rejected(store.reattachLeader(held(A, first), lease(store).leaseId()));
     }
 
     @Test
@@ -192,7 +192,17 @@ public abstract class ClusterStoreContract {
     void a_late_release_leaves_the_next_term_alone() {
         long first = leadsAgain();
 
-        rejected(store.releaseLeader(A, first));
+        rejected(store.releaseLeader(held(A, first)));
+        assertThat(read().leader()).contains(A);
+    }
+
+    @Test
+    void a_late_release_leaves_a_key_alone_that_the_next_agent_has_written_again() {
+        long lease = lease(store).leaseId();
+        Leadership.Held first = held(A, applied(store.acquireLeader(A, lease, ANY_REVISION)));
+        applied(store.reattachLeader(first, lease));
+
+        rejected(store.releaseLeader(first));
         assertThat(read().leader()).contains(A);
     }
 
@@ -207,8 +217,12 @@ public abstract class ClusterStoreContract {
 
     /** Of the term that is there. */
     private Future<WriteOutcome> release(ClusterStore by, MemberName name) {
-        long term = read().leadership() instanceof Leadership.Held held ? held.createRevision() : 0;
-        return by.releaseLeader(name, term);
+        long written = read().leadership() instanceof Leadership.Held held ? held.modRevision() : 0;
+        return by.releaseLeader(held(name, written));
+    }
+
+    private static Leadership.Held held(MemberName name, long revision) {
+        return new Leadership.Held(name, revision, revision, 0);
     }
 
     @Test

@@ -142,6 +142,7 @@ public record Memory(
      * @param proof what is shown of the demand in force
      * @param namesAreTheUsers {@code synchronous_standby_names} was given back to the user
      * @param silence the standbys that confirm nothing
+     * @param unanswered the revision of the sync key on which a write may still succeed
      */
     public record Sync(
             Optional<SyncProof> proof,

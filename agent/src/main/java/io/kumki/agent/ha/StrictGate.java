@@ -79,7 +79,10 @@ final class StrictGate {
         return s.memory()
                 .withSync(
                         new Memory.Sync(
-                                Optional.of(proof), before.namesAreTheUsers(), before.silence()));
+                                Optional.of(proof),
+                                before.namesAreTheUsers(),
+                                before.silence(),
+                                before.unanswered()));
     }
 
     private static boolean ownsSyncKey(Situation s) {

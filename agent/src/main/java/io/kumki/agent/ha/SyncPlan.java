@@ -110,8 +110,12 @@ final class SyncPlan {
         if (s.memory().sync().namesAreTheUsers()) {
             return new Next(s.memory(), Optional.empty(), Optional.empty());
         }
+        OptionalLong unanswered = s.memory().sync().unanswered();
         return new Next(
-                s.memory().withSync(new Memory.Sync(Optional.empty(), true, SyncSilence.NOTHING)),
+                s.memory()
+                        .withSync(
+                                new Memory.Sync(
+                                        Optional.empty(), true, SyncSilence.NOTHING, unanswered)),
                 Optional.of(new Action.SetSyncNames(Optional.empty())),
                 Optional.empty());
     }

@@ -105,8 +105,8 @@ final class SyncTakeover {
             if (sync.modRevision() != 0) {
                 steps.add(new Action.DeleteSync(sync.modRevision()));
             }
-        } else if (!onlyMine(s, sync) || s.memory().promotions().replaced().isPresent()) {
-            // also on a second try, because the write that restores the old key may still arrive
+        } else {
+            // also if it looks right, because an unanswered write to the key may still arrive
             steps.add(SyncPlan.claim(s));
         }
         steps.add(new Action.SetSyncNames(SyncPlan.namesBeforePromotion(s)));

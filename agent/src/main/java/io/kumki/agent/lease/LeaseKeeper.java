@@ -124,8 +124,8 @@ public final class LeaseKeeper {
     }
 
     /**
-     * Refreshes the lease. If the leader key is on another lease, from an earlier agent or another
-     * {@code ttl}, it is moved to this one.
+     * Refreshes the lease. If the leader key is on another lease, as after a change of {@code ttl},
+     * it is moved to this one.
      */
     public Future<Renewal> renew(Leadership.Held held) {
         return refresh()
@@ -134,10 +134,22 @@ public final class LeaseKeeper {
                         lead(renewal);
                         return Future.succeededFuture(Renewal.RENEWED);
                     }
-                    return store.reattachLeader(self, held.createRevision(), renewal.leaseId())
-                            .map(outcome -> reattached(renewal, outcome));
+                    return reattach(held, renewal);
                 })
                 .otherwise(Renewal.UNKNOWN);
+    }
+
+    /**
+     * Renews the lease of a leader key that an earlier agent wrote, and writes the key again. If
+     * that agent's release of the key is still on its way, it fails.
+     */
+    public Future<Renewal> takeOver(Leadership.Held held) {
+        return refresh().compose(renewal -> reattach(held, renewal)).otherwise(Renewal.UNKNOWN);
+    }
+
+    private Future<Renewal> reattach(Leadership.Held held, LeaseRenewal renewal) {
+        return store.reattachLeader(held, renewal.leaseId())
+                .map(outcome -> reattached(renewal, outcome));
     }
 
     private Renewal reattached(LeaseRenewal renewal, WriteOutcome outcome) {

@@ -331,7 +331,7 @@ final class ActionPerformer {
      * ends.
      */
     private Future<Outcome> release(Situation s, @Nullable Lsn lsn) {
-        if (!(s.cluster().leadership() instanceof Leadership.Held held)) {
+        if (!(s.cluster().leadership() instanceof Leadership.Held held) || !s.iHoldKey()) {
             return Future.succeededFuture(
                     new Outcome.Refused("it isn't known whether this member holds the leader key"));
         }
@@ -339,7 +339,7 @@ final class ActionPerformer {
                 lsn == null
                         ? Future.succeededFuture(new WriteOutcome.Applied(0))
                         : store.putStatus(self, s.cluster().status().withLeaderLsn(self, lsn));
-        return position.compose(_ -> written(store.releaseLeader(self, held.createRevision())));
+        return position.compose(_ -> written(store.releaseLeader(held)));
     }
 
     /** Runs beside everything else: it may take long, and nothing waits for it. */

@@ -86,6 +86,8 @@ final class StoreExchange {
         }
         if (knowledge.lastGood().isEmpty()) {
             own.restarts().takeOver(fresh);
+            // the previous agent's last write may still arrive
+            knowledge.syncWriteUnanswered(fresh.sync().modRevision());
         }
         own.promise().storeShown(fresh.leadership());
         meter.saw(fresh.leadership());
@@ -152,7 +154,9 @@ final class StoreExchange {
         return meter.timed(
                         "renew",
                         Within.limit(
-                                lease.renew(held),
+                                own.names().inherited(held)
+                                        ? lease.takeOver(held)
+                                        : lease.renew(held),
                                 limit,
                                 clock,
                                 () -> new IllegalStateException("no answer to the renewal")))
@@ -190,18 +194,15 @@ final class StoreExchange {
      * still arrive, so continuing that term could remove the key under a writable server.
      */
     Future<Void> finishRelease() {
-        boolean stillOurs =
-                givenUpTerm.isPresent()
-                        && knowledge.view().leadership() instanceof Leadership.Held held
-                        && held.holder().equals(me)
-                        && held.createRevision() == givenUpTerm.getAsLong();
-        if (!stillOurs) {
+        if (!(knowledge.view().leadership() instanceof Leadership.Held held)
+                || !held.holder().equals(me)
+                || !givenUpTerm.equals(OptionalLong.of(held.createRevision()))) {
             if (!(knowledge.view().leadership() instanceof Leadership.Unknown)) {
                 givenUpTerm = OptionalLong.empty();
             }
             return Future.succeededFuture();
         }
-        return store.releaseLeader(me, givenUpTerm.getAsLong())
+        return store.releaseLeader(held)
                 .map(outcome -> {
                     switch (outcome) {
                         case WriteOutcome.Applied _ -> released();

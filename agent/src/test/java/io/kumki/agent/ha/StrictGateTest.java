@@ -159,6 +159,12 @@ class StrictGateTest {
         return leader().stopped(ClusterState.IN_PRODUCTION, false);
     }
 
+    @Test
+    void anUnansweredWriteIsRememberedWhileEtcdIsUnreachable() {
+        Situation s = held("n2", false).memory(m -> m.withSyncUnanswered(7)).silent().get();
+        assertThat(StrictGate.next(s).memory().sync().unanswered()).hasValue(7);
+    }
+
     /** A primary that demands this, and whether that is shown to be met. */
     private static Situations held(String demand, boolean settled) {
         Answer.Primary primary = primary(demand);

@@ -83,6 +83,12 @@ class SyncSafetyTest {
     }
 
     @Test
+    void a_promotion_writes_the_key_also_if_it_names_only_this_member() {
+        Situation s = Situations.leader().set("synchronous_mode", true).sync(0, "n1").get();
+        assertThat(SyncTakeover.steps(s)).first().isEqualTo(SyncPlan.claim(s));
+    }
+
+    @Test
     void a_quorum_of_one_less_would_be_found() {
         assertFound((s, primary) -> {
             SyncPlan.Next right = SyncPlan.next(s, primary);

@@ -6,9 +6,11 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.kumki.agent.ha.LocalServer;
 import io.kumki.agent.ha.Rules;
 import io.kumki.agent.lease.Guard;
+import io.kumki.agent.lease.LeaseKeeper;
 import io.kumki.agent.peers.Peers;
 import io.kumki.agent.postgres.PostgresServer;
 import io.kumki.dcs.ClusterStore;
+import io.kumki.dcs.LeaseRenewal;
 import io.kumki.dcs.WriteOutcome;
 import io.kumki.dcs.cluster.ClusterSettings;
 import io.kumki.dcs.cluster.ClusterView;
@@ -42,6 +44,8 @@ class StaleFactsTest {
                             "cloneProgress",
                             Optional.empty()));
 
+    private final Map<String, Object> store = new HashMap<>();
+
     private final LoopParts parts =
             new LoopParts(
                     "main",
@@ -51,17 +55,18 @@ class StaleFactsTest {
                                     "initialSettings", ClusterSettings.DEFAULT,
                                     "self", PlainSelf.named(ME),
                                     "parameterProblems", List.of())),
-                    answering(
-                            ClusterStore.class,
-                            Map.of(
-                                    "releaseLeader",
-                                    Future.succeededFuture(new WriteOutcome.Applied(9)))),
+                    answering(ClusterStore.class, store),
                     answering(PostgresServer.class, server),
                     answering(Peers.class, Map.of()),
                     Guard.NONE,
                     new ActionPerformerTest.Now(),
                     Rules::decide,
                     _ -> {});
+
+    private final Commitments own = ActionPerformerTest.noCommitments(parts);
+    private final Knowledge knowledge = new Knowledge(parts, own);
+    private final StoreExchange etcd =
+            new StoreExchange(ME, parts, knowledge, own, new LoopMeter(parts.clock(), ME));
 
     @Test
     void aVoteWaitsForAnObservationThatBeginsAfterTheQuestion() {
@@ -81,10 +86,7 @@ class StaleFactsTest {
 
     @Test
     void anUnansweredReleaseIsRepeatedAlsoAfterTheLeaseAlarm() {
-        Commitments own = ActionPerformerTest.noCommitments(parts);
-        Knowledge knowledge = new Knowledge(parts, own);
-        StoreExchange etcd =
-                new StoreExchange(ME, parts, knowledge, own, new LoopMeter(parts.clock(), ME));
+        store.put("releaseLeader", Future.succeededFuture(new WriteOutcome.Applied(9)));
         ClusterView leading = ClusterView.EMPTY.withLeadership(new Leadership.Held(ME, 5, 5, 1));
         knowledge.leadInDoubt("the lease is about to end");
         etcd.releaseUnanswered(leading);
@@ -93,6 +95,26 @@ class StaleFactsTest {
         assertThat(etcd.finishRelease().succeeded()).isTrue();
 
         assertThat(knowledge.view().leadership()).isEqualTo(new Leadership.Vacant());
+    }
+
+    @Test
+    void aNewAgentLeadsOnlyAfterItHasWrittenTheLeaderKey() {
+        store.put(
+                "refreshLease",
+                Future.succeededFuture(new LeaseRenewal(0, 0, Duration.ofSeconds(30), false)));
+        store.put(
+                "reattachLeader",
+                Future.succeededFuture(new WriteOutcome.Rejected("it was released")));
+        etcd.accept(ClusterView.EMPTY.withLeadership(new Leadership.Held(ME, 0, 0, 0)));
+
+        assertThat(etcd.renew().result()).contains(LeaseKeeper.Renewal.LOST);
+    }
+
+    @Test
+    void aNewAgentExpectsALateWriteToTheSyncKey() {
+        etcd.accept(ClusterView.EMPTY);
+
+        assertThat(knowledge.now().memory().sync().unanswered()).hasValue(0);
     }
 
     private Promise<LocalServer> nextObservation() {

@@ -8,6 +8,7 @@ import io.kumki.dcs.cluster.ClusterSettings.Timing;
 import io.kumki.dcs.cluster.ClusterStatus;
 import io.kumki.dcs.cluster.ClusterView;
 import io.kumki.dcs.cluster.FailoverRequest;
+import io.kumki.dcs.cluster.Leadership;
 import io.kumki.dcs.cluster.Member;
 import io.kumki.dcs.cluster.MemberName;
 import io.kumki.dcs.cluster.SyncState;
@@ -45,6 +46,7 @@ final class SimStore implements ClusterStore {
     private Timing timing = Timing.DEFAULT;
     private Optional<LeaseRenewal> lastRenewal = Optional.empty();
     private long readRevision = -1;
+    private Leadership readLeadership = ClusterView.EMPTY.leadership();
 
     SimStore(SimNode node, SimNode.Agent agent, SimClock clock, Chance chance) {
         this.node = node;
@@ -132,7 +134,13 @@ final class SimStore implements ClusterStore {
 
     @Override
     public Future<ClusterView> read() {
-        return repeated("read", etcd::view, view -> readRevision = view.revision());
+        return repeated(
+                "read",
+                etcd::view,
+                view -> {
+                    readRevision = view.revision();
+                    readLeadership = view.leadership();
+                });
     }
 
     @Override
@@ -158,7 +166,7 @@ final class SimStore implements ClusterStore {
                 () -> {
                     boolean extended = current.isPresent() && etcd.extend(current.getAsLong(), ttl);
                     long id = extended ? current.getAsLong() : etcd.grant(ttl);
-                    boolean leads = etcd.leaderHangsOn(node.name(), id);
+                    boolean leads = etcd.leaderHangsOn(node.name(), id) || ledBeforeRestore(id);
                     return new Refreshed(new LeaseRenewal(id, sent, ttl, !extended), leads);
                 },
                 answer -> {
@@ -171,6 +179,14 @@ final class SimStore implements ClusterStore {
                     }
                 });
         clock.schedule(step, () -> refresh(current, promise, step, left - 1));
+    }
+
+    /** Whether etcd took the leader key from this lease by a restore, after the last read. */
+    private boolean ledBeforeRestore(long leaseId) {
+        return etcd.brokenPromiseTo().filter(node.name()::equals).isPresent()
+                && readLeadership instanceof Leadership.Held held
+                && held.holder().value().equals(node.name())
+                && held.leaseId() == leaseId;
     }
 
     private record Refreshed(LeaseRenewal renewal, boolean leads) {}
@@ -233,9 +249,13 @@ final class SimStore implements ClusterStore {
     }
 
     @Override
-    public Future<WriteOutcome> reattachLeader(MemberName self, long createRevision, long leaseId) {
+    public Future<WriteOutcome> reattachLeader(Leadership.Held held, long leaseId) {
+        MemberName self = held.holder();
         return lead(
-                "reattach", self, leaseId, () -> etcd.term() == createRevision && leaderIs(self));
+                "reattach",
+                self,
+                leaseId,
+                () -> etcd.term() == held.createRevision() && leaderIs(self));
     }
 
     @Override
@@ -244,11 +264,13 @@ final class SimStore implements ClusterStore {
     }
 
     @Override
-    public Future<WriteOutcome> releaseLeader(MemberName self, long createRevision) {
+    public Future<WriteOutcome> releaseLeader(Leadership.Held held) {
+        MemberName self = held.holder();
         return write(
                 "release",
                 () -> {
-                    if (!leaderIs(self) || etcd.term() != createRevision) {
+                    if (!leaderIs(self)
+                            || !at(SimEtcd.LEADER, OptionalLong.of(held.modRevision()))) {
                         return new WriteOutcome.Rejected("the leader key isn't ours");
                     }
                     node.parts().cluster().invariants().released(self.value());

@@ -7,6 +7,7 @@ import io.kumki.dcs.cluster.ClusterStatus;
 import io.kumki.dcs.cluster.ClusterView;
 import io.kumki.dcs.cluster.FailoverRequest;
 import io.kumki.dcs.cluster.LeaderChanges;
+import io.kumki.dcs.cluster.Leadership;
 import io.kumki.dcs.cluster.Member;
 import io.kumki.dcs.cluster.MemberName;
 import io.kumki.dcs.cluster.RestoreState;
@@ -89,8 +90,8 @@ abstract class KeyValueStore implements OperatorStore {
     }
 
     @Override
-    public Future<WriteOutcome> reattachLeader(MemberName self, long createRevision, long leaseId) {
-        return perform(Write.moveInTerm(path, "leader", self.value(), createRevision, leaseId));
+    public Future<WriteOutcome> reattachLeader(Leadership.Held held, long leaseId) {
+        return perform(Write.moveInTerm(path, "leader", held, leaseId));
     }
 
     @Override
@@ -99,8 +100,8 @@ abstract class KeyValueStore implements OperatorStore {
     }
 
     @Override
-    public Future<WriteOutcome> releaseLeader(MemberName self, long createRevision) {
-        return perform(Write.deleteTerm(path, "leader", self.value(), createRevision));
+    public Future<WriteOutcome> releaseLeader(Leadership.Held held) {
+        return perform(Write.deleteAsRead(path, "leader", held));
     }
 
     @Override

@@ -8,6 +8,7 @@ import io.etcd.jetcd.api.PutRequest;
 import io.etcd.jetcd.api.RangeRequest;
 import io.etcd.jetcd.api.RequestOp;
 import io.etcd.jetcd.api.TxnRequest;
+import io.kumki.dcs.cluster.Leadership;
 import java.util.Optional;
 import java.util.function.Predicate;
 
@@ -68,30 +69,25 @@ record Write(
                 now -> now.filter(ours).isPresent());
     }
 
-    /** Puts a key with another lease while it is the one created at this revision. */
-    static Write moveInTerm(
-            ClusterPath path, String key, String value, long createRevision, long leaseId) {
+    /** Puts a key again, with this lease, while it has the same create revision. */
+    static Write moveInTerm(ClusterPath path, String key, Leadership.Held held, long leaseId) {
         return guarded(
                 path,
                 key,
-                createdAt(path.key(key), createRevision),
-                putOp(path.key(key), value, leaseId),
+                createdAt(path.key(key), held.createRevision()),
+                putOp(path.key(key), held.holder().value(), leaseId),
                 now ->
                         now.filter(kv ->
-                                        kv.getCreateRevision() == createRevision
+                                        kv.getCreateRevision() == held.createRevision()
+                                                && kv.getModRevision() > held.modRevision()
                                                 && kv.getLease() == leaseId)
                                 .isPresent());
     }
 
-    /** Deletes a key that must have this value and create revision. */
-    static Write deleteTerm(ClusterPath path, String key, String value, long createRevision) {
-        return guarded(
-                        path,
-                        key,
-                        valueIs(path.key(key), value),
-                        deleteOp(path.key(key)),
-                        Optional::isEmpty)
-                .and(createdAt(path.key(key), createRevision));
+    /** Deletes a key that must have this holder and modification revision. */
+    static Write deleteAsRead(ClusterPath path, String key, Leadership.Held held) {
+        return deleteAtRevision(path, key, held.modRevision())
+                .and(valueIs(path.key(key), held.holder().value()));
     }
 
     /** Deletes a key that must have this modification revision. */
