@@ -28,6 +28,12 @@ public sealed interface Operation {
                 || this instanceof DemoteCluster;
     }
 
+    /** Whether it rewinds or replaces intact data without an operator's request. */
+    default boolean discardsDataUnasked() {
+        return this instanceof Rewind
+                || this instanceof Clone clone && clone.purpose().replaces() && !clone.asked();
+    }
+
     /** Whether it replaces the data directory, or may leave it incomplete. */
     default boolean replacesData() {
         return this instanceof Bootstrap

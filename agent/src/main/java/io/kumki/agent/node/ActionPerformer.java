@@ -249,9 +249,15 @@ final class ActionPerformer {
     /**
      * A server becomes a primary only under a valid lease. The exception is a restart in
      * maintenance mode, which must work without etcd. A rule ends that restart if another member
-     * takes the leader key.
+     * takes the leader key. In maintenance mode, data is discarded only on request.
      */
     private Supplier<Optional<String>> barred(Operation operation, Situation s) {
+        if (operation.discardsDataUnasked()) {
+            return () ->
+                    knowledge.settings().pause()
+                            ? Optional.of("maintenance mode is on")
+                            : Optional.empty();
+        }
         if (!s.makesPrimary(operation)) {
             return Optional::empty;
         }

@@ -107,8 +107,8 @@ final class OperationRunner {
     /**
      * Starts an operation.
      *
-     * @param barred why the server must not become a primary; asked from any thread at the last
-     *     moment before it does, however long what comes before it takes
+     * @param barred why the irreversible step must not run; called on any thread, right before that
+     *     step
      * @return false if another one runs
      */
     boolean start(Operation operation, Supplier<Optional<String>> barred) {

@@ -3,11 +3,13 @@ package io.kumki.agent.node;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.kumki.agent.ha.Action;
+import io.kumki.agent.ha.ClonePurpose;
 import io.kumki.agent.ha.Decision;
 import io.kumki.agent.ha.LocalServer;
 import io.kumki.agent.ha.Operation;
 import io.kumki.agent.ha.Situation;
 import io.kumki.agent.ha.SlotChange;
+import io.kumki.agent.ha.Upstream;
 import io.kumki.agent.lease.Guard;
 import io.kumki.agent.peers.Peers;
 import io.kumki.agent.postgres.PostgresServer;
@@ -34,6 +36,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** What may not hold a turn up, nor break it off. */
 @Timeout(10)
@@ -147,6 +150,33 @@ public class ActionPerformerTest {
     @CsvSource({"true, false, true", "true, true, false", "false, false, false"})
     void aRestartedPrimaryProvesItsLeaseAtTheLastMoment(
             boolean primary, boolean paused, boolean barred) {
+        Operation restart = new Operation.Restart(Duration.ofSeconds(9));
+        assertThat(barred(restart, stopped(primary), paused)).isEqualTo(barred);
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {true, false})
+    void aRewindIsBarredInMaintenanceMode(boolean paused) {
+        Operation rewind =
+                new Operation.Rewind(
+                        new Upstream(Optional.empty(), "n2", 5432, "postgres", Optional.empty()));
+        assertThat(barred(rewind, stopped(true), paused)).isEqualTo(paused);
+    }
+
+    @ParameterizedTest
+    @CsvSource({
+        "REPLACE, true",
+        "REPLACE_LAST_STANDBY, true",
+        "REINITIALIZE, false",
+        "FILL, false"
+    })
+    void onlyAnAutomaticCopyOverOldDataIsBarredInMaintenanceMode(
+            ClonePurpose purpose, boolean barred) {
+        Operation copy = new Operation.Clone(Optional.empty(), Optional.empty(), false, purpose);
+        assertThat(copy.discardsDataUnasked()).isEqualTo(barred);
+    }
+
+    private static boolean barred(Operation operation, LocalServer local, boolean paused) {
         List<Cancellation> asked = new ArrayList<>();
         Object server =
                 Proxy.newProxyInstance(
@@ -161,14 +191,13 @@ public class ActionPerformerTest {
                         PlainSelf.named(ME),
                         ClusterView.EMPTY,
                         ClusterSettings.DEFAULT,
-                        stopped(primary),
+                        local,
                         0,
                         Instant.EPOCH);
 
-        performer((PostgresServer) server, paused)
-                .perform(new Action.Start(new Operation.Restart(Duration.ofSeconds(9))), s);
+        performer((PostgresServer) server, paused).perform(new Action.Start(operation), s);
 
-        assertThat(asked.getFirst().lostGround().isPresent()).isEqualTo(barred);
+        return asked.getFirst().lostGround().isPresent();
     }
 
     private static LocalServer stopped(boolean primary) {

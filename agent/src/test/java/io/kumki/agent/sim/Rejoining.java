@@ -223,6 +223,7 @@ final class Rejoining {
         return () ->
                 !breaks
                         && server.startedAt() == started
+                        && (server.unfinished().isPresent() || cancellation.lostGround().isEmpty())
                         && !server.diskFull()
                         && !cancellation.cancelled()
                         && source.life() == life

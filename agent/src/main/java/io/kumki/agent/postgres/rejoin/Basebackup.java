@@ -68,7 +68,8 @@ final class Basebackup {
      *     was read to its end once
      * @param cluster the identifier that the copy must have
      */
-    ProgramRun run(boolean oldGoesFirst, Optional<String> cluster) throws IOException {
+    ProgramRun run(IdleData old, boolean oldGoesFirst, Optional<String> cluster)
+            throws IOException {
         ToolOptions options = ToolOptions.basebackup(config.replicaMethods().get(NAME), major);
         options.problems()
                 .forEach(problem ->
@@ -76,7 +77,6 @@ final class Basebackup {
                                 .addKeyValue("option", problem)
                                 .log("option in postgresql.basebackup is left out"));
         Path dataDir = config.files().dataDir();
-        IdleData old = IdleData.of(dataDir);
         CopyTargets targets =
                 CopyTargets.of(ClusterLinks.of(dataDir), locations(), options.arguments());
         try (PgPass.Temporary passwords = source.replicationPasswords()) {
@@ -86,18 +86,17 @@ final class Basebackup {
                     && (canRehearse(targets) || UnfinishedMarker.isWhole(dataDir))) {
                 mustReadSource();
             }
-            old.mustBeUnused();
+            old.mustBeDispensable();
             CopyBeside copy = CopyBeside.begin(config, targets, oldGoesFirst, major);
             List<String> arguments = new ArrayList<>(List.of("-X", "stream"));
             arguments.addAll(copy.arguments());
             ProgramRun run = attempts(call(passwords, arguments), copy);
             if (!run.succeeded()) {
                 copy.abandon();
-                old.mustBeUnused(); // otherwise the next method would replace it
                 return run;
             }
             try {
-                old.mustBeUnused();
+                old.mustBeDispensable();
                 copy.takePlace(cluster);
             } catch (IOException e) {
                 copy.abandon();

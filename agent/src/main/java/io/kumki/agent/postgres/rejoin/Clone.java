@@ -162,6 +162,8 @@ public final class Clone {
         directory.lock();
         try {
             return runAlone(source, basebackupOnly, cancellation);
+        } catch (IOException e) {
+            return new OperationResult.Failed("clone: " + e.getMessage());
         } finally {
             directory.unlock();
             prepared = Optional.empty();
@@ -169,7 +171,8 @@ public final class Clone {
     }
 
     private OperationResult runAlone(
-            Optional<Upstream> source, boolean basebackupOnly, Cancellation cancellation) {
+            Optional<Upstream> source, boolean basebackupOnly, Cancellation cancellation)
+            throws IOException {
         PostgresConfig current = config.get();
         Path dataDir = current.files().dataDir();
         List<String> methods =
@@ -178,6 +181,7 @@ public final class Clone {
         copied = Optional.empty();
         StrayCopies.end(dataDir);
         settle();
+        IdleData old = new IdleData(dataDir, cancellation);
         if (waitsForArchive(current, cancellation) && !cancellation.cancelled()) {
             return new OperationResult.Failed(
                     "the archive doesn't accept WAL that only this member has, and a new base backup"
@@ -193,13 +197,14 @@ public final class Clone {
                 if (prepared.isPresent()) {
                     prepared.get().check(dataDir);
                 }
+                old.mustBeDispensable();
                 Optional<OperationResult> ended =
-                        tryMethod(name, current, source, cancellation, failures);
+                        tryMethod(name, old, source, cancellation, failures);
                 if (ended.isPresent()) {
                     return ended.get();
                 }
-            } catch (IdleData.UsedException e) {
-                return new OperationResult.Failed("clone: " + e.getMessage());
+            } catch (IdleData.KeptException e) {
+                throw e;
             } catch (IOException e) {
                 failures.add(name + ": " + e.getMessage());
                 LOG.atWarn()
@@ -240,11 +245,12 @@ public final class Clone {
 
     private Optional<OperationResult> tryMethod(
             String name,
-            PostgresConfig current,
+            IdleData old,
             Optional<Upstream> source,
             Cancellation cancellation,
             List<String> failures)
             throws IOException {
+        PostgresConfig current = config.get();
         ReplicaMethod method = method(name, current);
         boolean basebackup = name.equals(Basebackup.NAME);
         if (source.isEmpty() && (basebackup || !method.noLeader())) {
@@ -264,9 +270,9 @@ public final class Clone {
             run =
                     basebackup
                             ? new Basebackup(current, programs, source.orElseThrow(), cancellation)
-                                    .run(!room, expected())
+                                    .run(old, !room, expected())
                             : new MethodCopy(current, programs, method, cancellation)
-                                    .run(source, room, mayGoFirst, expected());
+                                    .run(old, source, room, mayGoFirst, expected());
         }
         if (run.succeeded()) {
             Path dataDir = current.files().dataDir();

@@ -1,67 +1,76 @@
 package io.kumki.agent.postgres.rejoin;
 
 import io.kumki.agent.postgres.files.PostmasterPid;
+import io.kumki.agent.postgres.programs.Cancellation;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.util.Arrays;
+import java.util.Optional;
 
 /**
- * A data directory that no server uses. A copy can take hours, and an operator may start the server
- * meanwhile. Its data must not be replaced then, because it may have new commits.
+ * The data that a copy or a rewind is about to discard. Such work can take hours. Meanwhile an
+ * operator may start the server or turn on maintenance mode, so the data is checked right before it
+ * is changed.
  */
 final class IdleData {
 
-    /** A server runs or ran in the directory, so no replica method may continue. */
-    static final class UsedException extends IOException {
+    /** The data must stay as it is, so no other replica method may run either. */
+    static final class KeptException extends IOException {
         private static final long serialVersionUID = 1L;
 
-        private UsedException(Path dataDir) {
-            super(
-                    "a server was started in "
-                            + dataDir
-                            + " after the copy was planned, so its data isn't replaced");
+        private KeptException(Path directory, String why) {
+            super("the data in " + directory + " stays as it is, because " + why);
         }
     }
+
+    private static final String STARTED = "a server was started there in the meantime";
 
     private final Path dataDir;
     private final byte[] control;
+    private final Cancellation cancellation;
 
-    private IdleData(Path dataDir, byte[] control) {
+    /** Call it as soon as the server has stopped. */
+    IdleData(Path dataDir, Cancellation cancellation) throws IOException {
         this.dataDir = dataDir;
-        this.control = control;
+        this.control = control(dataDir);
+        this.cancellation = cancellation;
     }
 
     /**
-     * @throws UsedException if a server runs in the directory
+     * @throws KeptException if a server runs in the data directory, or if intact data there must
+     *     not be discarded
      */
-    static IdleData of(Path dataDir) throws IOException {
+    void mustBeDispensable() throws IOException {
         mustBeStopped(dataDir);
-        return new IdleData(dataDir, control(dataDir));
-    }
-
-    /**
-     * @throws UsedException if a server runs in the directory, or has run since {@link #of}
-     */
-    void mustBeUnused() throws IOException {
-        mustBeStopped(dataDir);
-        byte[] now = control(dataDir);
-        if (now.length > 0 && !Arrays.equals(now, control)) {
-            throw new UsedException(dataDir);
+        if (UnfinishedMarker.isWhole(dataDir)) {
+            mustBeDispensableAt(dataDir);
         }
     }
 
-    private static void mustBeStopped(Path dataDir) throws UsedException {
-        if (PostmasterPid.read(dataDir).flatMap(file -> file.postmaster(dataDir)).isPresent()) {
-            throw new UsedException(dataDir);
+    /** The same for intact data that was renamed to {@code directory}. */
+    void mustBeDispensableAt(Path directory) throws IOException {
+        mustBeStopped(directory);
+        if (!Arrays.equals(control(directory), control)) {
+            throw new KeptException(directory, STARTED);
+        }
+        Optional<String> barred = cancellation.lostGround();
+        if (barred.isPresent()) {
+            throw new KeptException(dataDir, barred.get());
+        }
+    }
+
+    private static void mustBeStopped(Path directory) throws KeptException {
+        if (PostmasterPid.read(directory).flatMap(file -> file.postmaster(directory)).isPresent()) {
+            throw new KeptException(directory, STARTED);
         }
     }
 
     /** Every start of a server rewrites the control file. Empty if there is none. */
-    private static byte[] control(Path dataDir) throws IOException {
+    private static byte[] control(Path directory) throws IOException {
         try {
-            return Files.readAllBytes(dataDir.resolve("global").resolve("pg_control"));
+            return Files.readAllBytes(directory.resolve("global").resolve("pg_control"));
         } catch (NoSuchFileException _) {
             return new byte[0];
         }

@@ -123,6 +123,13 @@ final class KeptData {
         return real.resolveSibling(real.getFileName() + CopyLog.OLD);
     }
 
+    /** Where the old data directory is now; empty if it wasn't kept. */
+    Optional<Path> location() {
+        return log.renames().isEmpty()
+                ? Optional.empty()
+                : Optional.of(log.renames().getLast().to());
+    }
+
     /** The copy is complete. */
     void remove() throws IOException {
         UnfinishedMarker.beginForeignClone(dataDir, CopyLog.of(true, log.leftovers()));

@@ -42,10 +42,13 @@ final class MethodCopy {
      * @param cluster the identifier that the copy must have; empty if that isn't known
      */
     ProgramRun run(
-            Optional<Upstream> upstream, boolean room, boolean mayGoFirst, Optional<String> cluster)
+            IdleData idle,
+            Optional<Upstream> upstream,
+            boolean room,
+            boolean mayGoFirst,
+            Optional<String> cluster)
             throws IOException {
         Path dataDir = config.files().dataDir();
-        IdleData idle = IdleData.of(dataDir);
         if (method.keepData()) {
             if (!mayGoFirst && UnfinishedMarker.isWhole(dataDir)) {
                 throw new IOException(refusal(config));
@@ -58,11 +61,14 @@ final class MethodCopy {
                         room,
                         () -> {
                             checkRemoval(upstream, mayGoFirst);
-                            idle.mustBeUnused();
+                            idle.mustBeDispensable();
                         });
         ProgramRun run;
         try {
             run = copy(upstream, cluster);
+            if (run.succeeded() && old.location().isPresent()) {
+                idle.mustBeDispensableAt(old.location().get());
+            }
         } catch (IOException e) {
             old.putBack();
             throw e;

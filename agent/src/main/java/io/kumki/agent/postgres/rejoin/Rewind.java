@@ -99,6 +99,7 @@ public final class Rewind {
             if (!stopped.done()) {
                 return stopped;
             }
+            IdleData old = new IdleData(current.files().dataDir(), cancellation);
             if (archive.lacksSegments(programs, current, cancellation)) {
                 return new OperationResult.Postponed(
                         "the archive doesn't accept WAL that only this member has, and pg_rewind would remove"
@@ -114,8 +115,10 @@ public final class Rewind {
                 return new OperationResult.Postponed(early.get());
             }
             try (PgPass.Temporary passwords = source.rewindPasswords()) {
-                return rewind(current, source, passwords, leader, cancellation);
+                return rewind(current, old, source, passwords, leader, cancellation);
             }
+        } catch (IdleData.KeptException e) {
+            return new OperationResult.Postponed(String.valueOf(e.getMessage()));
         } catch (IOException e) {
             return new OperationResult.Failed("cannot rewind to " + leader + ": " + e.getMessage());
         }
@@ -123,6 +126,7 @@ public final class Rewind {
 
     private OperationResult rewind(
             PostgresConfig current,
+            IdleData old,
             Source source,
             PgPass.Temporary passwords,
             Upstream leader,
@@ -163,6 +167,7 @@ public final class Rewind {
         ProgramRun dry =
                 missing.runWithFetching(
                         call.plus(List.of("--dry-run")).within(RejoinStep.Limits.REWIND_DRY_RUN));
+        old.mustBeDispensable();
         if (!dry.succeeded()) {
             Optional<String> away = source.notPrimary();
             if (away.isPresent() && dry.ending() == ProgramRun.Ending.EXITED) {

@@ -75,6 +75,7 @@ public final class SingleUserRecovery {
 
     private OperationResult recover(PostgresConfig current, Path dataDir, Cancellation cancellation)
             throws IOException {
+        IdleData data = new IdleData(dataDir, cancellation);
         var archiveCommand = ServerSettings.archiveCommand(programs, current);
         if (archiveCommand.isPresent()) {
             ReadySegments.archive(dataDir, archiveCommand.get(), Optional.empty(), cancellation);
@@ -82,6 +83,7 @@ public final class SingleUserRecovery {
         if (cancellation.cancelled()) {
             return new OperationResult.Cancelled();
         }
+        data.mustBeDispensable();
         ReadySegments.forgetArchived(dataDir);
         boolean signal = Files.deleteIfExists(dataDir.resolve("standby.signal"));
         signal |= Files.deleteIfExists(dataDir.resolve("recovery.signal"));

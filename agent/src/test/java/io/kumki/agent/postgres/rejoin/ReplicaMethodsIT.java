@@ -25,6 +25,10 @@ class ReplicaMethodsIT {
 
     @TempDir Path base;
 
+    private static IdleData idle(TestServer server) throws IOException {
+        return new IdleData(server.dataDir, new Cancellation());
+    }
+
     private String script(String name, String body) throws IOException {
         Path file = Files.writeString(base.resolve(name), "#!/bin/sh\n" + body + "\n");
         Files.setPosixFilePermissions(file, PosixFilePermissions.fromString("rwx------"));
@@ -77,7 +81,8 @@ class ReplicaMethodsIT {
             // as if there were no room for both: the source is read once before the old data goes
             Basebackup instead =
                     new Basebackup(b.config(), b.programs(), a.asUpstream(), new Cancellation());
-            assertThat(instead.run(true, Optional.empty()).summary()).contains("exit code 0");
+            assertThat(instead.run(idle(b), true, Optional.empty()).summary())
+                    .contains("exit code 0");
             assertThat(b.dataDir.resolve("PG_VERSION")).exists();
             aSourceOfAnotherClusterIsRefused(b, source);
             aWrongResultLeavesTheOldData(b, source);
@@ -94,9 +99,10 @@ class ReplicaMethodsIT {
                     .contains("over the replication protocol, so the data directory stays")
                     .contains("password authentication failed");
             assertThat(b.cloning().run(source, false, new Cancellation()).done()).isFalse();
-            assertThatThrownBy(() -> method(b, "true").run(source, false, true, Optional.empty()))
+            assertThatThrownBy(() ->
+                            method(b, "true").run(idle(b), source, false, true, Optional.empty()))
                     .hasMessageContaining("the trial read of the source failed");
-            assertThatThrownBy(() -> instead.run(true, Optional.empty()))
+            assertThatThrownBy(() -> instead.run(idle(b), true, Optional.empty()))
                     .hasMessageContaining("the trial read of the source failed");
             assertThat(UnfinishedMarker.read(b.dataDir)).isEmpty();
             b.follow(a).start();
@@ -143,9 +149,9 @@ class ReplicaMethodsIT {
                         "foreign",
                         "mkdir -p " + global + "; echo 12345678 > " + global + "/pg_control");
 
-        assertThatThrownBy(() -> method(b, "true").run(source, true, true, cluster))
+        assertThatThrownBy(() -> method(b, "true").run(idle(b), source, true, true, cluster))
                 .hasMessageContaining("no global/pg_control");
-        assertThatThrownBy(() -> method(b, foreign).run(source, true, true, cluster))
+        assertThatThrownBy(() -> method(b, foreign).run(idle(b), source, true, true, cluster))
                 .hasMessageContaining("another cluster");
 
         assertThat(WorkPlace.systemIdentifier(b.dataDir)).isEqualTo(cluster);
