@@ -36,7 +36,9 @@ final class FencingRules {
         if (s.paused() || !s.otherLeads() || !s.couldWrite() || fencing(s)) {
             return Optional.empty();
         }
-        if (s.ongoing().isPresent() && worksOnFiles(s.ongoing().get().operation())) {
+        // an operator may start a primary during that work
+        if (!s.server().primary()
+                && s.ongoing().filter(work -> worksOnFiles(work.operation())).isPresent()) {
             return Optional.empty();
         }
         return Optional.of(

@@ -56,6 +56,16 @@ final class FencingRows {
                         "fence.lease-ran-out"),
                 row("another leads", leader().held("n2"), "fence.another-leads"),
                 row(
+                        "a primary was started by hand during a copy",
+                        leader().held("n2")
+                                .doing(
+                                        new Operation.Clone(
+                                                Optional.empty(),
+                                                Optional.empty(),
+                                                false,
+                                                ClonePurpose.REPLACE)),
+                        "fence.another-leads"),
+                row(
                         "another leads, and the local promotion runs",
                         standby().doing(new Operation.Promote()),
                         "fence.another-leads"),
