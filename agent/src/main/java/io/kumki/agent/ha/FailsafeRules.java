@@ -78,8 +78,12 @@ final class FailsafeRules {
         return Durations.shorter(patient, left);
     }
 
+    /**
+     * Also members that the key doesn't list yet, because a write that adds them may still arrive.
+     */
     private static SortedMap<MemberName, String> others(Situation s) {
-        SortedMap<MemberName, String> others = new TreeMap<>(s.cluster().failsafe().orElseThrow());
+        SortedMap<MemberName, String> others = members(s);
+        others.putAll(s.cluster().failsafe().orElseThrow());
         others.remove(s.me());
         return others;
     }

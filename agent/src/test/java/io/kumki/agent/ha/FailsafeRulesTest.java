@@ -36,6 +36,14 @@ class FailsafeRulesTest {
                 .isEqualTo("failsafe.goes-on");
     }
 
+    @Test
+    void aMemberIsAskedBeforeTheKeyListsIt() {
+        assertThat(
+                        Rules.decide(primary().failsafe("n1", "n2").leaseLeft(ofSeconds(20)).get())
+                                .reason())
+                .contains("each of n2, n3 must confirm");
+    }
+
     private static Situations primary() {
         return Situations.leader().silent().set("failsafe_mode", true).failsafe("n1", "n2", "n3");
     }
