@@ -241,8 +241,7 @@ public final class AfterOperation {
                                 assess.leaderTimeline(),
                                 assess.leader().remoteAddress().orElse("")));
         boolean remote = assess.leader().member().isEmpty();
-        boolean fits = counted instanceof Divergence.None || counted instanceof Divergence.Stranded;
-        if (fits || remote && !(counted instanceof Divergence.Diverged)) {
+        if (Comparison.isMatch(counted) || remote && !(counted instanceof Divergence.Diverged)) {
             // compare again later: WAL may be removed or archived, and a remote may fail over
             return known.withCompareAt(OptionalLong.of(nowNanos + LONGEST_PAUSE.toNanos()));
         }

@@ -46,11 +46,11 @@ final class Comparison {
 
     /** Whether the last comparison found the local WAL to be a prefix of this leader's. */
     static boolean fits(Situation s) {
-        return verdict(s)
-                .filter(verdict ->
-                        verdict instanceof Divergence.None
-                                || verdict instanceof Divergence.Stranded)
-                .isPresent();
+        return verdict(s).filter(Comparison::isMatch).isPresent();
+    }
+
+    static boolean isMatch(Divergence verdict) {
+        return verdict instanceof Divergence.None || verdict instanceof Divergence.Stranded;
     }
 
     static boolean diverged(Situation s) {

@@ -131,12 +131,10 @@ final class MemoryUpdate {
         if (!(s.server().answer().orElse(null) instanceof LocalServer.Answer.Standby standby)) {
             return rejoin;
         }
-        // the former upstream, or the archive, has supplied a timeline that wasn't compared
+        // a match says nothing about a timeline that arrived after the comparison
         boolean moved = rejoin.timelineLast() != 0 && standby.timeline() > rejoin.timelineLast();
-        Rejoin current =
-                moved && !s.followsTarget() && Comparison.fits(s)
-                        ? rejoin.withoutVerdict()
-                        : rejoin;
+        boolean matched = rejoin.verdict().filter(Comparison::isMatch).isPresent();
+        Rejoin current = moved && matched ? rejoin.withoutVerdict() : rejoin;
         return ofStandby(s, standby, current).withTimelineLast(standby.timeline());
     }
 

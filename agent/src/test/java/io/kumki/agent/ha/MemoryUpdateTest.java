@@ -86,6 +86,8 @@ class MemoryUpdateTest {
         assertThat(MemoryUpdate.refresh(same).rejoin().verdict()).isPresent();
         Situation moved = compared.rejoining(r -> r.withTimelineLast(1)).get();
         assertThat(MemoryUpdate.refresh(moved).rejoin().verdict()).isEmpty();
+        Situation withoutEtcd = compared.rejoining(r -> r.withTimelineLast(1)).silent().get();
+        assertThat(MemoryUpdate.refresh(withoutEtcd).rejoin().verdict()).isEmpty();
     }
 
     @Test
