@@ -1,6 +1,7 @@
 package io.kumki.agent.ha;
 
 import io.kumki.dcs.cluster.ClusterSettings.SynchronousMode;
+import io.kumki.dcs.cluster.ClusterSettings.Timing;
 import io.kumki.dcs.cluster.ClusterView;
 import io.kumki.dcs.cluster.DynamicConfig;
 import io.kumki.dcs.cluster.FailoverRequest;
@@ -21,10 +22,10 @@ import java.util.TreeMap;
  * because {@code etcdutl snapshot restore --bump-revision} raises only the global one.
  *
  * @param seen what etcd said last
- * @param ttl that was in force then
+ * @param lead how long a leader can outlast its key with the settings of that time
  * @param doubt which keys are unreliable
  */
-public record StoreTrust(ClusterView seen, Duration ttl, Optional<Doubt> doubt) {
+public record StoreTrust(ClusterView seen, Duration lead, Optional<Doubt> doubt) {
 
     static final StoreTrust FRESH =
             new StoreTrust(ClusterView.EMPTY, Duration.ZERO, Optional.empty());
@@ -32,14 +33,14 @@ public record StoreTrust(ClusterView seen, Duration ttl, Optional<Doubt> doubt) 
     /**
      * @param upTo keys that were written after this revision are reliable
      * @param sinceNanos when it arose
-     * @param ttl how long the former leader may continue with its lost lease
+     * @param lead how long the former leader may continue with its lost lease
      * @param known the members before the rollback
      * @param commitsWaited whether commits waited for standbys then
      */
     public record Doubt(
             long upTo,
             long sinceNanos,
-            Duration ttl,
+            Duration lead,
             SortedMap<MemberName, Member> known,
             boolean commitsWaited) {
         public Doubt {
@@ -57,7 +58,7 @@ public record StoreTrust(ClusterView seen, Duration ttl, Optional<Doubt> doubt) 
                 before.wentBack(now)
                         ? Optional.of(before.doubt(s))
                         : before.doubt.filter(known -> !isOver(s, known));
-        return new StoreTrust(now, s.settings().timing().ttl(), doubt);
+        return new StoreTrust(now, longestLead(s.settings().timing()), doubt);
     }
 
     private boolean wentBack(ClusterView now) {
@@ -90,7 +91,7 @@ public record StoreTrust(ClusterView seen, Duration ttl, Optional<Doubt> doubt) 
         return new Doubt(
                 s.cluster().revision(),
                 s.nowNanos(),
-                Durations.longer(ttl, s.settings().timing().ttl()),
+                Durations.longer(lead, longestLead(s.settings().timing())),
                 known,
                 waited);
     }
@@ -104,9 +105,11 @@ public record StoreTrust(ClusterView seen, Duration ttl, Optional<Doubt> doubt) 
         if (sync.modRevision() != 0) {
             return sync.modRevision() > doubt.upTo && !RollbackMark.is(sync);
         }
+        Duration lasting =
+                Durations.longer(doubt.lead, s.settings().timing().ttl().multipliedBy(2));
         return s.cluster().leadership() instanceof Leadership.Held held
                 && (held.createRevision() > doubt.upTo
-                        || s.since(doubt.sinceNanos).compareTo(doubt.ttl.multipliedBy(2)) > 0);
+                        || s.since(doubt.sinceNanos).compareTo(lasting) > 0);
     }
 
     /**
@@ -127,16 +130,19 @@ public record StoreTrust(ClusterView seen, Duration ttl, Optional<Doubt> doubt) 
     }
 
     /**
-     * How long a member may still lead without its leader key. If it read the key just before the
-     * rollback, it renews its lease once more. The read and the renewal may each take a {@code
-     * retry_timeout}.
+     * A leader that read its key just before the rollback renews its lease once more. The read and
+     * the renewal may each take a {@code retry_timeout}.
      */
+    private static Duration longestLead(Timing timing) {
+        return timing.ttl().plus(timing.retryTimeout().multipliedBy(2));
+    }
+
+    /** How long a member may still lead with a lease that etcd has lost. */
     static Duration lostLeaseLeft(Situation s) {
-        Duration lastRenewal = s.settings().timing().retryTimeout().multipliedBy(2);
         return s.memory()
                 .storeTrust()
                 .doubt
-                .map(doubt -> doubt.ttl.plus(lastRenewal).minus(s.since(doubt.sinceNanos)))
+                .map(doubt -> doubt.lead.minus(s.since(doubt.sinceNanos)))
                 .filter(left -> !left.isNegative() && !s.followsRemote())
                 .orElse(Duration.ZERO);
     }

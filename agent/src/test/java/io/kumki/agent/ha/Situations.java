@@ -468,7 +468,7 @@ final class Situations {
                                         new StoreTrust.Doubt(
                                                 98,
                                                 NOW - time.toNanos(),
-                                                Duration.ofSeconds(30),
+                                                Duration.ofSeconds(50),
                                                 members,
                                                 commitsWaited)))));
     }
