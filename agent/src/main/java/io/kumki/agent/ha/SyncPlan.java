@@ -54,12 +54,6 @@ final class SyncPlan {
         if (others || StoreTrust.commitsInDoubt(s)) {
             return new Next(memory, Optional.of(claim(s)), Optional.of(AGAIN));
         }
-        if (inFlight) { // only one of the two writes can succeed, and the next read shows which
-            return new Next(
-                    memory,
-                    Optional.of(write(s, stored.syncQuorum(), stored.standbys())),
-                    Optional.of(AGAIN));
-        }
         SyncDemand wanted = SyncStandbys.wanted(s.withMemory(memory), primary);
         SyncSteps.Step step =
                 SyncSteps.next(
@@ -67,6 +61,13 @@ final class SyncPlan {
                         inForce,
                         proof.settled(),
                         wanted);
+        if (inFlight && step instanceof SyncSteps.Step.Demand) {
+            // only one of the two writes can succeed, and the next read shows which
+            return new Next(
+                    memory,
+                    Optional.of(write(s, stored.syncQuorum(), stored.standbys())),
+                    Optional.of(AGAIN));
+        }
         return switch (step) {
             case SyncSteps.Step.WriteKey(var key) ->
                     new Next(

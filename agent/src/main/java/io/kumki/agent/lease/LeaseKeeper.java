@@ -130,7 +130,7 @@ public final class LeaseKeeper {
     public Future<Renewal> renew(Leadership.Held held) {
         return refresh()
                 .compose(renewal -> {
-                    if (held.leaseId() == renewal.leaseId() && !renewal.granted()) {
+                    if (extendsKey(renewal, held)) {
                         lead(renewal);
                         return Future.succeededFuture(Renewal.RENEWED);
                     }
@@ -149,12 +149,22 @@ public final class LeaseKeeper {
 
     private Future<Renewal> reattach(Leadership.Held held, LeaseRenewal renewal) {
         return store.reattachLeader(held, renewal.leaseId())
-                .map(outcome -> reattached(renewal, outcome));
+                .map(outcome -> reattached(held, renewal, outcome));
     }
 
-    private Renewal reattached(LeaseRenewal renewal, WriteOutcome outcome) {
+    private static boolean extendsKey(LeaseRenewal renewal, Leadership.Held held) {
+        return held.leaseId() == renewal.leaseId() && !renewal.granted();
+    }
+
+    private Renewal reattached(Leadership.Held held, LeaseRenewal renewal, WriteOutcome outcome) {
         return switch (outcome) {
             case WriteOutcome.Applied _ -> {
+                lead(renewal);
+                yield Renewal.RENEWED;
+            }
+            // while etcd refuses writes, as when it is full, no other member can take the key
+            case WriteOutcome.Rejected refusal
+                    when refusal.byEtcd() && extendsKey(renewal, held) -> {
                 lead(renewal);
                 yield Renewal.RENEWED;
             }

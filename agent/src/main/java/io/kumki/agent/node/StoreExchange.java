@@ -133,6 +133,14 @@ final class StoreExchange {
                 || own.names().inherited(held) && Inheritance.isOurs(knowledge.now());
     }
 
+    /**
+     * Whether the previous agent's release of the key may still arrive. No agent releases the key
+     * while its server takes writes.
+     */
+    private boolean mayBeReleased(Leadership.Held held) {
+        return own.names().inherited(held) && !knowledge.now().couldWrite();
+    }
+
     /** Renews the leader lease; empty if this member does not hold the leader key. */
     Future<Optional<LeaseKeeper.Renewal>> renew() {
         if (knowledge.view().leadership() instanceof Leadership.Held held
@@ -154,9 +162,7 @@ final class StoreExchange {
         return meter.timed(
                         "renew",
                         Within.limit(
-                                own.names().inherited(held)
-                                        ? lease.takeOver(held)
-                                        : lease.renew(held),
+                                mayBeReleased(held) ? lease.takeOver(held) : lease.renew(held),
                                 limit,
                                 clock,
                                 () -> new IllegalStateException("no answer to the renewal")))

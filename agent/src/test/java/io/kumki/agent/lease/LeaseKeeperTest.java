@@ -46,6 +46,20 @@ class LeaseKeeperTest {
         assertThat(lease.renew(HELD).result()).isEqualTo(LeaseKeeper.Renewal.LOST);
     }
 
+    @Test
+    void aFullEtcdDoesNotKeepANewAgentFromItsOwnKey() {
+        WriteOutcome full =
+                new WriteOutcome.Rejected(
+                        WriteOutcome.Rejected.BY_ETCD + "e1 refused: database space exceeded");
+        store(7, 20, false, full);
+        assertThat(lease.takeOver(HELD).result()).isEqualTo(LeaseKeeper.Renewal.RENEWED);
+
+        store(8, 20, true, full);
+        assertThat(lease.takeOver(HELD).result())
+                .as("on another lease")
+                .isEqualTo(LeaseKeeper.Renewal.LOST);
+    }
+
     /** What a promotion asks just before its signal, after a script of any length. */
     @Test
     void theLeadIsProvenUpToTheDeadlineAndNoLonger() {

@@ -98,7 +98,8 @@ class StaleFactsTest {
     }
 
     @Test
-    void aNewAgentLeadsOnlyAfterItHasWrittenTheLeaderKey() {
+    void aNewAgentWithAStoppedServerLeadsOnlyAfterItHasWrittenTheLeaderKey() {
+        knowledge.serverObserved(PlainSituation.NO_SERVER);
         store.put(
                 "refreshLease",
                 Future.succeededFuture(new LeaseRenewal(0, 0, Duration.ofSeconds(30), false)));
