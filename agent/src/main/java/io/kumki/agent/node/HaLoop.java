@@ -3,6 +3,7 @@ package io.kumki.agent.node;
 import io.kumki.agent.ha.Action;
 import io.kumki.agent.ha.Decision;
 import io.kumki.agent.ha.Durations;
+import io.kumki.agent.ha.Interlocks;
 import io.kumki.agent.ha.LocalServer;
 import io.kumki.agent.ha.Operation;
 import io.kumki.agent.ha.OperationOutcome;
@@ -44,7 +45,8 @@ import org.slf4j.LoggerFactory;
  *   <li>Read etcd and observe the server, in parallel.
  *   <li>Renew the lease if this member holds the leader key.
  *   <li>Decide. If the rules need other members' answers, ask them and decide again.
- *   <li>Perform the actions in order until one fails. Only a completed decision is remembered.
+ *   <li>Perform the actions in order until one fails. Of a failed decision, only the observations
+ *       are remembered.
  *   <li>Do the upkeep, publish, run the companions, wait.
  * </ol>
  *
@@ -373,9 +375,9 @@ public final class HaLoop {
                     boolean complete =
                             outcome instanceof ActionPerformer.Outcome.Done
                                     && decision.questions().isEmpty();
-                    if (complete) {
-                        knowledge.remember(decision.memory());
-                    }
+                    // the next turn may no longer see what this one saw, such as a rollback of etcd
+                    knowledge.remember(
+                            complete ? decision.memory() : Interlocks.refreshed(s).memory());
                     String leader = knowledge.view().leader().map(MemberName::value).orElse("");
                     publisher.note(s, decision, outcome, leader);
                     publisher.publish();

@@ -293,6 +293,10 @@ class SimulationTest {
                         "a new agent voted while its server was promoted",
                         Mode.UNFENCED,
                         120_006_757L),
+                argumentSet(
+                        "a failed release made a member forget a rollback",
+                        Mode.RESTORED,
+                        160_000_375L),
                 argumentSet("a view from before a freeze took the key", Mode.FAILSAFE, 2038L),
                 argumentSet("no alarm rang in the last turn of a lease", Mode.FAILSAFE, 5547L));
     }
