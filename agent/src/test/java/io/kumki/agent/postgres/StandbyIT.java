@@ -12,6 +12,8 @@ import io.kumki.agent.ha.SlotChange;
 import io.kumki.agent.ha.StandbyTarget;
 import io.kumki.agent.ha.Upstream;
 import io.kumki.agent.postgres.PostgresServer.StopMode;
+import io.kumki.agent.postgres.files.PostmasterPid;
+import io.kumki.agent.postgres.files.PromotionMarker;
 import io.kumki.agent.postgres.programs.Cancellation;
 import io.kumki.agent.postgres.programs.OperationResult;
 import io.kumki.agent.postgres.rejoin.UnfinishedMarker;
@@ -82,6 +84,25 @@ class StandbyIT {
                         PostgresServer.ShutdownListener.NONE));
         LocalServer alone = standby.observeUntil(seen -> !streaming(seen));
         assertThat(timeline(alone)).isEqualTo(2);
+    }
+
+    @Test
+    void anUnfinishedPromotionIsSeenAlsoIfTheServerHangs() throws Exception {
+        expectDone(standby.server.startAsStandby(followPrimary(), LIMIT, new Cancellation()));
+        Path dataDir = standby.dataDir();
+        var postmaster =
+                PostmasterPid.read(dataDir).flatMap(file -> file.postmaster(dataDir)).orElseThrow();
+        PromotionMarker.write(dataDir, postmaster);
+        String pid = String.valueOf(postmaster.pid());
+        assertThat(new ProcessBuilder("kill", "-STOP", pid).start().waitFor()).isZero();
+        try {
+            LocalServer seen = standby.anotherAgent().observe();
+
+            assertThat(seen.answer()).isEmpty();
+            assertThat(seen.promotionAsked()).isTrue();
+        } finally {
+            new ProcessBuilder("kill", "-CONT", pid).start().waitFor();
+        }
     }
 
     @Test
