@@ -419,7 +419,7 @@ final class Faults {
                 Objects.requireNonNull(cluster.node(otherThan(leader.get()))).replication();
         silenced = true;
         standby.mute(true);
-        cluster.invariants().silenceBegins();
+        cluster.invariants().flow().silenceBegins();
         cure(
                 1_000,
                 55_000,

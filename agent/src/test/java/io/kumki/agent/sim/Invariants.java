@@ -3,13 +3,9 @@ package io.kumki.agent.sim;
 import io.kumki.agent.ha.LocalServer.ClusterState;
 import io.kumki.dcs.cluster.ClusterSettings.SynchronousMode;
 import io.kumki.dcs.cluster.FailoverRequest;
-import io.kumki.dcs.cluster.MemberName;
 import io.kumki.dcs.cluster.SyncState;
-import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Map;
-import java.util.Objects;
 import java.util.Optional;
 import java.util.SortedMap;
 import java.util.SortedSet;
@@ -58,14 +54,13 @@ import org.jspecify.annotations.Nullable;
  */
 final class Invariants {
 
-    /** An agent that reads of the end of maintenance mode looks first who leads. */
-    private static final long RESUMED = 3 * SimWorld.SECOND;
-
     /** By then a leader has read that the cluster follows a remote, and begins no promotion. */
     private static final long PROMOTION = 15 * SimWorld.SECOND;
 
     private final Cluster cluster;
     private final Contenders contenders;
+    private final KeylessPrimaries keyless;
+    private final CommitFlow flow;
     private final SortedMap<String, Commit> lastCommit = new TreeMap<>();
     private @Nullable Branch newest;
     private @Nullable Branch told;
@@ -79,24 +74,10 @@ final class Invariants {
     private int commits;
     private int lostCommits;
     private int acknowledged;
-    private long flowWithin = Long.MAX_VALUE;
-    private long lastAcknowledged;
     private int stranded;
     private int mixed;
 
     private final Acknowledged relied = new Acknowledged();
-
-    /** The start times of leaders' servers that an election replaced. */
-    private final Map<String, Long> replaced = new TreeMap<>();
-
-    /** Who had the leader key last. */
-    private String lastHolder = "";
-
-    /** When a primary was started by hand, or in maintenance mode without the leader key. */
-    private final Map<String, Long> withoutKey = new TreeMap<>();
-
-    /** When a primary was started by hand, or with neither the leader key nor the sync key. */
-    private final Map<String, Long> withoutGate = new TreeMap<>();
 
     /** The member that an operator chose to lead, until its server is a primary. */
     private @Nullable String chosen;
@@ -115,6 +96,12 @@ final class Invariants {
     Invariants(Cluster cluster) {
         this.cluster = cluster;
         this.contenders = new Contenders(cluster);
+        this.keyless = new KeylessPrimaries(cluster);
+        this.flow = new CommitFlow(cluster);
+    }
+
+    CommitFlow flow() {
+        return flow;
     }
 
     private SimWorld world() {
@@ -125,9 +112,9 @@ final class Invariants {
 
     void committed(SimServer server) {
         commits++;
-        flow();
+        flow.check();
         boolean leads = cluster.etcd().leader().filter(server.name()::equals).isPresent();
-        if (isSecondPrimary(server) || cluster.scenario().unfenced() && !leads) {
+        if (keyless.isSecondPrimary(server) || cluster.scenario().unfenced() && !leads) {
             return;
         }
         seen(server);
@@ -142,14 +129,15 @@ final class Invariants {
                 nobodyTook
                         && cluster.settings().failsafeMode()
                         && server.node().guard().withinDeadline();
-        if (!leads && !revokedEarly && !keptByFailsafe && !goesOnWithoutKey(server)) {
+        if (!leads && !revokedEarly && !keptByFailsafe && !keyless.goesOnWithoutKey(server)) {
             world().violate(
                             "one writer: "
                                     + server.name()
                                     + " commits, and the leader key is held by "
                                     + cluster.etcd().leader().orElse("nobody"));
         }
-        boolean twin = goesOnWithoutKey(server) && twins.contains(server.branch().timeline());
+        boolean twin =
+                keyless.goesOnWithoutKey(server) && twins.contains(server.branch().timeline());
         if (newest == null || twin || begun.indexOf(server.branch()) > begun.indexOf(newest)) {
             newest = server.branch();
         } else if (server.branch() != newest) {
@@ -168,58 +156,11 @@ final class Invariants {
         return commits > 0;
     }
 
-    /** In maintenance mode no agent stops it: what is written to it is the operator's affair. */
-    private boolean isSecondPrimary(SimServer server) {
-        return goesOnWithoutKey(server) && !server.name().equals(lastHolder);
-    }
-
-    /** It was replaced by an election, while it couldn't read that maintenance mode had ended. */
-    private boolean missedTheEnd(SimServer server) {
-        return Objects.equals(replaced.get(server.name()), server.startedAt());
-    }
-
-    /** In maintenance mode a primary goes on without the leader key. */
-    private boolean goesOnWithoutKey(SimServer server) {
-        boolean byHand = Objects.equals(withoutKey.get(server.name()), server.startedAt());
-        // taking the key back needs two requests: one for the lease, one for the key
-        long resumes = RESUMED + 2 * cluster.settings().timing().retryTimeout().toNanos();
-        boolean stillAsks =
-                cluster.etcd().leader().isEmpty()
-                        && server.name().equals(lastHolder)
-                        && cluster.etcd().leaderLostAt() < server.node().maintenanceEnded();
-        return byHand
-                || stillAsks
-                || server.node().inMaintenance()
-                || world().now() - server.node().maintenanceEnded() < resumes;
-    }
-
-    /** From now on no client waits longer until some commit is confirmed. */
-    void commitsFlowWithin(Duration limit) {
-        flowWithin = limit.toNanos();
-        lastAcknowledged = world().now();
-    }
-
-    /**
-     * The limit applies to each silence, because a standby that advanced in between counts as
-     * working.
-     */
-    void silenceBegins() {
-        flow();
-        lastAcknowledged = world().now();
-    }
-
-    private void flow() {
-        long waited = world().now() - lastAcknowledged;
-        if (waited > flowWithin) {
-            world().violate("commits flow: none was confirmed for " + waited / 1e9 + " s");
-        }
-    }
-
     /** The client was told that its commit is safe. */
     void acknowledged(SimServer server, long at) {
-        lastAcknowledged = world().now();
+        flow.acknowledged();
         if (cluster.settings().synchronousMode() != SynchronousMode.OFF
-                && (!isSecondPrimary(server) || missedTheEnd(server))) {
+                && (!keyless.isSecondPrimary(server) || keyless.missedTheEnd(server))) {
             acknowledged++;
             relied.add(server.branch(), at);
         }
@@ -230,8 +171,8 @@ final class Invariants {
      * it. So whoever the sync key lets take over must have that.
      */
     private void seen(SimServer server) {
-        boolean gated = !Objects.equals(withoutGate.get(server.name()), server.startedAt());
-        if (!cluster.settings().synchronousModeStrict() || !gated) {
+
+        if (!cluster.settings().synchronousModeStrict() || !keyless.isGated(server)) {
             return;
         }
         relied.add(server.branch(), server.recovered());
@@ -287,7 +228,7 @@ final class Invariants {
 
     private void leadsByChoice(SimServer server) {
         relied.forgetWhatIsLackedBy(server);
-        replaced.clear();
+        keyless.forgetReplaced();
         newest = null;
         told = null;
         owed = null;
@@ -308,8 +249,7 @@ final class Invariants {
 
     /** Nothing is promised to the clients of a server that was started by hand. */
     void startedByHand(SimServer server) {
-        withoutKey.put(server.name(), server.startedAt());
-        withoutGate.put(server.name(), server.startedAt());
+        keyless.startedByHand(server);
     }
 
     private void mustBeOriginal(SimServer server) {
@@ -320,17 +260,7 @@ final class Invariants {
 
     void startedAsPrimary(SimServer server) {
         mustBeOriginal(server);
-        boolean leads = cluster.etcd().leader().filter(server.name()::equals).isPresent();
-        if (server.node().inMaintenance() && !leads) {
-            withoutKey.put(server.name(), server.startedAt());
-            if (!cluster.etcd()
-                    .view()
-                    .sync()
-                    .leader()
-                    .equals(Optional.of(new MemberName(server.name())))) {
-                withoutGate.put(server.name(), server.startedAt());
-            }
-        }
+        keyless.startedAsPrimary(server);
         Branch branch = server.branch();
         if (!branch.writer().equals(server.name())) {
             world().violate(
@@ -364,7 +294,7 @@ final class Invariants {
             leadsByChoice(server);
         }
         boolean leads = cluster.etcd().leader().filter(server.name()::equals).isPresent();
-        if (!isSecondPrimary(server)) { // that one is checked if it takes the key
+        if (!keyless.isSecondPrimary(server)) { // that one is checked if it takes the key
             keepsWhatWasAcknowledged(server);
         }
         if (remote && server.writable() && server.promotionAskedAt() - remoteAt > PROMOTION) {
@@ -453,11 +383,11 @@ final class Invariants {
     /** A member takes the free key, at the store. */
     void acquired(String name) {
         SimNode winner = cluster.node(name);
-        SimServer former = cluster.server(lastHolder);
-        if (former != null && !isChosen(name)) {
-            replaced.put(lastHolder, former.startedAt());
+        if (isChosen(name)) {
+            keyless.chosen(name);
+        } else {
+            keyless.elected(name);
         }
-        lastHolder = name;
         chosen = isChosen(name) || name.equals(chosen) ? name : null; // its promotion may fail
         if (winner != null && winner.server().primary()) {
             if (chosen != null) {

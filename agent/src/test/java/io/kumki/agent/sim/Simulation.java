@@ -130,7 +130,8 @@ final class Simulation {
             cluster.mishaps().endangerCopies(true);
             if (mode == Mode.SILENT) {
                 cluster.invariants()
-                        .commitsFlowWithin(
+                        .flow()
+                        .limitTo(
                                 scenario.settings()
                                         .timing()
                                         .loopWait()
