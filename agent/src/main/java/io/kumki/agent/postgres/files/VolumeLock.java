@@ -14,8 +14,10 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.attribute.BasicFileAttributes;
 import java.nio.file.attribute.PosixFilePermissions;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.concurrent.locks.LockSupport;
 import java.util.stream.Stream;
 
 /**
@@ -54,6 +56,11 @@ public final class VolumeLock {
                     + TAKEN
                     + "; fi; fi; ";
 
+    /** A local server that is just ending still has its lock, but no longer shows its files. */
+    private static final int LOOKS = 10;
+
+    private static final Duration BETWEEN_LOOKS = Duration.ofMillis(100);
+
     private final List<Integer> held;
 
     private VolumeLock(List<Integer> held) {
@@ -76,7 +83,7 @@ public final class VolumeLock {
         record Impossible(String reason) implements Outcome {}
     }
 
-    /** Blocks for a moment, never for a lock. */
+    /** Blocks for about a second at most. */
     public static Outcome take(Path dataDir) {
         List<Integer> held = new ArrayList<>();
         List<String> failures = new ArrayList<>();
@@ -96,18 +103,12 @@ public final class VolumeLock {
                 }
             }
             Path server = serverFile(dataDir);
-            if (Files.exists(server)) {
-                try {
-                    SystemCalls.close(lock(server, O_RDWR));
-                } catch (IOException e) {
-                    if (taken(e) && !openHere(server)) {
-                        return refused(
-                                held,
-                                "a PostgreSQL server that can't be seen from here, in another container or on another machine, still runs there (it has the lock on "
-                                        + server
-                                        + "): end that one first (\"docker ps --filter volume=...\"), or give this one a volume of its own");
-                    }
-                }
+            if (Files.exists(server) && staysLockedElsewhere(server)) {
+                return refused(
+                        held,
+                        "a PostgreSQL server that can't be seen from here, in another container or on another machine, still runs there (it has the lock on "
+                                + server
+                                + "): end that one first (\"docker ps --filter volume=...\"), or give this one a volume of its own");
             }
         } catch (IOException e) {
             failures.add(e.toString());
@@ -148,6 +149,25 @@ public final class VolumeLock {
     public void close() throws IOException {
         for (int fd : held) {
             SystemCalls.close(fd);
+        }
+    }
+
+    private static boolean staysLockedElsewhere(Path server) throws IOException {
+        for (int look = 1; look < LOOKS; look++) {
+            if (!lockedElsewhere(server)) {
+                return false;
+            }
+            LockSupport.parkNanos(BETWEEN_LOOKS.toNanos());
+        }
+        return lockedElsewhere(server);
+    }
+
+    private static boolean lockedElsewhere(Path server) throws IOException {
+        try {
+            SystemCalls.close(lock(server, O_RDWR));
+            return false;
+        } catch (IOException e) {
+            return taken(e) && !openHere(server);
         }
     }
 

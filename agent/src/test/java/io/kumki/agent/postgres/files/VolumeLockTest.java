@@ -12,6 +12,7 @@ import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
+import java.util.concurrent.FutureTask;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -77,6 +78,22 @@ class VolumeLockTest {
                                                 "a PostgreSQL server that can't be seen from here"));
         SystemCalls.close(server);
         held(VolumeLock.take(dataDir)).close();
+    }
+
+    @Test
+    void aServerThatIsJustEndingDoesNotKeepAnAgentAway() throws Exception {
+        Path dataDir = cluster("data");
+        int server = open(dataDir);
+        SystemCalls.flock(server, "PG_VERSION");
+        FutureTask<Outcome> start = new FutureTask<>(() -> VolumeLock.take(dataDir));
+        Thread agent = Thread.ofPlatform().start(start);
+        while (!start.isDone() && agent.getState() != Thread.State.TIMED_WAITING) {
+            Thread.onSpinWait();
+        }
+
+        SystemCalls.close(server);
+
+        held(start.get()).close();
     }
 
     @Test
