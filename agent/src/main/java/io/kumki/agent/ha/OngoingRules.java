@@ -25,7 +25,6 @@ final class OngoingRules {
         boolean hangs =
                 s.iHoldKey()
                         && stop.operation() instanceof Operation.StepDown
-                        && stop.shutdownLsn().isEmpty()
                         && takes.compareTo(limit) > 0;
         return hangs
                 ? Optional.of(
@@ -70,12 +69,13 @@ final class OngoingRules {
         }
         if (ongoing.operation() instanceof Operation.StepDown) {
             Optional<Decision> early = StepDownRules.releasesEarly(s);
-            if (early.isPresent()) {
-                return early;
-            }
-            Optional<Decision> hangs = stopHangs(s);
-            if (hangs.isPresent()) {
-                return hangs;
+            // a server can also hang before a standby has received its last record
+            Optional<Decision> next =
+                    early.filter(step -> !step.actions().isEmpty())
+                            .or(() -> stopHangs(s))
+                            .or(() -> early);
+            if (next.isPresent()) {
+                return next;
             }
         }
         Decision underWay =
