@@ -1,7 +1,9 @@
 package io.kumki.agent.ha;
 
 import io.kumki.agent.ha.LocalServer.ControlData;
+import io.kumki.dcs.cluster.MemberName;
 import java.util.Optional;
+import java.util.OptionalLong;
 
 /**
  * What the last comparison of the local WAL with the leader's says, and whether it still counts.
@@ -69,6 +71,18 @@ final class Comparison {
         Rejoin rejoin = s.memory().rejoin();
         boolean another = verdict(s).isEmpty() && !s.followsRemote();
         return s.reached(rejoin.retryAtNanos()) && (another || s.reached(rejoin.compareAtNanos()));
+    }
+
+    /** Failed comparisons with a former leader must not delay following the next one. */
+    static Rejoin withoutStalePause(Situation s, Rejoin rejoin) {
+        boolean failed = rejoin.verdict().orElse(null) instanceof Divergence.Unknown;
+        Optional<MemberName> compared =
+                rejoin.verdictLeader().flatMap(Rejoin.VerdictLeader::leader);
+        boolean former =
+                compared.isPresent() && !s.etcdSilent() && !compared.equals(s.cluster().leader());
+        return failed && former
+                ? rejoin.withoutVerdict().withRetryAt(OptionalLong.empty())
+                : rejoin;
     }
 
     /** Whether comparisons keep failing, and nothing suggests that the WAL has diverged. */

@@ -66,7 +66,8 @@ final class MemoryUpdate {
             memory = memory.withStepDown(Optional.empty()).withSlotsSeen(new TreeMap<>());
         }
         memory = memory.withStepDown(memory.stepDown().map(stepDown -> withShutdown(s, stepDown)));
-        return memory.withStandstill(Standstill.look(s)).withRejoin(rejoin(s, memory.rejoin()));
+        return memory.withStandstill(Standstill.look(s))
+                .withRejoin(rejoin(s, Comparison.withoutStalePause(s, memory.rejoin())));
     }
 
     private static Optional<RequestSeen> request(Situation s) {

@@ -91,6 +91,18 @@ class MemoryUpdateTest {
     }
 
     @Test
+    void thePauseAfterFailedComparisonsEndsWithTheirLeader() {
+        Situations failed =
+                standby()
+                        .followsAnother()
+                        .verdict(new Divergence.Unknown("timed out"))
+                        .rejoining(r -> r.withRetryAt(OptionalLong.of(NOW + 5)));
+
+        assertThat(MemoryUpdate.refresh(failed.get()).rejoin().retryAtNanos()).isPresent();
+        assertThat(MemoryUpdate.refresh(failed.held("n3").get()).rejoin().retryAtNanos()).isEmpty();
+    }
+
+    @Test
     void itIsRememberedWhoseLogTheOwnOneIs() {
         assertThat(lineage(leader())).contains(new Lineage(new MemberName("n1"), 2));
         assertThat(lineage(standby())).contains(new Lineage(new MemberName("n1"), 2));

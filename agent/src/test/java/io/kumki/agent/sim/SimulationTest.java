@@ -297,6 +297,14 @@ class SimulationTest {
                         "a failed release made a member forget a rollback",
                         Mode.RESTORED,
                         160_000_375L),
+                argumentSet(
+                        "failed comparisons with a former leader delayed following",
+                        Mode.LASTING,
+                        170_016_198L),
+                argumentSet(
+                        "a stop hung after its last record, and asked for no help",
+                        Mode.LASTING,
+                        170_020_824L),
                 argumentSet("a view from before a freeze took the key", Mode.FAILSAFE, 2038L),
                 argumentSet("no alarm rang in the last turn of a lease", Mode.FAILSAFE, 5547L));
     }
