@@ -19,10 +19,12 @@ import java.time.LocalTime;
 import java.time.temporal.ChronoUnit;
 import java.util.ArrayList;
 import java.util.Comparator;
+import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import java.util.concurrent.TimeUnit;
 import java.util.function.BooleanSupplier;
 import java.util.stream.Stream;
@@ -329,9 +331,12 @@ final class LocalCluster implements AutoCloseable {
         }
     }
 
+    /** Another cluster's port is free while its server restarts, so none is offered twice. */
+    private static final Set<Integer> OFFERED = new HashSet<>();
+
     /** The preferred port if it is free, else any free one. */
     private static int port(int preferred) {
-        for (int candidate : new int[] {preferred, 0}) {
+        for (int candidate : new int[] {OFFERED.add(preferred) ? preferred : 0, 0}) {
             try (ServerSocket socket =
                     new ServerSocket(candidate, 1, InetAddress.getLoopbackAddress())) {
                 return socket.getLocalPort();
