@@ -26,6 +26,11 @@ final class ForcedFailoverRules {
     /** A server that answers again within this time hands over cleanly, and loses nothing. */
     private static final Duration PATIENCE = Duration.ofSeconds(5);
 
+    /**
+     * Shorter than the 20 s for which {@code POST /failover} waits, so that it reports a refusal.
+     */
+    private static final Duration CANDIDATE_BUDGET = Duration.ofSeconds(15);
+
     private ForcedFailoverRules() {}
 
     static Optional<Decision> decide(Situation s) {
@@ -54,28 +59,15 @@ final class ForcedFailoverRules {
                             s.memory(),
                             new Action.AskMembers(asked)));
         }
-        Optional<String> refusal =
-                asked.isEmpty()
-                        ? Optional.of("it has no REST address")
-                        : Candidates.refusalByHand(
-                                s.peers()
-                                        .orElseThrow()
-                                        .getOrDefault(
-                                                candidate,
-                                                new PeerAnswer.Unreachable("it was not asked")));
-        if (refusal.isPresent()) {
-            return Optional.of(
-                    Decision.of(
-                            "switchover.refused",
-                            candidate + " can't take over: " + refusal.get(),
-                            s.memory(),
-                            new Action.ClearRequest(OptionalLong.of(request.modRevision()))));
+        Optional<Decision> unable = candidateIsUnable(s, request, candidate);
+        if (unable.isPresent()) {
+            return unable;
         }
         if (promotes(s)) {
             return Optional.of(endsPromotion(s, asksFor));
         }
         return Optional.of(
-                s.server().postmaster() == Postmaster.STOPPED && s.ongoing().isEmpty()
+                stopped(s)
                         ? StepDownRules.givesAway(
                                 s.withMemory(s.memory().withStepDown(Optional.empty())),
                                 "failover.hands-over",
@@ -89,6 +81,39 @@ final class ForcedFailoverRules {
                                         s.memory().withCrashedSince(since),
                                         new Action.Fence())
                                 .atOnce());
+    }
+
+    /** Once the server is stopped, a single missed answer doesn't cancel the failover. */
+    private static Optional<Decision> candidateIsUnable(
+            Situation s, FailoverRequest request, MemberName candidate) {
+        PeerAnswer answer =
+                s.peers()
+                        .map(answers -> answers.get(candidate))
+                        .orElse(new PeerAnswer.Unreachable("it has no REST address"));
+        Duration waited = s.since(s.memory().request().orElseThrow().sinceNanos());
+        boolean asksAgain =
+                !(answer instanceof PeerAnswer.Reached)
+                        && stopped(s)
+                        && !s.endingAsked()
+                        && waited.compareTo(CANDIDATE_BUDGET) < 0;
+        return Candidates.refusalByHand(answer)
+                .map(why ->
+                        asksAgain
+                                ? Decision.of(
+                                                "failover.waits-for-candidate",
+                                                candidate + " can't take over yet: " + why,
+                                                s.memory())
+                                        .after(Election.SOON)
+                                : Decision.of(
+                                        "switchover.refused",
+                                        candidate + " can't take over: " + why,
+                                        s.memory(),
+                                        new Action.ClearRequest(
+                                                OptionalLong.of(request.modRevision()))));
+    }
+
+    private static boolean stopped(Situation s) {
+        return s.server().postmaster() == Postmaster.STOPPED && s.ongoing().isEmpty();
     }
 
     /**

@@ -57,7 +57,9 @@ final class MemoryUpdate {
         if (s.yieldIsOver() && !staysStopped) {
             memory = memory.withYieldUntil(OptionalLong.empty());
         }
-        if (s.server().running() && !s.server().silent() || !s.iHoldKey() && !s.etcdSilent()) {
+        // a hung server that is being killed gives errors, which mustn't count as its recovery
+        boolean responds = s.server().running() && !s.server().silent() && !FencingRules.fencing(s);
+        if (responds || !s.iHoldKey() && !s.etcdSilent()) {
             memory = memory.withCrashedSince(OptionalLong.empty());
         } else if (s.iHoldKey() && s.server().silent() && memory.crashedSinceNanos().isEmpty()) {
             memory = memory.withCrashedSince(OptionalLong.of(s.nowNanos()));

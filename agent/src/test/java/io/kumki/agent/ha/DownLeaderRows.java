@@ -16,6 +16,8 @@ import org.junit.jupiter.params.provider.Arguments;
 /** The leader's server gives no answer: by itself, and when an operator asks for a failover. */
 final class DownLeaderRows {
 
+    private static final PeerAnswer NO_ANSWER = new PeerAnswer.Unreachable("no answer in 2000 ms");
+
     private DownLeaderRows() {}
 
     static Stream<Arguments> all() {
@@ -24,6 +26,15 @@ final class DownLeaderRows {
 
     private static Situations silentFor(int seconds) {
         return leader().mute(Postmaster.RUNNING).crashedFor(ofSeconds(seconds));
+    }
+
+    private static Situations stoppedWithRequestFor(int seconds) {
+        var seen = new Memory.RequestSeen(77, Situations.NOW - ofSeconds(seconds).toNanos());
+        return leader().stopped(ClusterState.IN_PRODUCTION, false)
+                .crashedFor(ofSeconds(5))
+                .request("", "n2", "")
+                .requestedAt(seen.modRevision())
+                .memory(memory -> memory.withRequest(Optional.of(seen)));
     }
 
     private static Stream<Arguments> silent() {
@@ -153,6 +164,18 @@ final class DownLeaderRows {
                                 .request("", "n2", "")
                                 .heard("n2", peer(1000)),
                         "recovery.restarts-crashed-primary"),
+                row(
+                        "silent, and the candidate misses an answer",
+                        silentFor(5).request("", "n2", "").heard("n2", NO_ANSWER),
+                        "switchover.refused"),
+                row(
+                        "stopped, and the candidate misses an answer",
+                        stoppedWithRequestFor(14).heard("n2", NO_ANSWER),
+                        "failover.waits-for-candidate"),
+                row(
+                        "stopped, and the candidate stays silent",
+                        stoppedWithRequestFor(15).heard("n2", NO_ANSWER),
+                        "switchover.refused"),
                 row(
                         "stopped for the failover",
                         leader().stopped(ClusterState.IN_PRODUCTION, false)

@@ -38,6 +38,16 @@ class MemoryUpdateTest {
     }
 
     @Test
+    void anErrorFromAServerThatIsBeingKilledIsNoRecovery() {
+        Situations hung = leader().refuses().crashedFor(ofSeconds(6));
+        assertThat(MemoryUpdate.refresh(hung.get()).crashedSinceNanos()).isEmpty();
+
+        Situation killed = hung.doing(new Operation.FenceStop()).get();
+        assertThat(MemoryUpdate.refresh(killed).crashedSinceNanos())
+                .hasValue(NOW - ofSeconds(6).toNanos());
+    }
+
+    @Test
     void slotStampsOfAnEarlierLeadershipAreForgotten() {
         Situations given = standby().memory(m -> m.withSlotsSeen(stamps("n3", 0)));
         assertThat(MemoryUpdate.refresh(given.get()).slotsSeenNanos()).isEmpty();
