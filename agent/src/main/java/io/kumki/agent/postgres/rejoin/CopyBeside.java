@@ -23,7 +23,8 @@ import org.slf4j.LoggerFactory;
  *   <li>The copy fills {@code .kumki-clone} in the data directory and at each place outside. The
  *       old data can be used again if it is interrupted.
  *   <li>What it is to replace is renamed into {@code .kumki-old}, then the copy is renamed into its
- *       place. An agent that finds this half done finishes it ({@link #finishLeftOver}).
+ *       place. An agent that finds this half done finishes it ({@link #finishLeftOver}). If it
+ *       hasn't begun, the old data stays, because a server may have run on it since.
  *   <li>{@code .kumki-old} is removed.
  * </ol>
  *
@@ -318,16 +319,35 @@ final class CopyBeside {
             return false;
         }
         StrayCopies.end(dataDir);
-        if (!found.get().renames().isEmpty()) {
+        CopyLog log = found.get();
+        if (!log.renames().isEmpty() && oldDataIsStartable(dataDir, log)) {
+            log = undo(dataDir, log);
+        }
+        if (!log.renames().isEmpty()) {
             LOG.atWarn().addKeyValue("directory", dataDir).log("finishing a copy that is complete");
-            finish(config, found.get());
+            finish(config, log);
         } else {
             LOG.atWarn()
                     .addKeyValue("directory", dataDir)
                     .log("a copy was interrupted; using the previous data again");
-            end(dataDir, found.get());
+            end(dataDir, log);
         }
         return true;
+    }
+
+    /** Whether neither the old control file nor the copy's has been renamed. */
+    private static boolean oldDataIsStartable(Path dataDir, CopyLog log) {
+        return log.whole()
+                && Files.exists(dataDir.resolve(CONTROL))
+                && Files.exists(dataDir.resolve(CopyLog.STAGING).resolve(CONTROL));
+    }
+
+    /** Reverses the renames that are done, and returns the journal without them. */
+    private static CopyLog undo(Path dataDir, CopyLog log) throws IOException {
+        log.back();
+        CopyLog undone = CopyLog.of(log.whole(), log.leftovers());
+        undone.write(dataDir);
+        return undone;
     }
 
     private static void finish(PostgresConfig config, CopyLog log) throws IOException {
@@ -335,8 +355,7 @@ final class CopyBeside {
         try {
             log.forward();
         } catch (IOException e) {
-            log.back();
-            CopyLog.of(log.whole(), log.leftovers()).write(dataDir);
+            undo(dataDir, log);
             throw new IOException("the copy can't take the place of the old data: " + e, e);
         }
         ConfigBackups.restore(config);

@@ -150,10 +150,36 @@ class CopyBesideTest {
         assertThat(CopyBeside.finishLeftOver(config)).isFalse();
     }
 
+    /** An operator may have started a server on the old data while no agent was running. */
+    @Test
+    void theOldDataStaysIfTheAgentIsKilledBeforeTheFirstRename() throws IOException {
+        CopyBeside copy = begin(false);
+        copy(copy);
+        copy.renaming();
+        Path written = Files.writeString(dataDir.resolve("global/2"), "written since");
+
+        assertThat(CopyBeside.finishLeftOver(config)).isTrue();
+
+        isWhole("old");
+        assertThat(written).hasContent("written since");
+    }
+
+    @Test
+    void halfMadeDataIsReplacedIfTheAgentIsKilledBeforeTheFirstRename() throws IOException {
+        UnfinishedMarker.beginRewind(dataDir);
+        CopyBeside copy = begin(false);
+        copy(copy);
+        copy.renaming();
+
+        assertThat(CopyBeside.finishLeftOver(config)).isTrue();
+
+        isWhole("new");
+    }
+
     /** The agent is killed after each of the renames. */
     @Test
     void aCompleteCopyIsPutInPlaceByTheNextAgent() throws IOException {
-        for (int done = 0; ; done++) {
+        for (int done = 1; ; done++) {
             CopyBeside copy = begin(false);
             copy(copy);
             CopyLog log = copy.renaming();
@@ -184,6 +210,7 @@ class CopyBesideTest {
                 new CopyLog.Rename(dataDir.resolve("PG_VERSION"), base.resolve("n".repeat(300))));
         log = new CopyLog(true, log.leftovers(), renames, List.of());
         log.write(dataDir);
+        new CopyLog(true, List.of(), renames.subList(0, 1), List.of()).forward();
 
         assertThatThrownBy(() -> CopyBeside.finishLeftOver(config))
                 .hasMessageContaining("can't take the place of the old data");
