@@ -8,7 +8,6 @@ import java.net.InetAddress;
 import java.net.ServerSocket;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.nio.file.StandardCopyOption;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
@@ -159,21 +158,15 @@ class BadInputIT {
     /** Started from a copy of its disk, while a firewall hides the original's REST API. */
     @Test
     void copyOfTheLeadersMachineTakesNoWritesAndEndsItself() throws Exception {
-        try (TestCluster cluster = TestCluster.prepare(2, TestCluster.Settings.USUAL.withTtl(5))) {
+        var settings = TestCluster.Settings.USUAL.withTtl(TestCluster.shortTtl(8));
+        try (TestCluster cluster = TestCluster.prepare(2, settings)) {
             TestNode first = cluster.nodes.getFirst();
             TestNode copy = cluster.nodes.getLast();
             String hidden = "connect_address: 127.0.0.1:" + FreePort.next() + "\netcd3:";
             first.writeConfig(hide(cluster.yaml(first), hidden));
             first.start();
             cluster.awaitLeader(LIMIT);
-            try (Stream<Path> files = Files.walk(first.data())) {
-                for (Path file : files.toList()) {
-                    Files.copy(
-                            file,
-                            copy.data().resolve(first.data().relativize(file).toString()),
-                            StandardCopyOption.COPY_ATTRIBUTES);
-                }
-            }
+            LiveFiles.copyTree(first.data(), copy.data());
             copy.writeConfig(hide(cluster.yaml(copy), hidden).replace("name: n2", "name: n1"));
 
             assertThat(failsToStart(copy))

@@ -164,9 +164,8 @@ class LeaseGuardIT {
     }
 
     private static String deadline(TestNode node) {
-        try (var files = Files.walk(node.dir, 2)) {
-            Path file = files.filter(path -> path.endsWith("deadline")).findFirst().orElseThrow();
-            return Files.readString(file);
+        try {
+            return Files.readString(LiveFiles.named("deadline", node.dir));
         } catch (IOException e) {
             return e.toString();
         }

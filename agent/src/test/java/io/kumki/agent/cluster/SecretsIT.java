@@ -16,7 +16,6 @@ import java.util.TreeMap;
 import java.util.concurrent.ConcurrentSkipListSet;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.locks.LockSupport;
-import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 
 /**
@@ -194,12 +193,9 @@ class SecretsIT {
 
     private static void onlyPrivateFilesHoldThem(TestCluster cluster) throws IOException {
         List<Path> holding = new ArrayList<>();
-        try (Stream<Path> files = Files.walk(cluster.home())) {
-            for (Path file : files.filter(Files::isRegularFile).toList()) {
-                if (new String(Files.readAllBytes(file), StandardCharsets.ISO_8859_1)
-                        .contains(WORD)) {
-                    holding.add(file);
-                }
+        for (Path file : LiveFiles.below(cluster.home())) {
+            if (Files.isRegularFile(file) && LiveFiles.text(file).contains(WORD)) {
+                holding.add(file);
             }
         }
         assertThat(holding)

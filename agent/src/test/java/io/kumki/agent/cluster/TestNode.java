@@ -187,9 +187,7 @@ final class TestNode {
 
     /** The next agent finds no notes of the one before it. */
     void forgetLeases() throws IOException {
-        try (Stream<Path> files = Files.walk(dir, 2)) {
-            Files.delete(files.filter(file -> file.endsWith("leases")).findFirst().orElseThrow());
-        }
+        Files.delete(LiveFiles.named("leases", dir));
     }
 
     /** The process of the lease guard that last gave a sign of life. */
