@@ -149,11 +149,8 @@ public record Memory(
             boolean namesAreTheUsers,
             SyncSilence silence,
             OptionalLong unanswered) {
-        static final Sync NOTHING = new Sync(Optional.empty(), false, SyncSilence.NOTHING);
-
-        Sync(Optional<SyncProof> proof, boolean namesAreTheUsers, SyncSilence silence) {
-            this(proof, namesAreTheUsers, silence, OptionalLong.empty());
-        }
+        static final Sync NOTHING =
+                new Sync(Optional.empty(), false, SyncSilence.NOTHING, OptionalLong.empty());
     }
 
     /** Until then this standby streams from the leader instead of its {@code replicatefrom}. */

@@ -251,7 +251,7 @@ record DataShelf(Path dataDir, Path live, Path shelf) {
     }
 
     private static void mustBeStopped(Path data) throws IOException {
-        if (PostmasterPid.read(data).flatMap(file -> file.postmaster(data)).isPresent()) {
+        if (PostmasterPid.runsIn(data)) {
             throw new IOException("a server is running in " + data + "; stop it");
         }
     }

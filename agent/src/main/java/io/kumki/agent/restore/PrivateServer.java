@@ -137,7 +137,7 @@ final class PrivateServer {
 
     /** Stops a server that a killed agent left running. */
     void stopLeftover() throws IOException {
-        if (PostmasterPid.read(data).flatMap(file -> file.postmaster(data)).isPresent()) {
+        if (PostmasterPid.runsIn(data)) {
             stop("immediate");
         }
         // after a restart of the machine, another process may have the ID in this file

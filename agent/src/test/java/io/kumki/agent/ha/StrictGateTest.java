@@ -14,6 +14,7 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.OptionalLong;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
@@ -179,7 +180,11 @@ class StrictGateTest {
                 .clientsHeldOff()
                 .memory(m ->
                         m.withSync(
-                                new Memory.Sync(Optional.of(proof), false, SyncSilence.NOTHING)));
+                                new Memory.Sync(
+                                        Optional.of(proof),
+                                        false,
+                                        SyncSilence.NOTHING,
+                                        OptionalLong.empty())));
     }
 
     private static Answer.Primary primary(String demand) {

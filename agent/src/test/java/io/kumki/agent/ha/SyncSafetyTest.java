@@ -7,6 +7,7 @@ import io.kumki.agent.ha.LocalServer.Answer;
 import io.kumki.dcs.cluster.SyncState;
 import java.util.List;
 import java.util.Optional;
+import java.util.OptionalLong;
 import org.junit.jupiter.api.Test;
 
 /**
@@ -142,7 +143,11 @@ class SyncSafetyTest {
         return s.withMemory(
                 s.memory()
                         .withSync(
-                                new Memory.Sync(Optional.of(settled), false, SyncSilence.NOTHING)));
+                                new Memory.Sync(
+                                        Optional.of(settled),
+                                        false,
+                                        SyncSilence.NOTHING,
+                                        OptionalLong.empty())));
     }
 
     private static Answer.Primary withCheckpointerIdle(Answer.Primary primary) {

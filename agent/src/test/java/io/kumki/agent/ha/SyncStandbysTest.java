@@ -12,6 +12,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.OptionalLong;
 import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.function.UnaryOperator;
@@ -247,7 +248,11 @@ class SyncStandbysTest {
                     long since = Situations.NOW - Duration.ofSeconds(seconds).toNanos();
                     heard.put(member, new SyncSilence.Heard(new Lsn(900), since));
                     return m.withSync(
-                            new Memory.Sync(Optional.empty(), false, new SyncSilence("", heard)));
+                            new Memory.Sync(
+                                    Optional.empty(),
+                                    false,
+                                    new SyncSilence("", heard),
+                                    OptionalLong.empty()));
                 });
     }
 

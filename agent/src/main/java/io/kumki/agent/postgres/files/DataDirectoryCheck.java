@@ -38,13 +38,9 @@ public final class DataDirectoryCheck {
         }
         Optional<String> wrong =
                 wrongOwner(dataDir, place, where).or(() -> wrongMajor(dataDir, binaryMajor, where));
-        return wrong.isPresent() || serverRuns(dataDir)
+        return wrong.isPresent() || PostmasterPid.runsIn(dataDir)
                 ? wrong
                 : wrongVolume(dataDir, place, where);
-    }
-
-    private static boolean serverRuns(Path dataDir) {
-        return PostmasterPid.read(dataDir).flatMap(file -> file.postmaster(dataDir)).isPresent();
     }
 
     /** The directory, or the one above it in which it would be made. */

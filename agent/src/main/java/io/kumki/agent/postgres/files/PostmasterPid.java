@@ -37,6 +37,11 @@ public record PostmasterPid(
         }
     }
 
+    /** Whether a postmaster is running in {@code dataDir}. */
+    public static boolean runsIn(Path dataDir) {
+        return read(dataDir).flatMap(file -> file.postmaster(dataDir)).isPresent();
+    }
+
     public static Optional<PostmasterPid> parse(String text) {
         List<String> lines = text.lines().map(String::strip).toList();
         if (lines.size() < 3) {

@@ -62,7 +62,7 @@ final class IdleData {
     }
 
     private static void mustBeStopped(Path directory) throws KeptException {
-        if (PostmasterPid.read(directory).flatMap(file -> file.postmaster(directory)).isPresent()) {
+        if (PostmasterPid.runsIn(directory)) {
             throw new KeptException(directory, STARTED);
         }
     }
