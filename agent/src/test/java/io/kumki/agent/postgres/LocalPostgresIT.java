@@ -150,6 +150,31 @@ class LocalPostgresIT {
         assertThat(pg.query("SELECT count(*) FROM public.rows")).isEqualTo("0");
     }
 
+    /** An operator restores a cold backup in place, while a session of the crashed server works. */
+    @Test
+    void filesOfACleanShutdownDoNotHideOrphans() throws Exception {
+        pg.bootstrapped();
+        pg.sql("CREATE TABLE public.rows (id int)", BUSY);
+        expectDone(pg.server.stop(StopMode.FAST, Optional.empty(), ShutdownListener.NONE));
+        Path control = pg.dataDir().resolve("global/pg_control");
+        byte[] shutDown = Files.readAllBytes(control);
+        expectDone(pg.server.startAsPrimary(LIMIT, new Cancellation()));
+        CompletableFuture<Optional<String>> client =
+                CompletableFuture.supplyAsync(() -> failureOf("SELECT public.busy()"));
+        pg.observeUntil(_ -> pg.query(WORKING).equals("1"));
+        long pid = PostmasterPid.read(pg.dataDir()).orElseThrow().pid();
+        ProcessHandle.of(pid).orElseThrow().destroyForcibly();
+        pg.observeUntil(seen -> seen.postmaster() == Postmaster.ORPHANED);
+
+        Files.write(control, shutDown);
+        Files.delete(pg.dataDir().resolve("postmaster.pid"));
+
+        assertThat(pg.observe().postmaster()).isEqualTo(Postmaster.ORPHANED);
+        assertThat(pg.anotherAgent().observe().postmaster()).isEqualTo(Postmaster.ORPHANED);
+        expectDone(pg.server.stop(StopMode.IMMEDIATE, Optional.empty(), ShutdownListener.NONE));
+        assertThat(client.get(5, TimeUnit.SECONDS)).as("the session's end").isPresent();
+    }
+
     /** Computes for long, then would commit. */
     private static final String BUSY =
             """

@@ -31,7 +31,8 @@ import org.slf4j.LoggerFactory;
  * another container may use the same path. The logger doesn't count, and exits with the last of the
  * others. Neither does a single-user server, which its lock file identifies. {@code VolumeLock} is
  * no help here, because the server may have been started without it. Calls block for one scan of
- * {@code /proc}, a few milliseconds.
+ * {@code /proc}, which takes tens of milliseconds on a busy machine. It is skipped after a {@link
+ * CleanExit}, because a switchover would wait for it.
  */
 public final class Orphans {
 
@@ -49,6 +50,7 @@ public final class Orphans {
 
     private final Installation installation;
     private final ServerProcess process;
+    private final CleanExit cleanExit;
 
     /** Processes of a server whose data directory is gone are found by it. */
     private volatile Optional<DirectoryIdentity> lastHome = Optional.empty();
@@ -56,11 +58,15 @@ public final class Orphans {
     public Orphans(Installation installation, ServerProcess process) {
         this.installation = installation;
         this.process = process;
+        this.cleanExit = new CleanExit(installation, process);
     }
 
     /** Empty while a postmaster runs, because the processes are its children. */
     List<ProcessIdentity> find() {
         Predicate<Long> worksHere = home();
+        if (cleanExit.isProven()) {
+            return List.of();
+        }
         List<ProcessIdentity> found = new ArrayList<>();
         Set<String> ofServers = new HashSet<>();
         try (DirectoryStream<Path> all =

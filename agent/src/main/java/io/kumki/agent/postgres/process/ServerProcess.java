@@ -37,6 +37,8 @@ public final class ServerProcess {
     private final AtomicReference<Optional<ProcessIdentity>> known =
             new AtomicReference<>(Optional.empty());
 
+    private volatile Optional<ProcessIdentity> lastSeen = Optional.empty();
+
     public ServerProcess(Installation installation) {
         this.installation = installation;
     }
@@ -45,12 +47,21 @@ public final class ServerProcess {
     public Optional<ProcessIdentity> postmaster() {
         Optional<ProcessIdentity> before = known.get().filter(ProcessIdentity::alive);
         if (before.isPresent()) {
+            lastSeen = before;
             return before;
         }
         Optional<ProcessIdentity> now =
                 file().flatMap(file -> file.postmaster(installation.dataDir()));
         known.set(now);
+        if (now.isPresent()) {
+            lastSeen = now;
+        }
         return now;
+    }
+
+    /** The last postmaster that this agent saw running. It may have ended since. */
+    Optional<ProcessIdentity> lastSeen() {
+        return lastSeen;
     }
 
     public Optional<PostmasterPid> file() {
