@@ -42,6 +42,7 @@ import java.util.function.Consumer;
  * @param lineage which member wrote the local WAL, as far as this agent saw
  * @param leadLapsed whether leadership was ever in doubt since this server was a primary that led:
  *     the lease ran out, etcd named another leader or none, or the agent is new
+ * @param absence whether this member's leader key outlasted its lease
  * @param storeTrust whether etcd was rolled back
  * @param slotUse which slots had an owner, and which are unused
  * @param timelines which timelines belong to the cluster
@@ -77,6 +78,7 @@ public record Memory(
         Optional<Lineage> lineage,
         Optional<FailedWork> failedWork,
         boolean leadLapsed,
+        Absence absence,
         StoreTrust storeTrust,
         SlotUse slotUse,
         Timelines timelines,
@@ -112,6 +114,7 @@ public record Memory(
                     Optional.empty(),
                     Optional.empty(),
                     true,
+                    Absence.NONE,
                     StoreTrust.FRESH,
                     SlotUse.NOTHING,
                     Timelines.UNKNOWN,
@@ -322,6 +325,10 @@ public record Memory(
         return value.equals(failedWork) ? this : edited(d -> d.failedWork = value);
     }
 
+    Memory withAbsence(Absence value) {
+        return value.equals(absence) ? this : edited(d -> d.absence = value);
+    }
+
     Memory withLeadLapsed(boolean value) {
         return value == leadLapsed ? this : edited(d -> d.leadLapsed = value);
     }
@@ -400,6 +407,7 @@ public record Memory(
         Optional<Lineage> lineage;
         Optional<FailedWork> failedWork;
         boolean leadLapsed;
+        Absence absence;
         StoreTrust storeTrust;
         SlotUse slotUse;
         Timelines timelines;
@@ -434,6 +442,7 @@ public record Memory(
             lineage = from.lineage;
             failedWork = from.failedWork;
             leadLapsed = from.leadLapsed;
+            absence = from.absence;
             storeTrust = from.storeTrust;
             slotUse = from.slotUse;
             timelines = from.timelines;
@@ -473,6 +482,7 @@ public record Memory(
                 d.lineage,
                 d.failedWork,
                 d.leadLapsed,
+                d.absence,
                 d.storeTrust,
                 d.slotUse,
                 d.timelines,

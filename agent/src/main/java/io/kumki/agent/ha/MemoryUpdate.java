@@ -37,6 +37,7 @@ final class MemoryUpdate {
                         .withLineage(Lineage.refresh(s))
                         .withSlotUse(SlotUse.refresh(s))
                         .withTimelines(Timelines.refresh(s))
+                        .withAbsence(Absence.refresh(s))
                         .withRemoteSeen(RemoteSeen.refresh(s));
         memory = memory.withLeaderlessSince(LongVacancy.since(s));
         memory = memory.withPromotions(PromotionTries.refresh(s.withMemory(memory)));

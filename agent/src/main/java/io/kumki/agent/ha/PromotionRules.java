@@ -17,6 +17,7 @@ final class PromotionRules {
                     PromotionRules::yields,
                     PromotionRules::isUnfit,
                     PromotionRules::holdsKeyFromBackup,
+                    Absence::barsPrimary,
                     PromotionRules::isOnForeignTimeline,
                     PromotionRules::isNotSynchronous,
                     PromotionRules::keepsTimeline,

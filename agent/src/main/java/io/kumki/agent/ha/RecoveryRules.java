@@ -126,7 +126,7 @@ final class RecoveryRules {
                     "this member leads, and its server is a stopped standby",
                     Timelines.startAlone(s));
         }
-        Optional<Decision> newer = othersLedSince(s, control);
+        Optional<Decision> newer = Absence.barsPrimary(s).or(() -> othersLedSince(s, control));
         if (newer.isPresent()) {
             return newer.get();
         }

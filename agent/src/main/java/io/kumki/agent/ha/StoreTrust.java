@@ -133,7 +133,7 @@ public record StoreTrust(ClusterView seen, Duration lead, Optional<Doubt> doubt)
      * A leader that read its key just before the rollback renews its lease once more. The read and
      * the renewal may each take a {@code retry_timeout}.
      */
-    private static Duration longestLead(Timing timing) {
+    static Duration longestLead(Timing timing) {
         return timing.ttl().plus(timing.retryTimeout().multipliedBy(2));
     }
 

@@ -125,6 +125,7 @@ class RulesTest {
                         VoteRows.all(),
                         PauseRows.all(),
                         RollbackRows.all(),
+                        AbsenceRows.all(),
                         TimelineRows.all(),
                         StandbyClusterRows.all())
                 .flatMap(rows -> rows);

@@ -1,0 +1,81 @@
+package io.kumki.agent.ha;
+
+import static io.kumki.agent.ha.RulesTest.row;
+import static io.kumki.agent.ha.Situations.NOW;
+import static io.kumki.agent.ha.Situations.leader;
+import static io.kumki.agent.ha.Situations.peer;
+import static io.kumki.agent.ha.Situations.standby;
+import static java.time.Duration.ofSeconds;
+
+import io.kumki.agent.ha.LocalServer.ClusterState;
+import io.kumki.dcs.cluster.Tags;
+import java.util.OptionalLong;
+import java.util.stream.Stream;
+import org.junit.jupiter.params.provider.Arguments;
+
+/** The rows of {@link RulesTest} where a member's leader key has outlasted its lease. */
+final class AbsenceRows {
+
+    /** The revision at which {@link Situations} creates the leader key. */
+    private static final long TERM = 5;
+
+    private AbsenceRows() {}
+
+    private static Situations leaseEnded(Situations given, long term) {
+        return given.memory(m -> m.withAbsence(new Absence(term, NOW - 1, OptionalLong.empty())));
+    }
+
+    private static Situations back() {
+        return leaseEnded(standby().held("n2"), TERM);
+    }
+
+    private static Situations backFor(int seconds) {
+        OptionalLong since = OptionalLong.of(NOW - ofSeconds(seconds).toNanos());
+        return standby().held("n2").memory(m -> m.withAbsence(new Absence(TERM, NOW + 1, since)));
+    }
+
+    static Stream<Arguments> all() {
+        return Stream.of(
+                row("its key outlasted its lease", back(), "leader.asks-after-absence"),
+                row(
+                        "its key outlasted its lease, and its primary is down",
+                        leaseEnded(leader().stopped(ClusterState.IN_PRODUCTION, false), TERM),
+                        "leader.asks-after-absence"),
+                row(
+                        "elected again after its lease ended",
+                        leaseEnded(standby().held("n2"), TERM - 1),
+                        "leader.promotes"),
+                row(
+                        "back, and no member has led",
+                        back().heard("n1", peer(1000)).heard("n3", peer(1000)),
+                        "leader.promotes"),
+                row(
+                        "back, and a standby is stopped",
+                        back().heard("n1", new PeerAnswer.NoPosition("stopped", "replica")),
+                        "leader.promotes"),
+                row(
+                        "back, and another primary is starting",
+                        back().heard("n1", new PeerAnswer.NoPosition("starting", "primary")),
+                        "leader.waits-after-absence"),
+                row(
+                        "back, and a member doesn't answer",
+                        backFor(49).heard("n1", new PeerAnswer.Unreachable("no answer")),
+                        "leader.waits-after-absence"),
+                row(
+                        "back for longer than a lost lease lasts",
+                        backFor(50).heard("n1", new PeerAnswer.Unreachable("no answer")),
+                        "leader.promotes"),
+                row(
+                        "back, and a failover by hand names it",
+                        back().request("", "n2", ""),
+                        "leader.promotes"),
+                row(
+                        "back, and another member is a primary",
+                        back().heard("n1", peer(true, 0, 2, Tags.NONE)),
+                        "leader.replaced-gives-up-lead"),
+                row(
+                        "back, and another member has a later timeline",
+                        backFor(50).heard("n3", peer(false, 1000, 3, Tags.NONE)),
+                        "leader.replaced-gives-up-lead"));
+    }
+}
