@@ -28,6 +28,7 @@ final class ElectionRules {
                     // its data may be wrong or incomplete; a failover by hand overrides these
                     EarlierCopyRules::candidate,
                     ElectionRules::isOnForeignTimeline,
+                    ElectionRules::isOnUnconfirmedTimeline,
                     ElectionRules::waitsAfterRollback,
                     ElectionRules::cannotReadSyncKey,
                     ElectionRules::isNotSynchronous,
@@ -114,6 +115,12 @@ final class ElectionRules {
                 .map(why ->
                         no(s, "election.foreign-timeline", why + Timelines.REMEDY)
                                 .needingOperator());
+    }
+
+    private static Optional<Decision> isOnUnconfirmedTimeline(Situation s) {
+        return Timelines.unconfirmed(s)
+                .filter(_ -> !SyncTakeover.askedForByHand(s))
+                .map(why -> no(s, "election.unconfirmed-timeline", why + Timelines.REMEDY));
     }
 
     private static Optional<Decision> waitsAfterRollback(Situation s) {

@@ -77,10 +77,14 @@ public record Timelines(int newest, boolean ownBelonged, long term, boolean told
     }
 
     private static Optional<PeerAnswer.Reached> lastLeadersAnswer(Situation s) {
-        return s.peers()
-                .flatMap(peers -> s.memory().lastLocked().map(last -> peers.get(last.leader())))
+        return ofLastLeader(s)
                 .filter(PeerAnswer.Reached.class::isInstance)
                 .map(PeerAnswer.Reached.class::cast);
+    }
+
+    private static Optional<PeerAnswer> ofLastLeader(Situation s) {
+        return s.peers()
+                .flatMap(peers -> s.memory().lastLocked().map(last -> peers.get(last.leader())));
     }
 
     /** A leader whose server is a primary, or follows the remote of a standby cluster. */
@@ -183,9 +187,30 @@ public record Timelines(int newest, boolean ownBelonged, long term, boolean told
     }
 
     /**
-     * The same, if the others needn't wait for this member. An agent that has never seen the server
-     * on a timeline of the cluster can't say so: etcd may have been restored from a backup that
-     * lacks the newest ones.
+     * Why the local standby's timeline is in doubt. The last leader's server is a standby that is
+     * down, so its promotion may have failed. Once it runs, its timeline shows whether it began
+     * this one.
+     */
+    static Optional<String> unconfirmed(Situation s) {
+        int newest = s.memory().timelines().newest;
+        boolean newer = hasArchive(s) && !s.followsRemote() && newest > 0 && s.timeline() > newest;
+        return newer
+                        && ofLastLeader(s).orElse(null)
+                                instanceof PeerAnswer.NoPosition(String state, String role)
+                        && role.equals("replica")
+                ? Optional.of(
+                        "timeline "
+                                + s.timeline()
+                                + " came from the archive, and the last leader can't confirm it while its server is \""
+                                + state
+                                + "\"")
+                : Optional.empty();
+    }
+
+    /**
+     * The same as {@link #foreign}, if the others needn't wait for this member. An agent that has
+     * never seen the server on a timeline of the cluster can't say so: etcd may have been restored
+     * from a backup that lacks the newest ones.
      */
     public static Optional<String> surelyForeign(Situation s) {
         return s.memory().timelines().ownBelonged ? foreign(s) : Optional.empty();

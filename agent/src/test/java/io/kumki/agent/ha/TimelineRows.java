@@ -144,6 +144,22 @@ final class TimelineRows {
                         lastLeaderTold(false),
                         "election.asks-everybody"),
                 row(
+                        "on a later timeline, and the last leader is a stopped standby",
+                        lastLeaderTold(false)
+                                .heard("n1", new PeerAnswer.NoPosition("stopped", "replica")),
+                        "election.unconfirmed-timeline"),
+                row(
+                        "on a later timeline, and the last leader is a crashed primary",
+                        lastLeaderTold(false)
+                                .heard("n1", new PeerAnswer.NoPosition("crashed", "demoted")),
+                        "election.wins"),
+                row(
+                        "a failover by hand while the last leader is a stopped standby",
+                        lastLeaderTold(false)
+                                .request("", "n2", "")
+                                .heard("n1", new PeerAnswer.NoPosition("stopped", "replica")),
+                        "election.requested"),
+                row(
                         "on a later timeline, and the last leader is back without one",
                         lastLeaderTold(false).heard("n1", peer(1000)),
                         "election.foreign-timeline"),
