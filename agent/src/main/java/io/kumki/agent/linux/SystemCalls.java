@@ -14,8 +14,8 @@ import java.lang.invoke.MethodHandle;
 import java.lang.invoke.VarHandle;
 
 /**
- * System calls by file descriptor. Each blocks its thread. All throw {@link SystemCallException}
- * with the {@code errno} of that call.
+ * System calls that Java lacks. Each blocks its thread. All throw {@link SystemCallException} with
+ * the {@code errno} of that call.
  */
 public final class SystemCalls {
 
@@ -57,6 +57,9 @@ public final class SystemCalls {
 
     private static final MethodHandle FLOCK =
             plain("flock", FunctionDescriptor.of(JAVA_INT, JAVA_INT, JAVA_INT));
+
+    private static final MethodHandle KILL =
+            plain("kill", FunctionDescriptor.of(JAVA_INT, JAVA_INT, JAVA_INT));
 
     private static final MethodHandle SOCKET =
             plain("socket", FunctionDescriptor.of(JAVA_INT, JAVA_INT, JAVA_INT, JAVA_INT));
@@ -142,6 +145,23 @@ public final class SystemCalls {
                 throw broken("flock", e);
             }
             checked(result, state, "flock " + name);
+        }
+    }
+
+    /** Signals one process. */
+    public static void kill(long pid, int signal) throws SystemCallException {
+        if (pid <= 0) {
+            throw new IllegalArgumentException(pid + " would signal a group of processes");
+        }
+        try (Arena arena = Arena.ofConfined()) {
+            MemorySegment state = arena.allocate(STATE);
+            int result;
+            try {
+                result = (int) KILL.invokeExact(state, Math.toIntExact(pid), signal);
+            } catch (Throwable e) {
+                throw broken("kill", e);
+            }
+            checked(result, state, "kill " + pid);
         }
     }
 

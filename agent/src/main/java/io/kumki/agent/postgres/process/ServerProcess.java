@@ -1,5 +1,7 @@
 package io.kumki.agent.postgres.process;
 
+import io.kumki.agent.linux.SystemCallException;
+import io.kumki.agent.linux.SystemCalls;
 import io.kumki.agent.postgres.files.PostmasterPid;
 import io.kumki.agent.postgres.files.ProcessIdentity;
 import io.kumki.agent.postgres.files.VolumeLock;
@@ -15,6 +17,8 @@ import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.stream.Stream;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /** The postmaster as a process: found, started, signalled, killed. Thread-safe; calls block. */
 public final class ServerProcess {
@@ -22,15 +26,25 @@ public final class ServerProcess {
     /** What the server printed before its own logging began; rewritten at each start. */
     public static final String START_LOG = "kumki-start.log";
 
+    private static final Logger LOG = LoggerFactory.getLogger(ServerProcess.class);
+
     private static final int LOG_TAIL = 1500;
 
-    /** Signals as PostgreSQL uses them. */
+    /**
+     * Signals as PostgreSQL uses them. Their numbers are the same wherever JDK 25 runs on Linux.
+     */
     public enum Signal {
-        HUP,
-        INT,
-        QUIT,
-        STOP,
-        USR1
+        HUP(1),
+        INT(2),
+        QUIT(3),
+        USR1(10),
+        STOP(19);
+
+        private final int number;
+
+        Signal(int number) {
+            this.number = number;
+        }
     }
 
     private final Installation installation;
@@ -143,17 +157,19 @@ public final class ServerProcess {
      * @return false if it has ended or may not be signalled
      */
     public boolean signal(ProcessIdentity process, Signal signal) {
-        return process.alive()
-                && Programs.run(
-                                ProgramCall.of(
-                                        List.of(
-                                                "/bin/sh",
-                                                "-c",
-                                                "kill -s \"$1\" \"$2\"",
-                                                "sh",
-                                                signal.name(),
-                                                Long.toString(process.pid()))))
-                        .succeeded();
+        if (!process.alive()) {
+            return false;
+        }
+        try {
+            SystemCalls.kill(process.pid(), signal.number);
+            return true;
+        } catch (SystemCallException e) {
+            LOG.atWarn()
+                    .addKeyValue("signal", signal)
+                    .addKeyValue("error", e.getMessage())
+                    .log("can't signal the server");
+            return false;
+        }
     }
 
     /** Freezes the postmaster, so that it starts nothing new, and kills it and all descendants. */
