@@ -8,12 +8,14 @@ import io.vertx.core.http.HttpMethod;
 import io.vertx.core.http.HttpServerRequest;
 import java.util.Optional;
 
-/** Answers the health checks of load balancers from the latest snapshot. */
+/** Answers the health checks of load balancers from the latest snapshot. Used on one event loop. */
 final class HealthHandler {
 
     private final NodeView view;
     private final StatusBody body;
     private final ReplayWaiters waiters;
+    private String lastQueryText = "";
+    private Query lastQuery = Query.NONE;
 
     HealthHandler(NodeView view, StatusBody body, ReplayWaiters waiters) {
         this.view = view;
@@ -46,8 +48,17 @@ final class HealthHandler {
         if (probes.citus().isPresent() && pathOf(request).equals("/citus")) {
             return citus(request, probes.citus().get(), probes.node());
         }
-        boolean healthy = probes.healthy(pathOf(request), Query.parse(queryOf(request)));
+        boolean healthy = probes.healthy(pathOf(request), parsed(queryOf(request)));
         return answer(request, probes, healthy ? 200 : 503);
+    }
+
+    /** Load balancers repeat the same query, so the last one is kept. */
+    private Query parsed(String text) {
+        if (!text.equals(lastQueryText)) {
+            lastQuery = Query.parse(text);
+            lastQueryText = text;
+        }
+        return lastQuery;
     }
 
     private static Answer citus(HttpServerRequest request, CitusStatus citus, NodeSnapshot node) {

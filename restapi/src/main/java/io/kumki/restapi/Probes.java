@@ -2,7 +2,6 @@ package io.kumki.restapi;
 
 import io.kumki.dcs.cluster.ClusterSettings.SynchronousMode;
 import io.kumki.dcs.cluster.ClusterView;
-import io.kumki.dcs.cluster.LenientValues;
 import io.kumki.dcs.cluster.Lsn;
 import io.kumki.dcs.cluster.Member;
 import io.kumki.dcs.cluster.MemberName;
@@ -245,7 +244,7 @@ record Probes(
     }
 
     private boolean lags(Query query) {
-        OptionalLong limit = lagLimit(query);
+        OptionalLong limit = query.lag();
         if (limit.isEmpty()) {
             return false;
         }
@@ -277,12 +276,8 @@ record Probes(
                         .flatMap(written ? Wal.Standby::received : Wal.Standby::replayed)
                         .map(Lsn::bytes)
                         .orElse(0L);
-        long limit = lagLimit(query).orElse(node.settings().maximumLagOnFailover());
+        long limit = query.lag().orElse(node.settings().maximumLagOnFailover());
         return leaderPosition() - position <= limit;
-    }
-
-    private static OptionalLong lagLimit(Query query) {
-        return query.get("lag").map(LenientValues::bytes).orElse(OptionalLong.empty());
     }
 
     /** The leader's latest known position: as published, or as the WAL receiver reported it. */

@@ -1,18 +1,22 @@
 package io.kumki.restapi;
 
+import io.kumki.dcs.cluster.LenientValues;
 import java.net.URLDecoder;
 import java.nio.charset.StandardCharsets;
 import java.util.LinkedHashMap;
 import java.util.Map;
 import java.util.Optional;
+import java.util.OptionalLong;
 
 /**
  * A query string, read as form data. The first value of a repeated parameter is used. A parameter
  * without a value counts as absent.
+ *
+ * @param lag the parameter {@code lag} in bytes; empty if it is missing or isn't a size
  */
-record Query(Map<String, String> parameters) {
+record Query(Map<String, String> parameters, OptionalLong lag) {
 
-    static final Query NONE = new Query(Map.of());
+    static final Query NONE = new Query(Map.of(), OptionalLong.empty());
 
     /** More than any probe needs. Further parameters are ignored. */
     private static final int MAX_PARAMETERS = 50;
@@ -29,7 +33,7 @@ record Query(Map<String, String> parameters) {
                         decode(pair.substring(0, equals)), decode(pair.substring(equals + 1)));
             }
         }
-        return new Query(parameters);
+        return new Query(parameters, LenientValues.bytes(parameters.get("lag")));
     }
 
     /** Whether a query has a parameter of that name, with or without a value. */

@@ -1,6 +1,7 @@
 package io.kumki.restapi;
 
 import io.vertx.core.buffer.Buffer;
+import java.time.Duration;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -9,6 +10,11 @@ import org.jspecify.annotations.Nullable;
  * <p>Used on one event loop.
  */
 final class StatusBody {
+
+    /**
+     * The lease's time is rounded down to this, so that one encoded answer serves many requests.
+     */
+    private static final long LEASE_STEP_MILLIS = 10;
 
     private @Nullable Kept kept;
     private @Nullable WithLease withLease;
@@ -35,17 +41,17 @@ final class StatusBody {
 
     @SuppressWarnings("ReferenceEquality") // a cached document is the same object
     private Buffer withLease(Buffer document, Lease lease) {
+        long leftMillis = lease.left().toMillis() / LEASE_STEP_MILLIS * LEASE_STEP_MILLIS;
         WithLease now = withLease;
-        if (now == null
-                || now.document() != document
-                || now.leftMillis() != lease.left().toMillis()) {
+        if (now == null || now.document() != document || now.leftMillis() != leftMillis) {
+            Lease rounded = new Lease(Duration.ofMillis(leftMillis), lease.ttl());
             Buffer bytes =
                     Buffer.buffer(document.length() + 64)
                             .appendBuffer(document, 0, document.length() - 1)
                             .appendString(", \"lease\": ")
-                            .appendBuffer(Json.write(lease.fields()))
+                            .appendBuffer(Json.write(rounded.fields()))
                             .appendString("}");
-            now = new WithLease(document, lease.left().toMillis(), bytes);
+            now = new WithLease(document, leftMillis, bytes);
             withLease = now;
         }
         return now.bytes();
