@@ -11,52 +11,83 @@ import java.util.SortedMap;
 import java.util.TreeMap;
 
 /**
- * This member was out of touch with etcd until after its lease ended, and still finds its leader
- * key. Usually etcd was down, and restarted the lease. But etcd may also have been restored from a
+ * This member couldn't reach etcd until after its lease ended, and still finds its leader key.
+ * Usually etcd was down, and restarted the lease. But etcd may also have been restored from a
  * backup, while another member leads with a lease that etcd has lost. The keys look the same in
  * both cases, so the member asks the others before its server becomes a primary again.
  *
+ * <p>A new agent can't know how long it was absent. It asks too, but doesn't wait for a member that
+ * gives no answer.
+ *
  * @param term the revision at which this member's leader key was created; 0 if it has none
  * @param leaseEndNanos the end of its lease when it last saw that key
- * @param backNanos when it found the key again; empty if its lease never ended
+ * @param doubtUntilNanos how long another member's lost lease may last; empty if there was no
+ *     absence, or the server has been a primary since
  */
-public record Absence(long term, long leaseEndNanos, OptionalLong backNanos) {
+public record Absence(long term, long leaseEndNanos, OptionalLong doubtUntilNanos) {
 
     static final Absence NONE = new Absence(0, 0, OptionalLong.empty());
 
+    static final String DOUBT =
+            "this member's lease may have ended, but etcd still has its leader key";
+
     /** What this turn shows. */
     static Absence refresh(Situation s) {
-        Absence before = s.memory().absence();
         if (s.etcdSilent()) {
-            return before;
+            return s.memory().absence();
         }
         if (!s.iHoldKey() || !(s.cluster().leadership() instanceof Leadership.Held held)) {
             return NONE;
         }
         long term = held.createRevision();
-        long leaseEnd = s.lease().leaderUntilNanos().orElse(s.nowNanos());
-        if (term == before.term && s.nowNanos() - before.leaseEndNanos > 0) {
-            return new Absence(term, leaseEnd, OptionalLong.of(s.nowNanos()));
+        return new Absence(term, s.lease().leaderUntilNanos().orElse(s.nowNanos()), doubt(s, term));
+    }
+
+    private static OptionalLong doubt(Situation s, long term) {
+        Absence before = s.memory().absence();
+        if (s.server().primary() && s.ongoing().isEmpty()) {
+            return OptionalLong.empty();
         }
-        boolean over = term != before.term || s.server().primary() && s.ongoing().isEmpty();
-        return new Absence(term, leaseEnd, over ? OptionalLong.empty() : before.backNanos);
+        if (term != before.term) {
+            // RecoveryRules asks for a new agent's stopped primary
+            boolean inherited =
+                    s.memory().lastLocked().isEmpty()
+                            && s.memory().vacancy().isEmpty()
+                            && s.memory().leadLapsed()
+                            && s.server()
+                                    .control()
+                                    .filter(LocalServer.ControlData::standbySignal)
+                                    .isPresent();
+            return inherited ? OptionalLong.of(s.nowNanos()) : OptionalLong.empty();
+        }
+        long longest = StoreTrust.longestLead(s.settings().timing()).toNanos();
+        return s.nowNanos() - before.leaseEndNanos > 0
+                ? OptionalLong.of(s.nowNanos() + longest)
+                : before.doubtUntilNanos;
+    }
+
+    /** Whether {@link #barsPrimary} must be consulted before the server becomes a primary. */
+    static boolean happened(Situation s) {
+        return s.memory().absence().doubtUntilNanos.isPresent();
+    }
+
+    /** How long another member may still lead with a lost lease; zero or negative if none can. */
+    static Duration doubtLeft(Situation s) {
+        return Duration.ofNanos(
+                s.memory().absence().doubtUntilNanos.orElse(s.nowNanos()) - s.nowNanos());
     }
 
     /** Empty if the server may become a primary. */
     static Optional<Decision> barsPrimary(Situation s) {
-        OptionalLong back = s.memory().absence().backNanos;
-        if (back.isEmpty() || SyncTakeover.askedForByHand(s)) {
+        if (!happened(s) || SyncTakeover.askedForByHand(s)) {
             return Optional.empty();
         }
-        List<Member> asked =
-                Candidates.everKnown(s, true).values().stream()
-                        .filter(member -> member.addresses().apiUrl().isPresent())
-                        .toList();
+        List<Member> asked = Candidates.toAsk(s, Optional.empty());
         if (s.peers().isEmpty() && !asked.isEmpty()) {
             return Optional.of(
                     Decision.of(
                             "leader.asks-after-absence",
-                            "the leader key outlasted its lease: asking whether another member has led since",
+                            DOUBT + ": asking whether another member has led since",
                             s.memory(),
                             new Action.AskMembers(asked)));
         }
@@ -67,23 +98,22 @@ public record Absence(long term, long leaseEndNanos, OptionalLong backNanos) {
                     showsLaterLeader(s, answer).ifPresent(why -> led.put(name, why));
                     mayLead(answer).ifPresent(why -> mayLead.put(name, why));
                 });
-        long until = back.getAsLong() + StoreTrust.longestLead(s.settings().timing()).toNanos();
-        Duration left = Duration.ofNanos(until - s.nowNanos());
         if (!led.isEmpty()) {
-            return Optional.of(givesUp(s, until, led));
+            return Optional.of(givesUp(s, led));
         }
-        return left.isPositive() && !mayLead.isEmpty()
-                ? Optional.of(waits(s, left, mayLead))
+        return doubtLeft(s).isPositive() && !mayLead.isEmpty()
+                ? Optional.of(waits(s, mayLead))
                 : Optional.empty();
     }
 
+    /** A primary that gives no position has the role "demoted" while its agent can't reach etcd. */
     private static Optional<String> mayLead(PeerAnswer answer) {
         return switch (answer) {
             case PeerAnswer.Unreachable(String why) -> Optional.of("not reachable: " + why);
             case PeerAnswer.NoPosition(String state, String role) ->
-                    role.equals("primary")
-                            ? Optional.of("its primary is \"" + state + "\"")
-                            : Optional.empty();
+                    List.of("replica", "uninitialized").contains(role)
+                            ? Optional.empty()
+                            : Optional.of("its server isn't a standby, and is \"" + state + "\"");
             case PeerAnswer.Reached _ -> Optional.empty();
         };
     }
@@ -101,24 +131,26 @@ public record Absence(long term, long leaseEndNanos, OptionalLong backNanos) {
                 : Optional.empty();
     }
 
-    private static Decision waits(Situation s, Duration left, SortedMap<MemberName, String> why) {
+    private static Decision waits(Situation s, SortedMap<MemberName, String> why) {
         return Decision.of(
                         "leader.waits-after-absence",
-                        "the leader key outlasted its lease. If etcd was restored from a backup, another member may lead for up to "
-                                + left.toSeconds()
-                                + " s: "
-                                + Candidates.describe(why),
+                        DOUBT
+                                + ". If etcd was restored from a backup, another member may still lead: "
+                                + Candidates.describe(why)
+                                + ". Start that member, or wait "
+                                + doubtLeft(s).toSeconds()
+                                + " s",
                         s.memory())
                 .after(Election.SOON);
     }
 
     /** The member also stays out of elections for as long as the other leader's lease may last. */
-    private static Decision givesUp(Situation s, long until, SortedMap<MemberName, String> why) {
+    private static Decision givesUp(Situation s, SortedMap<MemberName, String> why) {
         return Decision.of(
                         "leader.replaced-gives-up-lead",
-                        "the leader key outlasted its lease, and another member has led since: "
+                        "etcd has this member's leader key, but another member has led since: "
                                 + Candidates.describe(why),
-                        s.memory().withYieldUntil(OptionalLong.of(until)),
+                        s.memory().withYieldUntil(s.memory().absence().doubtUntilNanos),
                         new Action.ReleaseLeadership(Optional.empty()))
                 .atOnce();
     }

@@ -1,5 +1,6 @@
 package io.kumki.agent.ha;
 
+import static io.kumki.agent.ha.Election.SOON;
 import static io.kumki.agent.ha.Election.abstains;
 import static io.kumki.agent.ha.Election.defers;
 import static io.kumki.agent.ha.Election.dueRequest;
@@ -120,7 +121,8 @@ final class ElectionRules {
     private static Optional<Decision> isOnUnconfirmedTimeline(Situation s) {
         return Timelines.unconfirmed(s)
                 .filter(_ -> !SyncTakeover.askedForByHand(s))
-                .map(why -> no(s, "election.unconfirmed-timeline", why + Timelines.REMEDY));
+                .map(why ->
+                        no(s, "election.unconfirmed-timeline", why + Timelines.REMEDY).after(SOON));
     }
 
     private static Optional<Decision> waitsAfterRollback(Situation s) {

@@ -42,7 +42,7 @@ import java.util.function.Consumer;
  * @param lineage which member wrote the local WAL, as far as this agent saw
  * @param leadLapsed whether leadership was ever in doubt since this server was a primary that led:
  *     the lease ran out, etcd named another leader or none, or the agent is new
- * @param absence whether this member's leader key outlasted its lease
+ * @param absence whether this leader couldn't reach etcd until after its lease ended
  * @param storeTrust whether etcd was rolled back
  * @param slotUse which slots had an owner, and which are unused
  * @param timelines which timelines belong to the cluster

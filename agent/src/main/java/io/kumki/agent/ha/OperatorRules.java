@@ -39,6 +39,14 @@ final class OperatorRules {
                             "the server is stopped, and would start as a primary without the"
                                     + " leader key"));
         }
+        if (stopped && !standby && Absence.doubtLeft(s).isPositive()) {
+            return refuse(
+                    s,
+                    "restart.waits-after-absence",
+                    new CommandRefusal.NotPossible(
+                            Absence.DOUBT
+                                    + ". The agent starts the server once it is sure that no other member leads"));
+        }
         Optional<String> old = stopped && !standby ? oldData(s) : Optional.empty();
         if (old.isPresent()) {
             return refuse(

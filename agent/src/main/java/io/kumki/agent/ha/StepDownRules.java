@@ -369,15 +369,19 @@ final class StepDownRules {
         if (stepDown.requestRevision() != 0) { // a crash loop has no request
             actions.add(clearOwn(stepDown));
         }
-        actions.addAll(
-                StrictGate.start(
-                        s, new Operation.StartPrimary(s.settings().primaryStartTimeout())));
+        // after an absence, RecoveryRules asks the others first
+        boolean starts = !Absence.happened(s);
+        if (starts) {
+            actions.addAll(
+                    StrictGate.start(
+                            s, new Operation.StartPrimary(s.settings().primaryStartTimeout())));
+        }
         return new Decision(
                 "switchover.takes-lead-back",
                 why,
                 actions,
                 s.memory().withStepDown(Optional.empty()),
-                new Decision.Next.LoopWait());
+                starts ? new Decision.Next.LoopWait() : new Decision.Next.AtOnce());
     }
 
     private static Action clearOwn(StepDown stepDown) {

@@ -201,7 +201,7 @@ public record Timelines(int newest, boolean ownBelonged, long term, boolean told
                 ? Optional.of(
                         "timeline "
                                 + s.timeline()
-                                + " came from the archive, and the last leader can't confirm it while its server is \""
+                                + " may have come from the archive, and the last leader can't confirm it while its server is \""
                                 + state
                                 + "\"")
                 : Optional.empty();

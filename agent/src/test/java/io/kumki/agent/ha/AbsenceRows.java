@@ -8,12 +8,13 @@ import static io.kumki.agent.ha.Situations.standby;
 import static java.time.Duration.ofSeconds;
 
 import io.kumki.agent.ha.LocalServer.ClusterState;
+import io.kumki.dcs.cluster.ScheduledRestart;
 import io.kumki.dcs.cluster.Tags;
 import java.util.OptionalLong;
 import java.util.stream.Stream;
 import org.junit.jupiter.params.provider.Arguments;
 
-/** The rows of {@link RulesTest} where a member's leader key has outlasted its lease. */
+/** The rows of {@link RulesTest} where a member still has the leader key after its lease ended. */
 final class AbsenceRows {
 
     /** The revision at which {@link Situations} creates the leader key. */
@@ -30,17 +31,51 @@ final class AbsenceRows {
     }
 
     private static Situations backFor(int seconds) {
-        OptionalLong since = OptionalLong.of(NOW - ofSeconds(seconds).toNanos());
-        return standby().held("n2").memory(m -> m.withAbsence(new Absence(TERM, NOW + 1, since)));
+        OptionalLong until = OptionalLong.of(NOW + ofSeconds(50 - seconds).toNanos());
+        return standby().held("n2").memory(m -> m.withAbsence(new Absence(TERM, NOW + 1, until)));
+    }
+
+    private static Situations stoppedAndBack() {
+        return leaseEnded(leader().stopped(ClusterState.SHUT_DOWN, false), TERM);
+    }
+
+    private static Situations newAgent() {
+        return standby().held("n2").newAgent();
     }
 
     static Stream<Arguments> all() {
         return Stream.of(
-                row("its key outlasted its lease", back(), "leader.asks-after-absence"),
                 row(
-                        "its key outlasted its lease, and its primary is down",
-                        leaseEnded(leader().stopped(ClusterState.IN_PRODUCTION, false), TERM),
+                        "its lease ended, and etcd still has its key",
+                        back(),
                         "leader.asks-after-absence"),
+                row(
+                        "its lease ended, and etcd still has its key, and its primary is down",
+                        stoppedAndBack(),
+                        "leader.asks-after-absence"),
+                row(
+                        "back, and an operator restarts its stopped primary",
+                        stoppedAndBack()
+                                .command(
+                                        new OperatorCommand.RestartNow(
+                                                ScheduledRestart.Conditions.NONE)),
+                        "restart.waits-after-absence"),
+                row(
+                        "a new agent finds its key, and its server is a standby",
+                        newAgent(),
+                        "leader.asks-after-absence"),
+                row(
+                        "a new agent, and a member doesn't answer",
+                        newAgent().heard("n1", new PeerAnswer.Unreachable("no answer")),
+                        "leader.promotes"),
+                row(
+                        "a new agent, and another member is a primary",
+                        newAgent().heard("n1", peer(true, 0, 2, Tags.NONE)),
+                        "leader.replaced-gives-up-lead"),
+                row(
+                        "back, and a primary that is cut off gives no position",
+                        back().heard("n1", new PeerAnswer.NoPosition("running", "demoted")),
+                        "leader.waits-after-absence"),
                 row(
                         "elected again after its lease ended",
                         leaseEnded(standby().held("n2"), TERM - 1),
