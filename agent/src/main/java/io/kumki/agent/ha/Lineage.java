@@ -106,7 +106,8 @@ public record Lineage(MemberName leader, int timeline) {
                 && (timeline == 0 || timeline == line.timeline)
                 && s.cluster()
                         .member(line.leader)
-                        .filter(leader -> leader.status().role().equals("replica"))
+                        .map(leader -> leader.status().role())
+                        .filter(role -> role.equals("replica") || role.equals("standby_leader"))
                         .isEmpty();
     }
 

@@ -132,6 +132,13 @@ final class FollowerRows {
                                 .streams("n1", Optional.empty(), 4),
                         "rejoin.compares-logs"),
                 row(
+                        "streamed from a member that has led a standby cluster since, and isn't promoted yet",
+                        standby()
+                                .followsAnother()
+                                .wrote("n1", 2)
+                                .member("n1", "standby_leader", Tags.NONE),
+                        "rejoin.waits-for-leader"),
+                row(
                         "streamed this timeline from the leader",
                         standby().followsAnother().wrote("n1", 2),
                         "follower.changes-upstream"),

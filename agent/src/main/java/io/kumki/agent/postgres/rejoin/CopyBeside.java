@@ -23,8 +23,8 @@ import org.slf4j.LoggerFactory;
  *   <li>The copy fills {@code .kumki-clone} in the data directory and at each place outside. The
  *       old data can be used again if it is interrupted.
  *   <li>What it is to replace is renamed into {@code .kumki-old}, then the copy is renamed into its
- *       place. An agent that finds this half done finishes it ({@link #finishLeftOver}). If
- *       no rename has happened, the old data stays, because a server may have run on it since.
+ *       place. An agent that finds this half done finishes it ({@link #finishLeftOver}). If no
+ *       rename has happened, the old data stays, because a server may have run on it since.
  *   <li>{@code .kumki-old} is removed.
  * </ol>
  *
