@@ -176,7 +176,7 @@ final class KeptData {
      */
     static boolean finishLeftOver(Path dataDir) throws IOException {
         Optional<CopyLog> log = leftOver(dataDir);
-        if (log.isEmpty()) {
+        if (log.isEmpty() || UnfinishedMarker.isOfBootstrap(dataDir)) {
             return false;
         }
         if (log.get().whole()) {

@@ -146,6 +146,11 @@ public final class UnfinishedMarker {
         return Files.readString(beside(dataDir)).endsWith(UNCHECKED);
     }
 
+    /** Whether the existing marker beside the directory is that of {@link #beginBootstrap}. */
+    static boolean isOfBootstrap(Path dataDir) throws IOException {
+        return Files.readString(beside(dataDir)).startsWith(BOOTSTRAP);
+    }
+
     /** Whether the directory holds a cluster without unfinished work. */
     static boolean isWhole(Path dataDir) throws IOException {
         return read(dataDir).isEmpty() && WorkPlace.systemIdentifier(dataDir).isPresent();

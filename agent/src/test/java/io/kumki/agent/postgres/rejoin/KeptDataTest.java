@@ -95,6 +95,17 @@ class KeptDataTest {
     }
 
     @Test
+    void aClusterThatIsBeingCreatedIsNoInterruptedCopy() throws IOException {
+        DataRemoval.remove(dataDir);
+        UnfinishedMarker.beginBootstrap(dataDir, WorkPlace.of(dataDir));
+        fill("new");
+
+        assertThat(KeptData.finishLeftOver(dataDir)).isFalse();
+
+        assertThat(dataDir.resolve("new")).exists();
+    }
+
+    @Test
     void aVolumeThatArrivesWhileTheMethodRunsStays() throws IOException {
         Path memory = Path.of("/dev/shm");
         assumeTrue(
