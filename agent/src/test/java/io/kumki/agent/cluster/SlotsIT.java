@@ -73,14 +73,7 @@ class SlotsIT {
             AtomicInteger rows = new AtomicInteger();
             insert(old, rows);
             consume(old, seen);
-            for (TestNode standby : cluster.others(old)) {
-                awaitText(
-                        cluster,
-                        standby,
-                        "count(*)",
-                        "slot_name IN ('feed', 'sub', 'backup')",
-                        "3");
-            }
+            // a slot is copied only after its consumer has reached the WAL that the standby has
             for (TestNode standby : cluster.others(old)) {
                 awaitReady(
                         cluster,
@@ -91,6 +84,12 @@ class SlotsIT {
                             old.execute("CHECKPOINT"); // logs what decoding can begin with
                             consume(old, seen);
                         });
+                awaitText(
+                        cluster,
+                        standby,
+                        "count(*)",
+                        "slot_name IN ('feed', 'sub', 'backup')",
+                        "3");
             }
             copiesATable(cluster, old, subscriber);
             assertThat(

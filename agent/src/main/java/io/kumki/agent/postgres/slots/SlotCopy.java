@@ -71,10 +71,9 @@ public final class SlotCopy {
                 ? failed(noRoomFor(withoutRoom))
                 : Optional.of(
                         new OperationResult.Postponed(
-                                "the log where "
+                                "this standby lacks the oldest WAL needed by "
                                         + String.join(", ", withoutLog)
-                                        + " begin isn't here: it will be when their consumers have gone"
-                                        + " on"));
+                                        + "; the copy waits until the consumers have read further"));
     }
 
     /**
