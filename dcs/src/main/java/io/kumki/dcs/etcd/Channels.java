@@ -21,6 +21,9 @@ final class Channels {
     /** Three times a cluster with everything at its limit. More wouldn't fit an agent's heap. */
     static final int MAX_ANSWER_BYTES = 16 << 20;
 
+    /** gRPC's initial size. It is fixed, because tuning it costs a ping after each answer. */
+    private static final int WINDOW_BYTES = 1 << 20;
+
     /** Short, because a failed attempt is followed by another one. */
     private static final int CONNECT_TIMEOUT_MILLIS = 1_000;
 
@@ -52,6 +55,7 @@ final class Channels {
                         .disableRetry()
                         .disableServiceConfigLookUp()
                         .maxInboundMessageSize(MAX_ANSWER_BYTES)
+                        .flowControlWindow(WINDOW_BYTES)
                         .keepAliveTime(PING_SECONDS, TimeUnit.SECONDS)
                         .keepAliveTimeout(PING_TIMEOUT_SECONDS, TimeUnit.SECONDS)
                         .withOption(ChannelOption.CONNECT_TIMEOUT_MILLIS, CONNECT_TIMEOUT_MILLIS);

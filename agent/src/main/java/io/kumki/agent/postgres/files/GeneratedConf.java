@@ -5,8 +5,10 @@ import java.nio.file.Path;
 import java.util.Locale;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import java.util.SortedMap;
 import java.util.TreeMap;
+import java.util.function.Predicate;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
@@ -36,9 +38,30 @@ public final class GeneratedConf {
 
     /** The settings of a file, the last one of each name; none if the file can't be read. */
     public static SortedMap<String, String> read(Path file) {
+        return readLines(file, _ -> true);
+    }
+
+    /**
+     * Only the settings with these lower-case names. Other lines aren't parsed, which saves most of
+     * the time.
+     */
+    public static SortedMap<String, String> read(Path file, Set<String> names) {
+        return readLines(file, line -> names.contains(firstWord(line)));
+    }
+
+    private static String firstWord(String line) {
+        String text = line.stripLeading();
+        int end = 0;
+        while (end < text.length() && text.charAt(end) > ' ' && text.charAt(end) != '=') {
+            end++;
+        }
+        return text.substring(0, end).toLowerCase(Locale.ROOT);
+    }
+
+    private static SortedMap<String, String> readLines(Path file, Predicate<String> wanted) {
         SortedMap<String, String> settings = new TreeMap<>();
         try {
-            ForeignText.read(file).lines().forEach(line -> parse(line, settings));
+            ForeignText.read(file).lines().filter(wanted).forEach(line -> parse(line, settings));
         } catch (IOException e) {
             return new TreeMap<>();
         }

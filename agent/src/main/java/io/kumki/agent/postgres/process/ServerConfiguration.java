@@ -45,6 +45,9 @@ public final class ServerConfiguration {
 
     private static final Duration STEP = Duration.ofMillis(10);
 
+    /** A change of leader observes the server many times in a row. */
+    private static final Duration BETWEEN_LOOKS = Duration.ofMillis(500);
+
     /** A rule that was read has a type, also if the server remarks that it can't match. */
     private static final String WRONG_RULES =
             "SELECT pg_catalog.concat('line ', line_number, ' of the file: ', error), type"
@@ -62,6 +65,8 @@ public final class ServerConfiguration {
 
     /** When the files were read that {@link #pending} is about. */
     private String lookedAt = "";
+
+    private volatile Deadline nextLook = Deadline.in(Duration.ZERO);
 
     /**
      * @param onReload called after the running server was signalled to reload
@@ -81,14 +86,18 @@ public final class ServerConfiguration {
 
     /**
      * Checks the server's settings if it has reloaded since the last check. {@code ALTER SYSTEM}
-     * and edited files bypass the agent.
+     * and edited files bypass the agent. Does nothing shortly after a check.
      */
     public void lookIfReloaded() {
+        if (!nextLook.passed()) {
+            return;
+        }
         Optional<ProcessIdentity> server = process.postmaster();
         if (server.isEmpty() || !process.accepting() || !looks.tryLock()) {
             return;
         }
         try {
+            nextLook = Deadline.in(BETWEEN_LOOKS);
             String loaded = loadTime(server.get());
             if (!loaded.isEmpty() && !loaded.equals(lookedAt) && computePending(server.get())) {
                 lookAtAccessRules(server.get());

@@ -201,12 +201,9 @@ public final class ConfigFiles {
 
     /** The recovery settings in a standby's generated file; empty for other roles. */
     public SortedMap<String, String> recoverySettings() {
-        SortedMap<String, String> settings = new TreeMap<>();
-        if (DataDirectories.standbySignal(installation.dataDir())) {
-            settings.putAll(GeneratedConf.read(installation.confFile()));
-            settings.keySet().retainAll(RecoverySettings.NAMES);
-        }
-        return settings;
+        return DataDirectories.standbySignal(installation.dataDir())
+                ? GeneratedConf.read(installation.confFile(), RecoverySettings.NAMES)
+                : new TreeMap<>();
     }
 
     private Path baseFile() {

@@ -6,6 +6,7 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Map;
+import java.util.Set;
 import java.util.TreeMap;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -32,6 +33,17 @@ class GeneratedConfTest {
         assertThat(GeneratedConf.read(file))
                 .containsEntry("work_mem", "4MB")
                 .containsEntry("port", "2");
+    }
+
+    @Test
+    void findsChosenSettingsInEveryForm(@TempDir Path directory) throws IOException {
+        Path file =
+                Files.writeString(
+                        directory.resolve("c"),
+                        "\t Work_Mem\t4MB\r\n\nport=1\n#port = 2\nportal = 3\nssl = 'on'\n");
+
+        assertThat(GeneratedConf.read(file, Set.of("work_mem", "port")))
+                .isEqualTo(Map.of("work_mem", "4MB", "port", "1"));
     }
 
     @Test
