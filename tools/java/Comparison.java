@@ -1,13 +1,16 @@
 import java.nio.file.Path;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.List;
 import java.util.Locale;
+import java.util.Random;
 
 /** Compares two distributions. Their clusters run side by side and are measured alternately, so that both meet the same noise. */
 public class Comparison {
 
     private static final int ROUNDS = Integer.parseInt(System.getenv().getOrDefault("BENCH_ROUNDS", "7"));
     private static final String ONLY = System.getenv().getOrDefault("BENCH_ONLY", "");
+    private static final int RESAMPLES = 2_000;
 
     private final LocalCluster before;
     private final LocalCluster now;
@@ -37,7 +40,7 @@ public class Comparison {
     }
 
     private void run() throws Exception {
-        System.out.printf("%-34s %-24s %-24s %s%n", "median (range) of " + ROUNDS + " rounds", "before", "now", "now / before");
+        System.out.printf("%-34s %-24s %-24s %s%n", "median (range) of " + ROUNDS + " rounds", "before", "now", "now / before (95 % interval)");
         for (String path : RestBench.PATHS) {
             Measurement rate = cluster -> RestBench.requestsPerSecond(cluster, path);
             compare(path + ", requests/s", rate);
@@ -58,9 +61,23 @@ public class Comparison {
             earlier.add(measure(before, measurement));
             later.add(measure(now, measurement));
         }
+        String interval = interval(earlier, later);
         earlier.sort(null);
         later.sort(null);
-        System.out.printf(Locale.ROOT, "%-34s %-24s %-24s %.2f%n", what, summary(earlier), summary(later), median(later) / median(earlier));
+        System.out.printf(Locale.ROOT, "%-34s %-24s %-24s %.2f (%s)%n", what, summary(earlier), summary(later), median(later) / median(earlier), interval);
+    }
+
+    /** A bootstrap interval for the ratio of the medians. Rounds are drawn as pairs, because neighbours share the machine's noise. */
+    private static String interval(List<Double> earlier, List<Double> later) {
+        Random random = new Random(1);
+        double[] ratios = new double[RESAMPLES];
+        for (int i = 0; i < RESAMPLES; i++) {
+            List<Integer> rounds = random.ints(ROUNDS, 0, ROUNDS).boxed().toList();
+            ratios[i] = median(rounds.stream().map(later::get).sorted().toList()) / median(rounds.stream().map(earlier::get).sorted().toList());
+        }
+        Arrays.sort(ratios);
+        int tail = RESAMPLES / 40;
+        return String.format(Locale.ROOT, "%.2f-%.2f", ratios[tail], ratios[RESAMPLES - 1 - tail]);
     }
 
     /** Waits until the cluster has recovered, because recovery would slow the next measurement. */
