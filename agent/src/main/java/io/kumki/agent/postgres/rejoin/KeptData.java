@@ -176,7 +176,7 @@ final class KeptData {
      */
     static boolean finishLeftOver(Path dataDir) throws IOException {
         Optional<CopyLog> log = leftOver(dataDir);
-        if (log.isEmpty() || UnfinishedMarker.isOfBootstrap(dataDir)) {
+        if (log.isEmpty() || !UnfinishedMarker.isOfCopy(dataDir)) {
             return false;
         }
         if (log.get().whole()) {

@@ -146,9 +146,13 @@ public final class UnfinishedMarker {
         return Files.readString(beside(dataDir)).endsWith(UNCHECKED);
     }
 
-    /** Whether the existing marker beside the directory is that of {@link #beginBootstrap}. */
-    static boolean isOfBootstrap(Path dataDir) throws IOException {
-        return Files.readString(beside(dataDir)).startsWith(BOOTSTRAP);
+    /** Whether a marker is beside the directory, other than that of {@link #beginBootstrap}. */
+    static boolean isOfCopy(Path dataDir) throws IOException {
+        try {
+            return !Files.readString(beside(dataDir)).startsWith(BOOTSTRAP);
+        } catch (NoSuchFileException _) {
+            return false; // the work has just ended
+        }
     }
 
     /** Whether the directory holds a cluster without unfinished work. */
