@@ -40,6 +40,7 @@ public final class ChaosMain {
     private final Options options;
     private final ChaosCluster cluster;
     private final Journal journal = new Journal();
+    private final DataWatch data;
     private final PrintWriter log;
     private final List<String> violations = new ArrayList<>();
     private final long created = System.nanoTime();
@@ -51,6 +52,12 @@ public final class ChaosMain {
     private ChaosMain(Options options) throws IOException {
         this.options = options;
         this.cluster = new ChaosCluster(options);
+        this.data =
+                new DataWatch(
+                        cluster.nodes.stream()
+                                .filter(node -> !node.runsPatroni())
+                                .map(node -> node.data)
+                                .toList());
         this.log =
                 new PrintWriter(
                         Files.newBufferedWriter(
@@ -93,6 +100,7 @@ public final class ChaosMain {
         Writers writers = new Writers(cluster, journal, mark);
         begin = System.nanoTime();
         writers.start();
+        data.start();
         serviceBack("at the start", begin);
         faults();
         boolean whole = ChaosCluster.await(WHOLE, this::wholeWithAgents);
@@ -224,6 +232,7 @@ public final class ChaosMain {
             violations.add("rows that nobody sent, or other than sent: " + some(found.phantoms()));
         }
         found.doublePrimaries().forEach(two -> violations.add("two primaries: " + two));
+        data.removed().forEach(directory -> violations.add("data was removed: " + directory));
         compareStandbys(leader, table);
         say("");
         say("verdict of seed %d, mode %s".formatted(options.seed(), options.mode()));
@@ -243,6 +252,7 @@ public final class ChaosMain {
         say(
                 "    intervals with two primaries: %d (must be 0); answers that were on their way: %d"
                         .formatted(found.doublePrimaries().size(), found.lateAnswers()));
+        say("    members whose data was removed: %d (must be 0)".formatted(data.removed().size()));
         say(
                 "    longest time without an acknowledgement: %.1f s, from t+%.1f s"
                         .formatted(found.longestGapMs() / 1e3, found.longestGapAtMs() / 1e3));

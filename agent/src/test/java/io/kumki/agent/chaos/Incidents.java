@@ -151,8 +151,21 @@ final class Incidents {
         node.postmaster().ifPresent(pid -> Hosts.signal("STOP", pid));
         cluster.hosts.processes(node.name, "postgres").forEach(pid -> Hosts.signal("STOP", pid));
         sleep(HANG);
+        if (!node.runsPatroni()) {
+            ChaosCluster.require(
+                    "another member leads, or " + node.name + " asks for an operator",
+                    STEP_LIMIT,
+                    () ->
+                            cluster.leader().filter(leader -> leader != node).isPresent()
+                                    || node.body("/decisions").contains("leader.needs-person"));
+        }
         cluster.hosts.thaw(node.name);
         configure("{\"primary_start_timeout\": null}");
+    }
+
+    /** Where a volume is until it is mounted at the data directory. */
+    static Path unmounted(Path data) {
+        return data.resolveSibling("volume");
     }
 
     /** As with a mount, processes keep the directory that they have open, and the path changes. */
@@ -161,7 +174,7 @@ final class Incidents {
                 "    %s reboots, and gets its volume after %d ms"
                         .formatted(node.name, delay.toMillis()));
         powerOff(node);
-        Path volume = node.data.resolveSibling("volume");
+        Path volume = unmounted(node.data);
         try {
             Files.move(node.data, volume);
             Hosts.giveToPostgres(Files.createDirectory(node.data));
