@@ -187,24 +187,35 @@ public record Timelines(int newest, boolean ownBelonged, long term, boolean told
     }
 
     /**
-     * Why the local standby's timeline is in doubt. The last leader's server is a standby that is
-     * down, so its promotion may have failed. Once it runs, its timeline shows whether it began
-     * this one.
+     * Why the local standby's timeline is in doubt. The last leader's server is a standby, so it
+     * may never have been promoted. Once it answers, its timeline shows whether it began this one.
      */
     static Optional<String> unconfirmed(Situation s) {
         int newest = s.memory().timelines().newest;
         boolean newer = hasArchive(s) && !s.followsRemote() && newest > 0 && s.timeline() > newest;
-        return newer
-                        && ofLastLeader(s).orElse(null)
-                                instanceof PeerAnswer.NoPosition(String state, String role)
-                        && role.equals("replica")
-                ? Optional.of(
+        return ofLastLeader(s)
+                .filter(_ -> newer)
+                .flatMap(answer -> silentStandby(s, answer))
+                .map(why ->
                         "timeline "
                                 + s.timeline()
-                                + " may have come from the archive, and the last leader can't confirm it while its server is \""
-                                + state
-                                + "\"")
-                : Optional.empty();
+                                + " may have come from the archive, and the last leader can't confirm it while "
+                                + why);
+    }
+
+    /** Why the last leader reports no timeline, if its agent lives and has a standby. */
+    private static Optional<String> silentStandby(Situation s, PeerAnswer answer) {
+        return switch (answer) {
+            case PeerAnswer.NoPosition(String state, String role) ->
+                    Optional.of("its server is \"" + state + "\"")
+                            .filter(_ -> role.equals("replica"));
+            case PeerAnswer.Unreachable _ ->
+                    Election.formerLeader(s)
+                            .flatMap(s.cluster()::member)
+                            .filter(member -> member.status().role().equals("replica"))
+                            .map(_ -> "its REST API isn't reachable");
+            case PeerAnswer.Reached _ -> Optional.empty();
+        };
     }
 
     /**

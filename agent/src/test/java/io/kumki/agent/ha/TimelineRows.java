@@ -149,6 +149,18 @@ final class TimelineRows {
                                 .heard("n1", new PeerAnswer.NoPosition("stopped", "replica")),
                         "election.unconfirmed-timeline"),
                 row(
+                        "on a later timeline, and the last leader is an unreachable standby",
+                        lastLeaderTold(false)
+                                .member("n1", "replica", Tags.NONE)
+                                .heard("n1", new PeerAnswer.Unreachable("no answer")),
+                        "election.unconfirmed-timeline"),
+                row(
+                        "on a later timeline, and the last leader is lost",
+                        lastLeaderTold(false)
+                                .without("n1")
+                                .heard("n1", new PeerAnswer.Unreachable("no answer")),
+                        "election.wins"),
+                row(
                         "on a later timeline, and the last leader is a crashed primary",
                         lastLeaderTold(false)
                                 .heard("n1", new PeerAnswer.NoPosition("crashed", "demoted")),

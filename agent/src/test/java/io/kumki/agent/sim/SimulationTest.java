@@ -305,6 +305,16 @@ class SimulationTest {
                         "a stop hung after its last record, and asked for no help",
                         Mode.LASTING,
                         170_020_824L),
+                argumentSet("two standbys deferred to each other", Mode.FAILSAFE, 95_000_158L),
+                argumentSet("a restored copy's timeline led", Mode.COPIES, 200_000_917L),
+                argumentSet(
+                        "an unreachable standby counted as promoted", Mode.COPIES, 230_003_831L),
+                argumentSet(
+                        "a restored leader key made two primaries", Mode.RESTORED, 200_002_371L),
+                argumentSet(
+                        "a former standby leader was followed without a comparison",
+                        Mode.REMOTE,
+                        210_003_126L),
                 argumentSet("a view from before a freeze took the key", Mode.FAILSAFE, 2038L),
                 argumentSet("no alarm rang in the last turn of a lease", Mode.FAILSAFE, 5547L));
     }
