@@ -93,9 +93,10 @@ public record Absence(long term, long leaseEndNanos, OptionalLong doubtUntilNano
         }
         SortedMap<MemberName, String> led = new TreeMap<>();
         SortedMap<MemberName, String> mayLead = new TreeMap<>();
+        int newest = Math.max(s.timeline(), s.memory().timelines().newest());
         Election.answers(s)
                 .forEach((name, answer) -> {
-                    showsLaterLeader(s, answer).ifPresent(why -> led.put(name, why));
+                    showsLaterLeader(answer, newest).ifPresent(why -> led.put(name, why));
                     mayLead(answer).ifPresent(why -> mayLead.put(name, why));
                 });
         if (!led.isEmpty()) {
@@ -118,14 +119,16 @@ public record Absence(long term, long leaseEndNanos, OptionalLong doubtUntilNano
         };
     }
 
-    private static Optional<String> showsLaterLeader(Situation s, PeerAnswer answer) {
+    /**
+     * @param newest the last timeline that this member knows
+     */
+    static Optional<String> showsLaterLeader(PeerAnswer answer, int newest) {
         if (!(answer instanceof PeerAnswer.Reached other)) {
             return Optional.empty();
         }
         if (other.primary()) {
             return Optional.of("it is a primary");
         }
-        int newest = Math.max(s.timeline(), s.memory().timelines().newest());
         return other.timeline() > newest && other.foreignTimeline().isEmpty()
                 ? Optional.of("it is on timeline " + other.timeline())
                 : Optional.empty();

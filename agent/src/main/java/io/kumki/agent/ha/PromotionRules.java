@@ -149,8 +149,6 @@ final class PromotionRules {
     }
 
     private static Optional<Decision> givesUp(Situation s, String rule, String reason) {
-        return Optional.of(
-                Decision.of(
-                        rule, reason, s.memory(), new Action.ReleaseLeadership(Optional.empty())));
+        return Optional.of(givesBothKeysBack(s, Optional.empty(), rule, reason));
     }
 }

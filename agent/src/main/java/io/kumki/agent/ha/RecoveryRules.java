@@ -46,16 +46,20 @@ final class RecoveryRules {
     }
 
     private static Decision inMaintenance(Situation s) {
-        return s.iHoldKey()
-                ? PromotionRules.givesBothKeysBack(
+        if (!s.iHoldKey()) {
+            return Decision.of(
+                    "pause.leaves-server-stopped",
+                    "maintenance mode: a stopped server stays stopped",
+                    s.memory());
+        }
+        Optional<Lsn> last = lastRecordForSwitchover(s);
+        Decision gives =
+                PromotionRules.givesBothKeysBack(
                         s,
-                        lastRecordForSwitchover(s),
+                        last,
                         "pause.stopped-leader-gives-up",
-                        "maintenance mode, and the server was stopped")
-                : Decision.of(
-                        "pause.leaves-server-stopped",
-                        "maintenance mode: a stopped server stays stopped",
-                        s.memory());
+                        "maintenance mode, and the server was stopped");
+        return last.isPresent() ? gives : withoutSwitchover(s, gives);
     }
 
     /** The candidate of a pending switchover takes over once it has this WAL record. */
@@ -76,11 +80,11 @@ final class RecoveryRules {
             return StandbyLeaderRules.recovers(s, control);
         }
         if (s.self().unguarded().isPresent()) {
-            return Decision.of(
+            return PromotionRules.givesBothKeysBack(
+                            s,
+                            Optional.empty(),
                             "recovery.unguarded-gives-up-lead",
-                            s.self().unguarded().get(),
-                            s.memory(),
-                            new Action.ReleaseLeadership(Optional.empty()))
+                            s.self().unguarded().get())
                     .atOnce();
         }
         if (StoreTrust.leaderKeyIsOld(s)) {
@@ -194,11 +198,7 @@ final class RecoveryRules {
                             new Action.AskMembers(asked)));
         }
         return s.peers().get().entrySet().stream()
-                .filter(entry ->
-                        entry.getValue() instanceof PeerAnswer.Reached other
-                                && (other.primary()
-                                        || other.timeline() > own
-                                                && other.foreignTimeline().isEmpty()))
+                .filter(entry -> Absence.showsLaterLeader(entry.getValue(), own).isPresent())
                 .findFirst()
                 .map(entry ->
                         Decision.of(
@@ -251,7 +251,7 @@ final class RecoveryRules {
 
     /**
      * Removes a due switchover, because a hand-over without loss is no longer certain. The member
-     * with the most WAL takes over instead of the candidate.
+     * with the most WAL takes over instead of the candidate, or none in maintenance mode.
      */
     private static Decision withoutSwitchover(Situation s, Decision gives) {
         FailoverRequest request = s.cluster().failover();

@@ -63,8 +63,8 @@ final class RollbackElection {
                                 + " a member that lacks acknowledged commits, and others may have more"
                                 + " than this member: "
                                 + Candidates.describe(reasons)
-                                + ". If one is lost permanently: kumkictl failover --candidate with the"
-                                + " member that has the most WAL")
+                                + ". If this lasts: kumkictl failover --candidate with the member that"
+                                + " has the most WAL on the latest timeline")
                 : waits(
                         s,
                         "election.set-back-lease",

@@ -36,15 +36,14 @@ final class ShutdownRules {
         }
         if (s.iHoldKey()) {
             return Optional.of(
-                    Decision.of(
+                    PromotionRules.givesBothKeysBack(
+                                    s.withMemory(s.memory().withStepDown(Optional.empty())),
+                                    s.memory()
+                                            .stepDown()
+                                            .flatMap(StepDown::shutdown)
+                                            .map(StepDown.Shutdown::lastLsn),
                                     "shutdown.gives-up-lead",
-                                    "the server is stopped",
-                                    s.memory().withStepDown(Optional.empty()),
-                                    new Action.ReleaseLeadership(
-                                            s.memory()
-                                                    .stepDown()
-                                                    .flatMap(StepDown::shutdown)
-                                                    .map(StepDown.Shutdown::lastLsn)))
+                                    "the server is stopped")
                             .atOnce());
         }
         return Optional.of(exit(s, "shutdown.ends", "the server is stopped"));

@@ -73,12 +73,13 @@ final class SyncTakeover {
     /**
      * Whether a leading primary may write the sync key as its own. It must have every acknowledged
      * commit, have been elected by this key, or have led without interruption. It may also repair
-     * an unreadable key.
+     * an unreadable key. After a rollback of etcd, a stopped primary can't rely on its leader key,
+     * which may be from the backup.
      */
     static boolean mayClaim(Situation s) {
         return s.followsRemote()
                 || s.cluster().sync().isUnreadable()
-                || StoreTrust.commitsInDoubt(s)
+                || StoreTrust.commitsInDoubt(s) && s.server().primary()
                 || hasEveryCommit(s)
                 || onElectedKey(s)
                 || !s.memory().leadLapsed();

@@ -126,6 +126,19 @@ final class PauseRows {
                         primary().history(clusterOnTimeline(3)).request("", "n1", ""),
                         "election.requested"),
                 row(
+                        "asked for by a switchover in pause, the leader has handed over",
+                        standby().vacant().paused().request("n1", "n2", "").heardNobody(),
+                        "election.requested"),
+                row(
+                        "asked for by a switchover in pause, the leader's lease has ended",
+                        standby()
+                                .vacant()
+                                .without("n1")
+                                .paused()
+                                .request("n1", "n2", "")
+                                .heardNobody(),
+                        "election.drops-switchover"),
+                row(
                         "asked for by a switchover in pause, lacks the last record",
                         standby()
                                 .vacant()

@@ -58,6 +58,20 @@ class PromotionTriesTest {
                         failed().paused().stopped(ClusterState.IN_ARCHIVE_RECOVERY, true),
                         List.of(PUTS_BACK, GIVES_UP)),
                 argumentSet(
+                        "its agent is asked to end",
+                        failed().stopped(ClusterState.SHUT_DOWN_IN_RECOVERY, true)
+                                .command(new OperatorCommand.Shutdown()),
+                        List.of(PUTS_BACK, GIVES_UP)),
+                argumentSet(
+                        "it became unfit before the promotion began",
+                        failed().yields(Duration.ZERO).unfit("no watchdog"),
+                        List.of(PUTS_BACK, GIVES_UP)),
+                argumentSet(
+                        "it was stopped, and has no lease guard",
+                        failed().stopped(ClusterState.IN_ARCHIVE_RECOVERY, true)
+                                .unguarded("no guard"),
+                        List.of(PUTS_BACK, GIVES_UP)),
+                argumentSet(
                         "there was no key",
                         failed().replaced(SyncState.NONE),
                         List.of(new Action.DeleteSync(3), GIVES_UP)),

@@ -200,6 +200,14 @@ final class RollbackRows {
                         leader().stopped(ClusterState.IN_PRODUCTION, false).setBack(),
                         "recovery.set-back-gives-up-lead"),
                 row(
+                        "its primary is down, and another member has marked the rollback",
+                        leader().stopped(ClusterState.IN_PRODUCTION, false)
+                                .set("synchronous_mode", true)
+                                .marked(99, "n1", "n2")
+                                .newAgent()
+                                .heard("n2", new PeerAnswer.NoPosition("stopped", "demoted")),
+                        "recovery.not-synchronous-gives-up-lead"),
+                row(
                         "a new agent",
                         leader().stopped(ClusterState.IN_PRODUCTION, false).newAgent(),
                         "recovery.asks-who-led"),

@@ -70,6 +70,7 @@ class RulesTest {
                 .containsOnly(
                         "data.earlier-copy",
                         "data.half-rewound",
+                        "election.drops-switchover",
                         "election.foreign-timeline",
                         "election.needs-person",
                         "leader.needs-person",
@@ -262,6 +263,20 @@ class RulesTest {
                 .containsExactly(new Action.ReleaseLeadership(Optional.empty()));
         assertThat(Rules.decide(crashed.request("", "n2", "").get()).actions())
                 .containsExactly(new Action.ReleaseLeadership(Optional.empty()));
+    }
+
+    /** No member would be promoted without the request, and the candidate may lack commits. */
+    @Test
+    void aCrashCancelsASwitchoverInMaintenanceMode() {
+        Situations crashed =
+                leader().paused()
+                        .stopped(ClusterState.IN_PRODUCTION, false)
+                        .request("n1", "n2", "");
+
+        assertThat(Rules.decide(crashed.get()).actions())
+                .containsExactly(
+                        new Action.ClearRequest(OptionalLong.of(Situations.REQUEST_REVISION)),
+                        new Action.ReleaseLeadership(Optional.empty()));
     }
 
     /** Another one may lead by now, on a timeline of the same number. */
