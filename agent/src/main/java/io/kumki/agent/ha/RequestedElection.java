@@ -19,7 +19,6 @@ import io.kumki.dcs.cluster.MemberName;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
-import java.util.OptionalLong;
 
 /** The leader key is free, and an operator has requested a switchover or failover. */
 final class RequestedElection {
@@ -39,8 +38,7 @@ final class RequestedElection {
                         ? Optional.of(lacksLastRecordInPause(s))
                         : Optional.empty(); // the request can't be served: the ordinary race
             }
-            return dropsSwitchoverInPause(s, request)
-                    .or(() -> Optional.of(takesOnRequest(s, request)));
+            return Optional.of(takesOnRequest(s, request));
         }
         if (request.candidate().isPresent()) {
             return leaveToCandidate(s, request, request.candidate().get());
@@ -62,27 +60,6 @@ final class RequestedElection {
                                 + " records, and in maintenance mode no other member is elected."
                                 + " Start the former leader, or fail over by hand")
                 .after(SOON);
-    }
-
-    /**
-     * A leader that hands over keeps its member key. Without that key its lease has ended, so it
-     * may have more commits. In maintenance mode its server may even be running.
-     */
-    private static Optional<Decision> dropsSwitchoverInPause(Situation s, FailoverRequest request) {
-        return request.leader()
-                .filter(leader ->
-                        s.paused() && !s.followsRemote() && s.cluster().member(leader).isEmpty())
-                .map(leader ->
-                        Decision.of(
-                                        "election.drops-switchover",
-                                        leader
-                                                + " was lost before it handed over, so the switchover is"
-                                                + " cancelled. Start its agent, or stop its server and"
-                                                + " fail over by hand",
-                                        s.memory(),
-                                        new Action.ClearRequest(
-                                                OptionalLong.of(request.modRevision())))
-                                .needingOperator());
     }
 
     private static Optional<Decision> leaveToCandidate(

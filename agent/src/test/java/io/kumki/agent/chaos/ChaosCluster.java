@@ -29,7 +29,10 @@ final class ChaosCluster {
     final List<ChaosNode> nodes = new ArrayList<>();
     final List<ChaosEtcd> etcd = new ArrayList<>();
 
+    private final Options options;
+
     ChaosCluster(Options options) {
+        this.options = options;
         Path home = options.home();
         hosts = new Hosts(options.slot());
         ChaosEtcd.NAMES.forEach(name -> etcd.add(new ChaosEtcd(name, hosts, home)));
@@ -74,6 +77,20 @@ final class ChaosCluster {
 
     Optional<ChaosNode> leader() {
         return nodes.stream().filter(node -> node.status("/primary", PROBE) == 200).findFirst();
+    }
+
+    /** Whether another member must take over if this leader's server hangs. */
+    boolean replacesWhenHung(ChaosNode leader) {
+        // Patroni's votes don't count in a quorum
+        boolean lacksVotes = options.mode() == Mode.QUORUM && options.patroni().isPresent();
+        return !leader.runsPatroni() && !lacksVotes;
+    }
+
+    /** Whether the leader has chosen a synchronous standby, if the mode needs one. */
+    boolean hasSuccessor(ChaosNode leader) {
+        String path = options.mode() == Mode.QUORUM ? "/quorum" : "/sync";
+        return !options.mode().keepsAll()
+                || others(leader).stream().anyMatch(node -> node.status(path, PROBE) == 200);
     }
 
     /** A standby to which a switchover is allowed, if there is one. */

@@ -148,16 +148,15 @@ final class Incidents {
 
     private void hang(ChaosNode node) {
         configure("{\"primary_start_timeout\": 5}");
+        ChaosCluster.require("a synchronous standby", STEP_LIMIT, () -> cluster.hasSuccessor(node));
         node.postmaster().ifPresent(pid -> Hosts.signal("STOP", pid));
         cluster.hosts.processes(node.name, "postgres").forEach(pid -> Hosts.signal("STOP", pid));
         sleep(HANG);
-        if (!node.runsPatroni()) {
+        if (cluster.replacesWhenHung(node)) {
             ChaosCluster.require(
-                    "another member leads, or " + node.name + " asks for an operator",
+                    "another member leads",
                     STEP_LIMIT,
-                    () ->
-                            cluster.leader().filter(leader -> leader != node).isPresent()
-                                    || node.body("/decisions").contains("leader.needs-person"));
+                    () -> cluster.leader().filter(leader -> leader != node).isPresent());
         }
         cluster.hosts.thaw(node.name);
         configure("{\"primary_start_timeout\": null}");
