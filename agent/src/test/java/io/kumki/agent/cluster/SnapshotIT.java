@@ -27,7 +27,7 @@ class SnapshotIT {
             ctl.exits(0, "resume");
             leader.killAgent();
             leader.start();
-            awaitDecision(cluster, leader, "data.earlier-copy");
+            cluster.awaitDecision(leader, "data.earlier-copy");
             standby.start();
             assertThat(cluster.awaitLeader(TestCluster.HEALTHY)).isSameAs(standby);
             cluster.awaitHealthy();
@@ -47,7 +47,7 @@ class SnapshotIT {
             pgCtl(standby, "stop");
             Files.delete(leader.data().resolve(EarlierCopyMarker.NAME));
             ctl.exits(0, "resume");
-            awaitDecision(cluster, leader, "election.earlier-copy");
+            cluster.awaitDecision(leader, "election.earlier-copy");
             ctl.exits(0, "failover --force --candidate " + leader.name);
             Files.move(standby.data(), standby.dir.resolve("given-up"));
             standby.start();
@@ -69,14 +69,14 @@ class SnapshotIT {
         leader.execute("CREATE TABLE orders AS SELECT generate_series(1, 100) AS id");
         ctl.exits(0, "pause --wait");
         pgCtl(leader, "stop");
-        awaitDecision(cluster, leader, "pause.leaves-server-stopped");
+        cluster.awaitDecision(leader, "pause.leaves-server-stopped");
         standby.killAgent();
 
         Files.move(leader.data(), leader.dir.resolve("real"));
         Files.move(snapshot, leader.data());
         pgCtl(leader, "--no-wait", "start");
 
-        awaitDecision(cluster, leader, "data.earlier-copy");
+        cluster.awaitDecision(leader, "data.earlier-copy");
         assertThat(leader.postmaster()).isEmpty();
     }
 
@@ -105,13 +105,5 @@ class SnapshotIT {
     private static void run(List<String> command) {
         Programs.Result result = Programs.run(Duration.ofSeconds(60), command);
         assertThat(result.exitCode()).as(result.output()).isZero();
-    }
-
-    private static void awaitDecision(TestCluster cluster, TestNode node, String rule) {
-        Await.until(
-                rule,
-                TestCluster.HEALTHY,
-                () -> node.json("/decisions").toString().contains(rule),
-                cluster::describe);
     }
 }

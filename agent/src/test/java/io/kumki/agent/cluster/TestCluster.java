@@ -245,6 +245,14 @@ final class TestCluster implements AutoCloseable {
         return leaderOtherThan(old).orElseThrow();
     }
 
+    void awaitDecision(TestNode node, String rule) {
+        Await.until(
+                rule,
+                HEALTHY,
+                () -> node.json("/decisions").toString().contains(rule),
+                this::describe);
+    }
+
     /** Kills a node and ends its lease, so that the test needn't wait for the ttl. */
     void killAndExpire(TestNode node) {
         node.killAll();
