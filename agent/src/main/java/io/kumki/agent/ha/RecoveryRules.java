@@ -46,20 +46,16 @@ final class RecoveryRules {
     }
 
     private static Decision inMaintenance(Situation s) {
-        if (!s.iHoldKey()) {
-            return Decision.of(
-                    "pause.leaves-server-stopped",
-                    "maintenance mode: a stopped server stays stopped",
-                    s.memory());
-        }
-        Optional<Lsn> last = lastRecordForSwitchover(s);
-        Decision gives =
-                PromotionRules.givesBothKeysBack(
+        return s.iHoldKey()
+                ? PromotionRules.givesBothKeysBack(
                         s,
-                        last,
+                        lastRecordForSwitchover(s),
                         "pause.stopped-leader-gives-up",
-                        "maintenance mode, and the server was stopped");
-        return last.isPresent() ? gives : withoutSwitchover(s, gives);
+                        "maintenance mode, and the server was stopped")
+                : Decision.of(
+                        "pause.leaves-server-stopped",
+                        "maintenance mode: a stopped server stays stopped",
+                        s.memory());
     }
 
     /** The candidate of a pending switchover takes over once it has this WAL record. */
@@ -251,7 +247,7 @@ final class RecoveryRules {
 
     /**
      * Removes a due switchover, because a hand-over without loss is no longer certain. The member
-     * with the most WAL takes over instead of the candidate, or none in maintenance mode.
+     * with the most WAL takes over instead of the candidate.
      */
     private static Decision withoutSwitchover(Situation s, Decision gives) {
         FailoverRequest request = s.cluster().failover();

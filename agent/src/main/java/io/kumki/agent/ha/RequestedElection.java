@@ -38,7 +38,8 @@ final class RequestedElection {
                         ? Optional.of(lacksLastRecordInPause(s))
                         : Optional.empty(); // the request can't be served: the ordinary race
             }
-            return Optional.of(takesOnRequest(s, request));
+            return BrokenSwitchover.onCandidate(s, request)
+                    .or(() -> Optional.of(takesOnRequest(s, request)));
         }
         if (request.candidate().isPresent()) {
             return leaveToCandidate(s, request, request.candidate().get());

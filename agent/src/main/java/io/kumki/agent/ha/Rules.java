@@ -33,6 +33,7 @@ public final class Rules {
                     EarlierCopyRules::leader,
                     OperatorRules::decide,
                     OngoingRules::decide,
+                    BrokenSwitchover::onLeader,
                     // nothing to run
                     DataDirectoryRules::decide,
                     // a server that isn't up

@@ -213,7 +213,7 @@ public record Timelines(int newest, boolean ownBelonged, long term, boolean told
                     Election.formerLeader(s)
                             .flatMap(s.cluster()::member)
                             .filter(member -> member.status().role().equals("replica"))
-                            .map(_ -> "its REST API isn't reachable");
+                            .map(_ -> "its REST API isn't reachable (check the network)");
             case PeerAnswer.Reached _ -> Optional.empty();
         };
     }

@@ -137,7 +137,19 @@ final class PauseRows {
                                 .paused()
                                 .request("n1", "n2", "")
                                 .heardNobody(),
-                        "election.drops-switchover"),
+                        "election.cancels-switchover"),
+                row(
+                        "asked to step down in pause, its server crashed",
+                        askedToStepDown().stopped(ClusterState.IN_PRODUCTION, false),
+                        "pause.crash-cancels-switchover"),
+                row(
+                        "asked to step down in pause, its data is gone",
+                        askedToStepDown().without(new LocalServer.DataDirectory.Empty()),
+                        "pause.crash-cancels-switchover"),
+                row(
+                        "asked to step down in pause, back after a power failure",
+                        askedToStepDown().vacant().stopped(ClusterState.IN_PRODUCTION, false),
+                        "pause.crash-cancels-switchover"),
                 row(
                         "asked for by a switchover in pause, lacks the last record",
                         standby()
@@ -147,6 +159,10 @@ final class PauseRows {
                                 .answers(standbyAnswer(999, false))
                                 .heardNobody(),
                         "election.lacks-last-record"));
+    }
+
+    private static Situations askedToStepDown() {
+        return leader().paused().request("n1", "n2", "");
     }
 
     private static Situations waited(Situations given) {

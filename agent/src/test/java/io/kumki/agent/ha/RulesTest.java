@@ -70,10 +70,11 @@ class RulesTest {
                 .containsOnly(
                         "data.earlier-copy",
                         "data.half-rewound",
-                        "election.drops-switchover",
+                        "election.cancels-switchover",
                         "election.foreign-timeline",
                         "election.needs-person",
                         "leader.needs-person",
+                        "pause.crash-cancels-switchover",
                         "recovery.crash-loop-everywhere-stays-down",
                         "recovery.storage-stays-down",
                         "switchover.stop-needs-person");
@@ -263,20 +264,6 @@ class RulesTest {
                 .containsExactly(new Action.ReleaseLeadership(Optional.empty()));
         assertThat(Rules.decide(crashed.request("", "n2", "").get()).actions())
                 .containsExactly(new Action.ReleaseLeadership(Optional.empty()));
-    }
-
-    /** No member would be promoted without the request, and the candidate may lack commits. */
-    @Test
-    void aCrashCancelsASwitchoverInMaintenanceMode() {
-        Situations crashed =
-                leader().paused()
-                        .stopped(ClusterState.IN_PRODUCTION, false)
-                        .request("n1", "n2", "");
-
-        assertThat(Rules.decide(crashed.get()).actions())
-                .containsExactly(
-                        new Action.ClearRequest(OptionalLong.of(Situations.REQUEST_REVISION)),
-                        new Action.ReleaseLeadership(Optional.empty()));
     }
 
     /** Another one may lead by now, on a timeline of the same number. */
