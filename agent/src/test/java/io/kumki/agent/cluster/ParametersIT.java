@@ -115,6 +115,8 @@ class ParametersIT {
                                         "\"max_files_per_process\":{\"old_value\":\"1000\","
                                                 + "\"new_value\":\"900\"}"),
                 () -> leader.json("/cluster").toString());
+        // a new agent first rewrites the standby's settings, and refuses a restart meanwhile
+        cluster.awaitDecision(standby, "follower.streams");
         restart(standby);
         assertThat(standby.query("SHOW max_files_per_process")).isEqualTo("900");
         patch(leader, "'max_files_per_process': null");
