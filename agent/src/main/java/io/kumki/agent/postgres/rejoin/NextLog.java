@@ -32,8 +32,9 @@ import org.slf4j.LoggerFactory;
  * directory, from which alone a WAL sender reads, or by {@code restore_command}.
  *
  * <p>The next segment is the last valid one in the local WAL directory, including WAL that isn't
- * replayed yet. The server may need the rest of that segment or the following one, so only the
- * absence of both proves a gap. An unknown result proves nothing.
+ * replayed yet. If replay waits in the middle of that segment, the server needs its rest. Otherwise
+ * it may need the following one instead, so only the absence of both proves a gap. An unknown
+ * result proves nothing.
  */
 final class NextLog {
 
@@ -51,6 +52,15 @@ final class NextLog {
      * In {@code pg_wal}, where a restore_command may put files, and where no server looks for it.
      */
     private static final String PROBE = "pg_wal/KUMKI_PROBE";
+
+    /** The largest page that PostgreSQL can be built with, so each multiple begins a page. */
+    private static final int PAGE_BYTES = 64 * 1024;
+
+    /** The replay position, or no row unless replay waits for more WAL. */
+    private static final String WAITING_AT =
+            "SELECT pg_catalog.pg_last_wal_replay_lsn() FROM pg_catalog.pg_stat_activity"
+                    + " WHERE backend_type = 'startup' AND wait_event IN"
+                    + " ('RecoveryRetrieveRetryInterval', 'RecoveryWalStream', 'RecoveryWalAll')";
 
     private final PgPrograms programs;
     private final PostgresConfig config;
@@ -84,8 +94,10 @@ final class NextLog {
         long size = ControlFile.read(programs, dataDir).number("Bytes per WAL segment");
         List<Integer> timelines = timelines(mine, leader);
         Lsn next = next(mine, timelines, size);
+        long last = next.bytes() + (needsRestOf(next, timelines, size) ? 0 : size);
         List<String> names =
-                LongStream.of(next.bytes(), next.bytes() + size)
+                LongStream.of(next.bytes(), last)
+                        .distinct()
                         .boxed()
                         .flatMap(at -> names(timelines, new Lsn(at), size))
                         .toList();
@@ -103,7 +115,7 @@ final class NextLog {
                     true);
         }
         long current = there.flushed().bytes() / size;
-        if (there.present().isPresent() || next.bytes() / size + 1 >= current) {
+        if (there.present().isPresent() || last / size >= current) {
             return new Divergence.None(
                     fits
                             + "; the leader has the WAL from "
@@ -188,17 +200,27 @@ final class NextLog {
     /** Where the last segment begins that can be read here without a gap. */
     private Lsn next(LocalLog mine, List<Integer> timelines, long size) throws IOException {
         long at = mine.end().bytes() / size * size;
-        while (begun(timelines, at + size, size)) {
+        while (hasPage(timelines, at + size, size)) {
             at += size;
         }
         return new Lsn(at);
     }
 
-    /** A recycled segment still has its previous address in its first page. */
-    private boolean begun(List<Integer> timelines, long at, long size) throws IOException {
+    /** Near the end of a segment, replay may wait for a record that continues in the next one. */
+    private boolean needsRestOf(Lsn segment, List<Integer> timelines, long size)
+            throws SQLException, IOException {
+        boolean waitsThere =
+                ask(WAITING_AT)
+                        .filter(at -> Lsn.parse(at).bytes() / size == segment.bytes() / size)
+                        .isPresent();
+        return waitsThere && !hasPage(timelines, segment.bytes() + size - PAGE_BYTES, size);
+    }
+
+    /** The pages of a recycled segment still have their previous addresses. */
+    private boolean hasPage(List<Integer> timelines, long at, long size) throws IOException {
         for (String name : names(timelines, new Lsn(at), size).toList()) {
             Path file = dataDir.resolve("pg_wal").resolve(name);
-            if (Files.isReadable(file) && firstAddress(file) == at) {
+            if (Files.isReadable(file) && pageAddress(file, at % size) == at) {
                 return true;
             }
         }
@@ -206,22 +228,25 @@ final class NextLog {
     }
 
     /** Magic, flags and timeline take 8 bytes, then comes the address; in the machine's order. */
-    private static long firstAddress(Path file) throws IOException {
+    private static long pageAddress(Path file, long offset) throws IOException {
         try (RandomAccessFile segment = new RandomAccessFile(file.toFile(), "r")) {
             byte[] header = new byte[16];
+            segment.seek(offset);
             segment.readFully(header);
             return ByteBuffer.wrap(header).order(ByteOrder.nativeOrder()).getLong(8);
         }
     }
 
     private Optional<String> restoreCommand() throws SQLException {
+        return ask("SELECT pg_catalog.current_setting('restore_command')")
+                .filter(command -> !command.isBlank());
+    }
+
+    /** The first value of the local server's answer; empty if there is no row. */
+    private Optional<String> ask(String sql) throws SQLException {
         try (Connection connection =
                 PgConnections.open(Target.local(config, "rewind"), STATEMENT_LIMIT)) {
-            return PgConnections.rows(
-                            connection, "SELECT pg_catalog.current_setting('restore_command')")
-                    .getFirst()
-                    .getFirst()
-                    .filter(command -> !command.isBlank());
+            return PgConnections.rows(connection, sql).stream().findFirst().flatMap(List::getFirst);
         }
     }
 

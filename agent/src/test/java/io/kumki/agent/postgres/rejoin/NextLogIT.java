@@ -150,6 +150,38 @@ class NextLogIT {
         }
     }
 
+    @Test
+    void aStandbyThatLacksOnlyTheRestOfItsLastSegmentIsStranded() throws Exception {
+        try (TestServer a = TestServer.at(base, "a").create();
+                TestServer b = TestServer.at(base, "b")) {
+            b.cloning().run(Optional.of(a.asUpstream()), false, new Cancellation());
+            b.follow(a).start();
+            a.sql("CREATE TABLE public.begun (n int)");
+            String at = a.ask("SELECT pg_current_wal_flush_lsn()");
+            Await.until(
+                    "all is replayed",
+                    () -> b.ask("SELECT pg_last_wal_replay_lsn() >= '" + at + "'"),
+                    "t"::equals);
+            b.stop("fast");
+            b.append("primary_conninfo = 'host=127.0.0.1 port=1'\n");
+            b.start();
+            fillSegments(a, 1);
+            a.sql("CREATE TABLE public.later (n int)");
+            reads(
+                    b.check().assess(a.asUpstream()),
+                    Divergence.None.class,
+                    "the leader has the WAL");
+
+            String current = a.ask("SELECT pg_walfile_name(pg_current_wal_flush_lsn())");
+            moveOlder(segments(a), current, Files.createDirectory(base.resolve("removed")));
+
+            Await.until(
+                    "the gap is found",
+                    () -> b.check().assess(a.asUpstream()),
+                    Divergence.Stranded.class::isInstance);
+        }
+    }
+
     /** A command fails in the same way for a missing file and for an archive that isn't mounted. */
     private void anArchiveThatIsAwayProvesNothing(TestServer a, TestServer b) throws Exception {
         Path mounted = Files.createDirectory(base.resolve("mounted"));
