@@ -46,8 +46,15 @@ public record Timelines(int newest, boolean ownBelonged, long term, boolean told
                 s.cluster().leadership() instanceof Leadership.Held held && !s.iHoldKey()
                         ? held.createRevision()
                         : before.term;
+        // a short term can end between two reads, and then only the key "history" shows it
+        boolean toldByHistory =
+                hasArchive(s)
+                        && term == before.term
+                        && before.newest > 0
+                        && inStore > before.newest;
         boolean told =
                 leader.isPresent()
+                        || toldByHistory
                         || s.vacant() && lastLeaderBeganNone(s)
                         || (term == before.term
                                 ? before.told
