@@ -36,10 +36,14 @@ final class LastCopies {
         }
     }
 
-    /** A member without a key is unknown to the others, and one that just hung has an old view. */
+    /**
+     * A member without a key is unknown to the others, and one that just hung has an old view. Just
+     * after an outage of etcd, its key may be newer than the decision.
+     */
     private static boolean isVisible(Cluster cluster, SimNode node, long decidedAt) {
         long since = decidedAt - 5 * SimWorld.SECOND;
         return node.steadySince() < since
+                && cluster.etcd().disturbedAt() < since
                 && cluster.etcd().entry(SimEtcd.MEMBERS + node.name()).isPresent()
                 && cluster.network().stableSince(node.name(), SimNetwork.STORE) < since;
     }
