@@ -19,7 +19,8 @@ import java.util.OptionalInt;
  * @param term the revision at which the last leader key of another member was created; 0 for none
  * @param told whether a leader has published its timeline since, or has reported that it began none
  * @param stray a newer timeline that the local standby had while every leader had published its
- *     own; 0 for none. No later leader began it
+ *     own, or while the last leader answered from an earlier one; 0 for none. No later leader began
+ *     it
  */
 public record Timelines(int newest, boolean ownBelonged, long term, boolean told, int stray) {
 
@@ -68,12 +69,14 @@ public record Timelines(int newest, boolean ownBelonged, long term, boolean told
                         && s.server().answer().orElse(null)
                                 instanceof LocalServer.Answer.Standby standby
                         && standby.receiver().isEmpty();
+        // remembered, because the last leader may not answer again
+        boolean denied = hasArchive(s) && s.vacant() && own > newest && lastLeaderIsBehind(s);
         return new Timelines(
                 newest,
                 before.ownBelonged || belongs,
                 term,
                 told,
-                unexplained ? own : before.stray);
+                unexplained || denied ? own : before.stray);
     }
 
     /**
@@ -246,13 +249,16 @@ public record Timelines(int newest, boolean ownBelonged, long term, boolean told
      * The last leader was lost before it published its timeline, and hasn't returned without one.
      */
     private static boolean mayBeLastLeaders(Situation s) {
-        boolean beganNone =
-                lastLeadersAnswer(s)
-                        .filter(now -> !now.primary())
-                        .filter(now -> now.timeline() < s.timeline())
-                        .isPresent();
         return !s.memory().timelines().told
-                && !beganNone
+                && !lastLeaderIsBehind(s)
                 && s.timeline() != s.memory().timelines().stray;
+    }
+
+    /** It answers as a standby on an earlier timeline, so it didn't begin the local one. */
+    private static boolean lastLeaderIsBehind(Situation s) {
+        return lastLeadersAnswer(s)
+                .filter(now -> !now.primary())
+                .filter(now -> now.timeline() < s.timeline())
+                .isPresent();
     }
 }

@@ -307,6 +307,7 @@ class SimulationTest {
                         170_020_824L),
                 argumentSet("two standbys deferred to each other", Mode.FAILSAFE, 95_000_158L),
                 argumentSet("a restored copy's timeline led", Mode.COPIES, 200_000_917L),
+                argumentSet("the last leader's answer was forgotten", Mode.COPIES, 230_048_029L),
                 argumentSet("a short term counted as unpublished", Mode.COPIES, 230_041_287L),
                 argumentSet(
                         "an unreachable standby counted as promoted", Mode.COPIES, 230_003_831L),
