@@ -13,6 +13,9 @@ public final class SystemCallException extends IOException {
     /** Another process holds the lock. */
     public static final int EWOULDBLOCK = 11;
 
+    /** A signal interrupted the call. */
+    static final int EINTR = 4;
+
     private final int errno;
 
     /**

@@ -4,6 +4,7 @@ import static java.lang.foreign.ValueLayout.ADDRESS;
 import static java.lang.foreign.ValueLayout.JAVA_BYTE;
 import static java.lang.foreign.ValueLayout.JAVA_INT;
 import static java.lang.foreign.ValueLayout.JAVA_LONG;
+import static java.lang.foreign.ValueLayout.JAVA_SHORT;
 
 import java.lang.foreign.Arena;
 import java.lang.foreign.FunctionDescriptor;
@@ -69,6 +70,21 @@ public final class SystemCalls {
                     "sendto",
                     FunctionDescriptor.of(
                             JAVA_LONG, JAVA_INT, ADDRESS, JAVA_LONG, JAVA_INT, ADDRESS, JAVA_INT));
+
+    /** Called by its number, because C libraries before glibc 2.36 have no function for it. */
+    private static final MethodHandle PIDFD_OPEN =
+            variadic(
+                    "syscall",
+                    1,
+                    FunctionDescriptor.of(JAVA_LONG, JAVA_LONG, JAVA_LONG, JAVA_LONG));
+
+    /** The same on every architecture that JDK 25 runs on; see {@code asm-generic/unistd.h}. */
+    private static final long SYS_PIDFD_OPEN = 434;
+
+    private static final MethodHandle POLL =
+            plain("poll", FunctionDescriptor.of(JAVA_INT, ADDRESS, JAVA_LONG, JAVA_INT));
+
+    private static final short POLLIN = 1;
 
     private static final MethodHandle STRERROR = strerror();
 
@@ -216,6 +232,43 @@ public final class SystemCalls {
                 throw broken("sendto", e);
             }
             checked(result, state, "sendto " + name);
+        }
+    }
+
+    /**
+     * @return a descriptor that becomes readable when the process ends; no child inherits it
+     */
+    static int pidfdOpen(long pid) throws SystemCallException {
+        try (Arena arena = Arena.ofConfined()) {
+            MemorySegment state = arena.allocate(STATE);
+            long result;
+            try {
+                result = (long) PIDFD_OPEN.invokeExact(state, SYS_PIDFD_OPEN, pid, 0L);
+            } catch (Throwable e) {
+                throw broken("syscall", e);
+            }
+            return (int) checked(result, state, "pidfd_open " + pid);
+        }
+    }
+
+    /**
+     * @return whether the descriptor is readable; false also if a signal ended the wait early
+     */
+    static boolean awaitReadable(int fd, int limitMillis) throws SystemCallException {
+        try (Arena arena = Arena.ofConfined()) {
+            MemorySegment state = arena.allocate(STATE);
+            MemorySegment pollfd = arena.allocate(JAVA_LONG); // int fd, short events, short revents
+            pollfd.set(JAVA_INT, 0, fd);
+            pollfd.set(JAVA_SHORT, JAVA_INT.byteSize(), POLLIN);
+            int result;
+            try {
+                result = (int) POLL.invokeExact(state, pollfd, 1L, limitMillis);
+            } catch (Throwable e) {
+                throw broken("poll", e);
+            }
+            boolean signalled =
+                    result < 0 && (int) ERRNO.get(state, 0L) == SystemCallException.EINTR;
+            return !signalled && checked(result, state, "poll") > 0;
         }
     }
 

@@ -1,19 +1,16 @@
 package io.kumki.agent.postgres.process;
 
+import io.kumki.agent.linux.ProcessExit;
+import io.kumki.agent.linux.SystemCallException;
 import io.kumki.agent.postgres.files.ProcessIdentity;
-import java.io.IOException;
-import java.io.RandomAccessFile;
 import java.util.Optional;
 import java.util.concurrent.atomic.AtomicReference;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Notices within a tenth of a second that the postmaster has ended or begun to accept connections.
- *
- * <p>The server isn't our child, so nothing tells us of its end: its state in {@code /proc} is read
- * ten times a second, from a file that stays open, on a thread of its own. That costs about 20 µs
- * each time; a virtual thread's wake-up alone costs more. A zombie counts as ended.
+ * Notices at once that the postmaster has ended, and within a tenth of a second that it accepts
+ * connections. Where {@link ProcessExit} isn't available, the end is noticed within that time too.
  */
 public final class ServerWatch implements AutoCloseable {
 
@@ -62,34 +59,19 @@ public final class ServerWatch implements AutoCloseable {
     }
 
     private static void awaitEnd(ProcessIdentity postmaster) throws InterruptedException {
-        byte[] buffer = new byte[256];
-        try (RandomAccessFile stat =
-                new RandomAccessFile("/proc/" + postmaster.pid() + "/stat", "r")) {
-            if (!postmaster.alive()) {
-                return;
+        try (ProcessExit exit = ProcessExit.of(postmaster.pid())) {
+            // checked after the descriptor is open, because the ID may have been reused
+            if (postmaster.alive()) {
+                exit.await();
             }
-            // the open file stays bound to this process, even if its ID is reused
-            while (lives(stat, buffer)) {
-                Thread.sleep(STEP_MILLIS);
-            }
-        } catch (IOException e) {
-            LOG.atDebug().addKeyValue("pid", postmaster.pid()).log("postmaster is gone");
+        } catch (SystemCallException e) {
+            LOG.atDebug()
+                    .addKeyValue("error", e.getMessage())
+                    .log("the kernel can't report the postmaster's exit; polling instead");
         }
-    }
-
-    /**
-     * @throws IOException if the process is gone
-     */
-    private static boolean lives(RandomAccessFile stat, byte[] buffer) throws IOException {
-        stat.seek(0);
-        int length = stat.read(buffer);
-        int end = -1;
-        for (int i = 0; i < length; i++) {
-            if (buffer[i] == ')') {
-                end = i;
-            }
+        while (postmaster.alive()) {
+            Thread.sleep(STEP_MILLIS);
         }
-        return end > 0 && end + 2 < length && buffer[end + 2] != 'Z' && buffer[end + 2] != 'X';
     }
 
     @Override
