@@ -108,6 +108,33 @@ class SetAsideTest {
     }
 
     @Test
+    void theWalOfADirectoryThatCannotBeRenamedStaysInPlace() throws IOException {
+        dataDir = Files.createDirectory(base.resolve("d".repeat(250)));
+        WorkPlace begun = WorkPlace.of(dataDir);
+        holds(ANOTHER);
+        Path wal = Files.createDirectory(base.resolve("wal"));
+        Files.createSymbolicLink(dataDir.resolve("pg_wal"), wal);
+
+        assertThatThrownBy(() -> SetAside.orRemove(dataDir, Optional.of(begun)))
+                .hasMessageContaining("isn't emptied");
+
+        assertThat(Files.readSymbolicLink(dataDir.resolve("pg_wal"))).isEqualTo(wal).exists();
+    }
+
+    @Test
+    void aDirectoryWhoseWalCannotBeRenamedStaysInPlace() throws IOException {
+        WorkPlace begun = WorkPlace.of(dataDir);
+        holds(ANOTHER);
+        Path wal = Files.createDirectory(base.resolve("w".repeat(250)));
+        Files.createSymbolicLink(dataDir.resolve("pg_wal"), wal);
+
+        assertThatThrownBy(() -> SetAside.orRemove(dataDir, Optional.of(begun)))
+                .hasMessageContaining("isn't emptied");
+
+        assertThat(Files.readSymbolicLink(dataDir.resolve("pg_wal"))).isEqualTo(wal).exists();
+    }
+
+    @Test
     void onlyWhatAnEarlierCreationLeftGivesWayToTheNext() throws IOException {
         Path kept = Files.createDirectories(base.resolve("volumes/data.failed/old-cluster"));
         for (int time = 0; time < 3; time++) {
