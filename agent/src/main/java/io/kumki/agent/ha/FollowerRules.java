@@ -66,10 +66,7 @@ final class FollowerRules {
                                     new Action.Start(new Operation.Follow(target))));
         }
         if (target.source() == StandbyTarget.Source.ARCHIVE) {
-            return Decision.of(
-                    "follower.reads-archive",
-                    "tagged nostream: WAL comes from the archive only",
-                    s.memory());
+            return readsArchive(s);
         }
         boolean streams = standby.receiver().filter(LocalServer.Receiver::streaming).isPresent();
         if (streams) {
@@ -85,6 +82,24 @@ final class FollowerRules {
                                     s.memory()));
         }
         return leavesUpstream(s, target).orElseGet(() -> RejoinRules.stalled(s));
+    }
+
+    /** A rewind wouldn't help on a foreign timeline, because the server would replay it again. */
+    private static Decision readsArchive(Situation s) {
+        return Timelines.isUnknownToLeader(s.cluster(), s.timeline())
+                ? Decision.of(
+                                "follower.reads-foreign-timeline",
+                                "timeline "
+                                        + s.timeline()
+                                        + " came from the archive and isn't the leader's, so this"
+                                        + " server has the wrong data. Remove the tag nostream, and"
+                                        + " the member rejoins the leader",
+                                s.memory())
+                        .needingOperator()
+                : Decision.of(
+                        "follower.reads-archive",
+                        "tagged nostream: WAL comes from the archive only",
+                        s.memory());
     }
 
     /**

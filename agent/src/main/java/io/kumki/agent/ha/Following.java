@@ -94,14 +94,16 @@ public final class Following {
     }
 
     /**
-     * The member that the tag {@code replicatefrom} names, if its server is running or starting and
-     * the cascade has no cycle. Empty if the leader is the upstream.
+     * The member that the tag {@code replicatefrom} names, if its server is running or starting, it
+     * isn't on a foreign timeline, and the cascade has no cycle. Empty if the leader is the
+     * upstream.
      */
     static Optional<Member> feeder(MemberName fed, Tags tags, ClusterView cluster) {
         return tags.replicatefrom()
                 .filter(name -> !name.equals(fed))
                 .flatMap(cluster::member)
                 .filter(member -> UP.contains(member.status().state()))
+                .filter(member -> !Timelines.isUnknownToLeader(cluster, member.wal().timeline()))
                 .filter(member -> !inCircle(fed, member, cluster));
     }
 

@@ -1,5 +1,6 @@
 package io.kumki.agent.ha;
 
+import io.kumki.dcs.cluster.ClusterView;
 import io.kumki.dcs.cluster.Leadership;
 import io.kumki.dcs.cluster.Member;
 import java.util.Optional;
@@ -21,15 +22,18 @@ import java.util.OptionalInt;
  * @param stray a newer timeline that the local standby had while every leader had published its
  *     own, or while the last leader answered from an earlier one; 0 for none. No later leader began
  *     it
+ * @param exposed whether this agent has seen a way by which the archive's WAL reaches the local
+ *     standby. Removing that way doesn't undo what was replayed
  */
-public record Timelines(int newest, boolean ownBelonged, long term, boolean told, int stray) {
+public record Timelines(
+        int newest, boolean ownBelonged, long term, boolean told, int stray, boolean exposed) {
 
     /** What an operator can do if there is no leader. */
     static final String REMEDY =
             ". Start a member that has the cluster's WAL, preferably the last leader. If none is left, and"
                     + " you want the data of this one: kumkictl failover --candidate";
 
-    static final Timelines UNKNOWN = new Timelines(0, false, 0, true, 0);
+    static final Timelines UNKNOWN = new Timelines(0, false, 0, true, 0, false);
 
     /** What this turn shows. */
     static Timelines refresh(Situation s) {
@@ -49,10 +53,7 @@ public record Timelines(int newest, boolean ownBelonged, long term, boolean told
                         : before.term;
         // a short term can end between two reads, and then only the key "history" shows it
         boolean toldByHistory =
-                hasArchive(s)
-                        && term == before.term
-                        && before.newest > 0
-                        && inStore > before.newest;
+                isExposed(s) && term == before.term && before.newest > 0 && inStore > before.newest;
         boolean told =
                 leader.isPresent()
                         || toldByHistory
@@ -70,13 +71,14 @@ public record Timelines(int newest, boolean ownBelonged, long term, boolean told
                                 instanceof LocalServer.Answer.Standby standby
                         && standby.receiver().isEmpty();
         // remembered, because the last leader may not answer again
-        boolean denied = hasArchive(s) && s.vacant() && own > newest && lastLeaderIsBehind(s);
+        boolean denied = isExposed(s) && s.vacant() && own > newest && lastLeaderIsBehind(s);
         return new Timelines(
                 newest,
                 before.ownBelonged || belongs,
                 term,
                 told,
-                unexplained || denied ? own : before.stray);
+                unexplained || denied ? own : before.stray,
+                before.exposed || isExposed(s));
     }
 
     /**
@@ -169,6 +171,25 @@ public record Timelines(int newest, boolean ownBelonged, long term, boolean told
                 && standby.restoreCommand();
     }
 
+    /** Whether the local standby may have WAL from the archive, directly or through a cascade. */
+    private static boolean isExposed(Situation s) {
+        return hasArchive(s)
+                || s.server().standby()
+                        && (s.self().tags().replicatefrom().isPresent()
+                                || s.memory().timelines().exposed);
+    }
+
+    /** Whether a running primary leads, and its WAL can't include this timeline. */
+    static boolean isUnknownToLeader(ClusterView cluster, int timeline) {
+        int leaders =
+                cluster.leaderMember()
+                        .filter(leader -> leader.status().role().equals("primary"))
+                        .map(leader -> leader.wal().timeline())
+                        .orElse(0);
+        return leaders > 0
+                && (timeline > leaders || Histories.skipped(cluster.history(), timeline));
+    }
+
     /** As {@link #start} where there is no leader. */
     static Operation.StartStandby startAlone(Situation s) {
         return start(s, Following.noUpstream(s), s.memory().timelines().newest);
@@ -176,14 +197,12 @@ public record Timelines(int newest, boolean ownBelonged, long term, boolean told
 
     /**
      * Why the local standby isn't on a timeline of the cluster; empty if nothing shows that. Only
-     * an archive can bring it there: a stream comes from a leader.
+     * an archive can bring it there.
      */
     static Optional<String> foreign(Situation s) {
         int newest = s.memory().timelines().newest;
-
         boolean newer = newest > 0 && s.timeline() > newest && !mayBeLastLeaders(s);
-
-        return hasArchive(s)
+        return isExposed(s)
                         && !s.followsRemote()
                         && (newer || Histories.skipped(s.cluster().history(), s.timeline()))
                 ? Optional.of(
@@ -202,7 +221,7 @@ public record Timelines(int newest, boolean ownBelonged, long term, boolean told
      */
     static Optional<String> unconfirmed(Situation s) {
         int newest = s.memory().timelines().newest;
-        boolean newer = hasArchive(s) && !s.followsRemote() && newest > 0 && s.timeline() > newest;
+        boolean newer = isExposed(s) && !s.followsRemote() && newest > 0 && s.timeline() > newest;
         return ofLastLeader(s)
                 .filter(_ -> newer)
                 .flatMap(answer -> silentStandby(s, answer))

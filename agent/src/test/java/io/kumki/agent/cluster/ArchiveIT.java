@@ -40,6 +40,58 @@ class ArchiveIT {
         }
     }
 
+    /** The last member has no restore_command, and streams from one that reads the archive. */
+    @Test
+    void aTestRestoreThatArrivesThroughACascadeNeverLeads() throws Exception {
+        try (TestCluster cluster =
+                TestCluster.prepare(3, new TestCluster.Settings(20, 1, 3, "", ""))) {
+            Path archive = Files.createDirectory(cluster.home().resolve("archive"));
+            TestNode real = cluster.nodes.get(0);
+            TestNode reader = cluster.nodes.get(1);
+            TestNode last = cluster.nodes.get(2);
+            real.writeConfig(archiving(cluster.yaml(real), archive));
+            last.writeConfig(
+                    cluster.yaml(last)
+                                    .replace(
+                                            "  pgpass:",
+                                            "  recovery_conf: {restore_command: ''}\n  pgpass:")
+                            + "\ntags: {replicatefrom: n2}\n");
+            real.start();
+            cluster.awaitLeader(TestCluster.HEALTHY);
+            reader.start();
+            last.start();
+            cluster.awaitHealthy();
+            assertThat(last.query("SHOW restore_command")).isEmpty();
+            real.execute("CREATE TABLE rows AS SELECT 1 AS id");
+
+            TestRestore.promoted(
+                    cluster,
+                    real,
+                    archive,
+                    () -> {
+                        tag(cluster, reader, archive, "nostream: true");
+                        cluster.awaitDecision(reader, "follower.reads-archive");
+                        real.killAll();
+                    });
+            Await.until(
+                    "the WAL of the restored copy on " + last.name,
+                    LIMIT,
+                    () -> last.query(TestRestore.FOUND).equals("t"),
+                    cluster::describe);
+            cluster.etcd.expireLeaseOf("/service/it/members/" + real.name);
+            cluster.awaitDecision(last, "election.foreign-timeline");
+
+            real.start();
+            assertThat(cluster.awaitLeader(LIMIT)).isSameAs(real);
+            real.execute("INSERT INTO rows VALUES (2)");
+            awaitRows(cluster, last, "2");
+            assertThat(last.query(TestRestore.FOUND)).isEqualTo("f");
+            cluster.awaitDecision(reader, "follower.reads-foreign-timeline");
+            tag(cluster, reader, archive, "");
+            awaitRows(cluster, reader, "2");
+        }
+    }
+
     /** A member that gets its log from the archive alone sees the newest timeline there. */
     private static void replaysIt(TestCluster cluster, TestNode standby, Path archive)
             throws Exception {

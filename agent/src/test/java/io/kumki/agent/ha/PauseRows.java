@@ -327,7 +327,8 @@ final class PauseRows {
                 row(
                         "diverged by the archive, commits wait for standbys",
                         waited(diverged(3))
-                                .memory(m -> m.withTimelines(new Timelines(2, true, 5, true, 0))),
+                                .memory(m ->
+                                        m.withTimelines(new Timelines(2, true, 5, true, 0, false))),
                         "rejoin.rewinds"),
                 row(
                         "diverged, newer than the leader, may be copied again",

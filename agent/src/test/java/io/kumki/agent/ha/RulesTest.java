@@ -73,6 +73,7 @@ class RulesTest {
                         "election.cancels-switchover",
                         "election.foreign-timeline",
                         "election.needs-person",
+                        "follower.reads-foreign-timeline",
                         "leader.needs-person",
                         "pause.crash-cancels-switchover",
                         "recovery.crash-loop-everywhere-stays-down",

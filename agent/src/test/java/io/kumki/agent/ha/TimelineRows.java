@@ -34,11 +34,15 @@ final class TimelineRows {
     }
 
     static Stream<Arguments> all() {
-        return Stream.of(onForeignTimeline(), besideOne()).flatMap(rows -> rows);
+        return Stream.of(onForeignTimeline(), withoutArchive(), besideOne()).flatMap(rows -> rows);
     }
 
     /** A standby with an archive that has replayed this timeline, and streams nothing. */
     static Answer.Standby replayed(int timeline) {
+        return on(timeline, true);
+    }
+
+    private static Answer.Standby on(int timeline, boolean restoreCommand) {
         return new Answer.Standby(
                 Situations.INFO,
                 timeline,
@@ -47,7 +51,7 @@ final class TimelineRows {
                 Optional.empty(),
                 false,
                 Optional.empty(),
-                true,
+                restoreCommand,
                 false,
                 List.of());
     }
@@ -57,7 +61,8 @@ final class TimelineRows {
     }
 
     private static Situations lastLeaderTold(boolean told) {
-        return race().ledBy("n1").memory(m -> m.withTimelines(new Timelines(2, true, 5, told, 0)));
+        return race().ledBy("n1")
+                .memory(m -> m.withTimelines(new Timelines(2, true, 5, told, 0, false)));
     }
 
     private static Timelines foreignBeforeElection() {
@@ -181,7 +186,8 @@ final class TimelineRows {
                         "election.foreign-timeline"),
                 row(
                         "on a timeline that a leader had, and the restored etcd doesn't know",
-                        race().memory(m -> m.withTimelines(new Timelines(3, true, 5, true, 0))),
+                        race().memory(m ->
+                                m.withTimelines(new Timelines(3, true, 5, true, 0, false))),
                         "election.asks-everybody"),
                 row(
                         "on a timeline that a promotion skipped",
@@ -205,8 +211,29 @@ final class TimelineRows {
                         "leader.promotes"));
     }
 
+    private static Stream<Arguments> withoutArchive() {
+        return Stream.of(
+                row(
+                        "got a timeline that no leader began through a cascade",
+                        race().answers(on(3, false)).tagged(Map.of("replicatefrom", "n3")),
+                        "election.foreign-timeline"),
+                row(
+                        "replayed a timeline that no leader began, and lost its restore_command",
+                        race().answers(on(3, false))
+                                .memory(m -> m.withTimelines(Timelines.refresh(race().get()))),
+                        "election.foreign-timeline"),
+                row(
+                        "on a later timeline that only a leader can have sent",
+                        race().answers(on(3, false)),
+                        "election.asks-everybody"));
+    }
+
     private static Stream<Arguments> besideOne() {
         return Stream.of(
+                row(
+                        "nostream, on a later timeline than the leader",
+                        standby().answers(replayed(3)).tagged(Map.of("nostream", true)),
+                        "follower.reads-foreign-timeline"),
                 row(
                         "another has more, on a foreign timeline",
                         standby().vacant().heard("n3", foreignPeer()),

@@ -8,6 +8,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.kumki.agent.ha.LocalServer.ClusterState;
 import io.kumki.dcs.cluster.Tags;
 import java.util.Map;
+import java.util.Optional;
 import java.util.OptionalInt;
 import java.util.OptionalLong;
 import org.junit.jupiter.api.Test;
@@ -29,19 +30,19 @@ class TimelinesTest {
     @Test
     void a_leader_that_is_a_primary_tells_before_the_history_does() {
         assertThat(after(leaderOnNext("primary")).memory().timelines())
-                .isEqualTo(new Timelines(3, true, 5, true, 0));
+                .isEqualTo(new Timelines(3, true, 5, true, 0, false));
     }
 
     @Test
     void a_leader_that_is_not_promoted_yet_tells_nothing() {
         Situations replaced =
                 leaderOnNext("replica")
-                        .memory(m -> m.withTimelines(new Timelines(2, true, 4, true, 0)));
+                        .memory(m -> m.withTimelines(new Timelines(2, true, 4, true, 0, false)));
         assertThat(after(replaced).memory().timelines())
-                .isEqualTo(new Timelines(2, true, 5, false, 0));
+                .isEqualTo(new Timelines(2, true, 5, false, 0, false));
         assertThat(after(leaderOnNext("replica")).memory().timelines())
                 .as("a new agent")
-                .isEqualTo(new Timelines(2, true, 5, true, 0));
+                .isEqualTo(new Timelines(2, true, 5, true, 0, false));
     }
 
     @Test
@@ -63,7 +64,7 @@ class TimelinesTest {
         Situations polluted = standby().vacant().answers(replayed(3));
         assertThat(Timelines.foreign(after(polluted))).isPresent();
         assertThat(Timelines.surelyForeign(after(polluted))).isEmpty();
-        polluted.memory(m -> m.withTimelines(new Timelines(2, true, 5, true, 0)));
+        polluted.memory(m -> m.withTimelines(new Timelines(2, true, 5, true, 0, false)));
         assertThat(Timelines.surelyForeign(after(polluted))).isPresent();
     }
 
@@ -86,12 +87,24 @@ class TimelinesTest {
                 .isEmpty();
     }
 
-    private static final Timelines LEADER_LOST_EARLY = new Timelines(2, true, 5, false, 0);
+    @Test
+    void aCascadeLeavesAMemberThatIsOnALaterTimelineThanTheLeader() {
+        Situations cascade = standby().tagged(Map.of("replicatefrom", "n3"));
+        assertThat(Following.cascade(cascade.get())).isPresent();
+
+        cascade.streams("n3", Optional.empty(), 3);
+        assertThat(Following.cascade(cascade.get())).isEmpty();
+
+        cascade.member("n1", "replica", Tags.NONE);
+        assertThat(Following.cascade(cascade.get())).as("during a promotion").isPresent();
+    }
+
+    private static final Timelines LEADER_LOST_EARLY = new Timelines(2, true, 5, false, 0, false);
 
     private static Situations stopped(int timeline) {
         return standby()
                 .vacant()
-                .memory(m -> m.withTimelines(new Timelines(2, true, 5, true, 0)))
+                .memory(m -> m.withTimelines(new Timelines(2, true, 5, true, 0, false)))
                 .stopped(ClusterState.SHUT_DOWN_IN_RECOVERY, true)
                 .recoveredOn(timeline);
     }
