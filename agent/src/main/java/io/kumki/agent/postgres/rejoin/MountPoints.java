@@ -7,8 +7,9 @@ import java.nio.file.Path;
 import java.util.List;
 
 /**
- * Finds volumes that are mounted inside a data directory. It reads the kernel's table, because a
- * bind mount can have the same device number, and a btrfs subvolume has another without a mount.
+ * Finds volumes that are mounted at or inside a data directory. It reads the kernel's table,
+ * because a bind mount can have the same device number, and a btrfs subvolume has another without a
+ * mount.
  */
 final class MountPoints {
 
@@ -26,11 +27,7 @@ final class MountPoints {
         if (!Files.isDirectory(dataDir)) {
             return;
         }
-        List<String> mounts =
-                ForeignText.read(TABLE)
-                        .lines()
-                        .map(line -> line.split(" ", -1)[PLACE] + "/")
-                        .toList();
+        List<String> mounts = all();
         for (Path entry : ClusterLinks.entries(dataDir.toRealPath())) {
             String prefix = escaped(entry) + "/";
             if (!DataRemoval.isTheVolumes(entry)
@@ -41,6 +38,18 @@ final class MountPoints {
                                 + " Mount that volume elsewhere, and use a symbolic link");
             }
         }
+    }
+
+    static boolean includes(Path realDirectory) throws IOException {
+        return all().contains(escaped(realDirectory) + "/");
+    }
+
+    /** Escaped as in the table, with a slash at the end. */
+    private static List<String> all() throws IOException {
+        return ForeignText.read(TABLE)
+                .lines()
+                .map(line -> line.split(" ", -1)[PLACE] + "/")
+                .toList();
     }
 
     private static String escaped(Path path) {

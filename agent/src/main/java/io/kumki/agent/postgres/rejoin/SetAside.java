@@ -70,42 +70,45 @@ public final class SetAside {
         }
     }
 
-    /** The directory is renamed first, so that nothing is changed if it is a mount point. */
+    /**
+     * Includes the targets of its links, so that the data stays complete. The directory itself is
+     * renamed last, so that the next agent finishes the work after a crash.
+     */
     private static Path move(Path dataDir, boolean ours) throws IOException {
         Path real = dataDir.toRealPath();
+        ClusterLinks links = ClusterLinks.of(real);
         if (ours) {
             AtomicFiles.replace(real.resolve(NOTE), "", AtomicFiles.Access.OWNER);
         }
-        Set<PosixFilePermission> mode = Files.getPosixFilePermissions(real);
-        Path aside = Files.move(real, free(real), StandardCopyOption.ATOMIC_MOVE);
-        try {
-            moveLinkTargets(aside);
-        } catch (IOException e) {
-            Files.move(aside, real, StandardCopyOption.ATOMIC_MOVE);
-            throw e;
+        Path aside = free(real);
+        mustBeRenamable(real, aside);
+        if (links.wal().isPresent()) {
+            Path wal = links.wal().get();
+            relink(
+                    real.resolve("pg_wal"),
+                    Files.move(wal, free(wal), StandardCopyOption.ATOMIC_MOVE));
         }
+        for (Map.Entry<Path, Path> link : links.tablespaces().entrySet()) {
+            Path away = Files.createDirectory(free(link.getValue().resolve("kumki")));
+            for (Path entry : ClusterLinks.tablespaceEntries(real, link.getValue())) {
+                Files.move(entry, away.resolve(entry.getFileName()));
+            }
+            relink(link.getKey(), away);
+        }
+        Set<PosixFilePermission> mode = Files.getPosixFilePermissions(real);
+        Files.move(real, aside, StandardCopyOption.ATOMIC_MOVE);
         if (Files.isSymbolicLink(dataDir)) {
             Files.createDirectory(real, PosixFilePermissions.asFileAttribute(mode));
         }
         return aside;
     }
 
-    /** Frees these places for the next creation. The links follow, so the data stays complete. */
-    private static void moveLinkTargets(Path dataDir) throws IOException {
-        ClusterLinks links = ClusterLinks.of(dataDir);
-        if (links.wal().isPresent()) {
-            Path wal = links.wal().get();
-            relink(
-                    dataDir.resolve("pg_wal"),
-                    Files.move(wal, free(wal), StandardCopyOption.ATOMIC_MOVE));
+    /** Checked first, so that the links of a directory that must stay aren't changed. */
+    private static void mustBeRenamable(Path directory, Path target) throws IOException {
+        if (MountPoints.includes(directory)) {
+            throw new IOException(directory + " is a mount point");
         }
-        for (Map.Entry<Path, Path> link : links.tablespaces().entrySet()) {
-            Path away = Files.createDirectory(free(link.getValue().resolve("kumki")));
-            for (Path entry : ClusterLinks.tablespaceEntries(dataDir, link.getValue())) {
-                Files.move(entry, away.resolve(entry.getFileName()));
-            }
-            relink(link.getKey(), away);
-        }
+        Files.delete(Files.createDirectory(target));
     }
 
     private static void relink(Path link, Path target) throws IOException {

@@ -1,6 +1,7 @@
 package io.kumki.agent.postgres.rejoin;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import io.kumki.agent.ha.ClonePurpose;
@@ -10,6 +11,7 @@ import io.kumki.agent.postgres.programs.Programs;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -17,7 +19,9 @@ import java.util.TreeMap;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** A volume that is mounted inside the data directory. An IT couldn't mount it: it isn't root. */
+/**
+ * A volume that is mounted at or inside the data directory. An IT couldn't mount it: it isn't root.
+ */
 class MountPointsTest {
 
     @TempDir Path base;
@@ -54,6 +58,29 @@ class MountPointsTest {
                     .contains("cloned by true");
         } finally {
             run("umount", wal.toString());
+        }
+    }
+
+    @Test
+    void aDatabaseAtAMountPointKeepsItsWalWhenItCannotBeSetAside() throws IOException {
+        Path data = Files.createDirectory(base.resolve("the data"));
+        assumeTrue(run("mount", "--bind", data.toString(), data.toString()), "needs to mount");
+        try {
+            WorkPlace begun = WorkPlace.of(data);
+            byte[] control = new byte[8192];
+            Arrays.fill(control, (byte) 1);
+            Files.write(
+                    Files.createDirectory(data.resolve("global")).resolve("pg_control"), control);
+            Path wal = Files.createDirectory(base.resolve("wal"));
+            Files.createSymbolicLink(data.resolve("pg_wal"), wal);
+
+            assertThatThrownBy(() -> SetAside.orRemove(data, Optional.of(begun)))
+                    .hasMessageContaining("isn't emptied")
+                    .hasMessageContaining("is a mount point");
+
+            assertThat(Files.readSymbolicLink(data.resolve("pg_wal"))).isEqualTo(wal).exists();
+        } finally {
+            run("umount", data.toString());
         }
     }
 
