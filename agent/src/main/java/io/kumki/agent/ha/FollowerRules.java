@@ -87,6 +87,7 @@ final class FollowerRules {
     /** A rewind wouldn't help on a foreign timeline, because the server would replay it again. */
     private static Decision readsArchive(Situation s) {
         return Timelines.isUnknownToLeader(s.cluster(), s.timeline())
+                        && !StoreTrust.leaderKeyIsOld(s)
                 ? Decision.of(
                                 "follower.reads-foreign-timeline",
                                 "timeline "

@@ -147,7 +147,7 @@ public record StoreTrust(ClusterView seen, Duration lead, Optional<Doubt> doubt)
                 .orElse(Duration.ZERO);
     }
 
-    /** Whether the leader key, which names this member, is one that it has not taken itself. */
+    /** Whether the leader key may be from a backup of etcd. */
     static boolean leaderKeyIsOld(Situation s) {
         return s.cluster().leadership() instanceof Leadership.Held held
                 && isOld(s, held.createRevision());

@@ -69,7 +69,7 @@ public record Timelines(
                         && own > newest
                         && s.server().answer().orElse(null)
                                 instanceof LocalServer.Answer.Standby standby
-                        && standby.receiver().isEmpty();
+                        && (standby.receiver().isEmpty() || cascades(s));
         // remembered, because the last leader may not answer again
         boolean denied = isExposed(s) && s.vacant() && own > newest && lastLeaderIsBehind(s);
         return new Timelines(
@@ -174,9 +174,11 @@ public record Timelines(
     /** Whether the local standby may have WAL from the archive, directly or through a cascade. */
     private static boolean isExposed(Situation s) {
         return hasArchive(s)
-                || s.server().standby()
-                        && (s.self().tags().replicatefrom().isPresent()
-                                || s.memory().timelines().exposed);
+                || s.server().standby() && (cascades(s) || s.memory().timelines().exposed);
+    }
+
+    private static boolean cascades(Situation s) {
+        return s.self().tags().replicatefrom().isPresent();
     }
 
     /** Whether a running primary leads, and its WAL can't include this timeline. */

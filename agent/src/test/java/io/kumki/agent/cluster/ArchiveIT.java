@@ -71,14 +71,16 @@ class ArchiveIT {
                     () -> {
                         tag(cluster, reader, archive, "nostream: true");
                         cluster.awaitDecision(reader, "follower.reads-archive");
-                        real.killAll();
+                        // no member may be elected before the copy's WAL has arrived
+                        new InProcessCtl(last).exits(0, "pause --wait");
+                        cluster.killAndExpire(real);
                     });
             Await.until(
                     "the WAL of the restored copy on " + last.name,
                     LIMIT,
                     () -> last.query(TestRestore.FOUND).equals("t"),
                     cluster::describe);
-            cluster.etcd.expireLeaseOf("/service/it/members/" + real.name);
+            new InProcessCtl(last).exits(0, "resume");
             cluster.awaitDecision(last, "election.foreign-timeline");
 
             real.start();

@@ -235,6 +235,13 @@ final class TimelineRows {
                         standby().answers(replayed(3)).tagged(Map.of("nostream", true)),
                         "follower.reads-foreign-timeline"),
                 row(
+                        "nostream, on a later timeline than the leader in a restored etcd",
+                        standby()
+                                .answers(replayed(3))
+                                .tagged(Map.of("nostream", true))
+                                .setBackSince(Duration.ZERO, false),
+                        "follower.reads-archive"),
+                row(
                         "another has more, on a foreign timeline",
                         standby().vacant().heard("n3", foreignPeer()),
                         "election.wins"),

@@ -88,6 +88,16 @@ class TimelinesTest {
     }
 
     @Test
+    void aCascadeRemembersThatNoLeaderBeganTheTimelineThatItStreams() {
+        Situations streaming =
+                standby().answers(Situations.standbyAnswer(1000, true).withTimeline(3));
+        assertThat(after(streaming).memory().timelines().stray()).isZero();
+
+        streaming.tagged(Map.of("replicatefrom", "n3"));
+        assertThat(after(streaming).memory().timelines().stray()).isEqualTo(3);
+    }
+
+    @Test
     void aCascadeLeavesAMemberThatIsOnALaterTimelineThanTheLeader() {
         Situations cascade = standby().tagged(Map.of("replicatefrom", "n3"));
         assertThat(Following.cascade(cascade.get())).isPresent();
