@@ -25,6 +25,9 @@ final class ChaosCluster {
     private static final ObjectMapper JSON = new ObjectMapper();
     private static final Duration PROBE = Duration.ofSeconds(1);
 
+    /** Characters of a member's decisions in a report; the newest come first. */
+    private static final int DECISIONS_SHOWN = 1500;
+
     final Hosts hosts;
     final List<ChaosNode> nodes = new ArrayList<>();
     final List<ChaosEtcd> etcd = new ArrayList<>();
@@ -140,7 +143,10 @@ final class ChaosCluster {
         StringBuilder text = new StringBuilder();
         for (ChaosNode node : nodes) {
             text.append("  ").append(node.name).append(": ").append(node.body("/cluster"));
-            text.append('\n');
+            String decisions = node.body("/decisions");
+            text.append("\n    last decisions: ")
+                    .append(decisions, 0, Math.min(decisions.length(), DECISIONS_SHOWN))
+                    .append('\n');
         }
         return text.toString();
     }

@@ -73,6 +73,7 @@ final class ChaosNode {
             ttl: %9$d
             loop_wait: 1
             retry_timeout: 3
+            primary_start_timeout: 30
         %3$s
             postgresql:
               use_pg_rewind: true

@@ -159,7 +159,7 @@ final class Incidents {
                     () -> cluster.leader().filter(leader -> leader != node).isPresent());
         }
         cluster.hosts.thaw(node.name);
-        configure("{\"primary_start_timeout\": null}");
+        configure("{\"primary_start_timeout\": 30}");
     }
 
     /** Where a volume is until it is mounted at the data directory. */
