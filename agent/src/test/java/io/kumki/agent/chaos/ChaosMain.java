@@ -115,8 +115,22 @@ public final class ChaosMain {
     }
 
     private boolean wholeWithAgents() {
+        cluster.nodes.forEach(this::reinitializeIfAsked);
         superviseAgents();
         return cluster.healthy();
+    }
+
+    /** A late volume can lose its control file, and the agent then asks for an operator. */
+    private void reinitializeIfAsked(ChaosNode node) {
+        String decisions = node.runsPatroni() ? "" : node.body("/decisions");
+        int newest = decisions.indexOf("\"rule\"");
+        int older = decisions.indexOf("\"rule\"", newest + 1);
+        String last = older < 0 ? decisions : decisions.substring(0, older);
+        if (last.contains("pg_wal lacks the last checkpoint")) {
+            say(
+                    "    reinit of %s: %s"
+                            .formatted(node.name, node.request("POST", "/reinitialize", "{}")));
+        }
     }
 
     private void faults() {

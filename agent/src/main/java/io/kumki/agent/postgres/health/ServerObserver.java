@@ -6,6 +6,7 @@ import io.kumki.agent.ha.LocalServer.ControlData;
 import io.kumki.agent.ha.LocalServer.DataDirectory;
 import io.kumki.agent.ha.LocalServer.Postmaster;
 import io.kumki.agent.ha.LocalServer.UnfinishedWork;
+import io.kumki.agent.postgres.files.CheckpointSegment;
 import io.kumki.agent.postgres.files.ControlFile;
 import io.kumki.agent.postgres.files.DataDirectories;
 import io.kumki.agent.postgres.files.EarlierCopyMarker;
@@ -291,6 +292,11 @@ public final class ServerObserver {
                                             && !files.recoverySettings()
                                                     .containsKey(RecoverySettings.CONNINFO),
                                     DataDirectories.backupLabel(dataDir));
+            Optional<String> mismatch =
+                    serverRuns ? Optional.empty() : CheckpointSegment.missing(dataDir, control);
+            if (mismatch.isPresent()) {
+                return new DataDirectory.Unreadable(dataDir + ": " + mismatch.get());
+            }
             if (EarlierCopyMarker.exists(dataDir)) {
                 control = control.asEarlierCopy();
             }
