@@ -37,6 +37,7 @@ import io.kumki.agent.restore.Restorer;
 import io.kumki.agent.time.LagMeter;
 import io.kumki.agent.time.LoopClock;
 import io.kumki.agent.time.VertxClock;
+import io.kumki.agent.time.Within;
 import io.kumki.agent.watchdog.Watchdog;
 import io.kumki.dcs.OperatorStore;
 import io.kumki.dcs.cluster.ClusterView;
@@ -57,6 +58,7 @@ import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.Optional;
+import java.util.concurrent.TimeoutException;
 import java.util.function.IntConsumer;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -73,6 +75,9 @@ public final class Agent {
 
     /** Between two tries to reach a store that doesn't answer at start. */
     private static final Duration STORE_RETRY = Duration.ofSeconds(5);
+
+    /** How long an ending agent waits for its member key to show the stopped server. */
+    private static final Duration LAST_WRITE_LIMIT = Duration.ofSeconds(1);
 
     private static final String NO_CONFIGURATION =
             "the agent can't run without the dynamic configuration; make it smaller with \"kumkictl edit-config\", then start the agent again";
@@ -488,13 +493,16 @@ public final class Agent {
                     .addKeyValue("member", node.name())
                     .addKeyValue("reason", why.reason())
                     .log("the agent ends");
-        } else {
-            LOG.atInfo()
-                    .addKeyValue("member", node.name())
-                    .addKeyValue("reason", why.reason())
-                    .log("the agent ends");
+            end(1);
+            return;
         }
-        end(why.kind() == Action.ExitKind.FATAL ? 1 : 0);
+        LOG.atInfo()
+                .addKeyValue("member", node.name())
+                .addKeyValue("reason", why.reason())
+                .log("the agent ends");
+        // without that write, the member key expires with its lease
+        Within.limit(loop.stopAfterTurn(), LAST_WRITE_LIMIT, clock, TimeoutException::new)
+                .onComplete(_ -> end(0));
     }
 
     /** Reads the local configuration again, as on SIGHUP; may be called from any thread. */

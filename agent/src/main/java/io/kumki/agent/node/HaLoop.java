@@ -29,6 +29,7 @@ import io.kumki.restapi.NodeControl.FailsafeAnswer;
 import io.kumki.restapi.NodeControl.FailsafeCall;
 import io.kumki.restapi.NodeSnapshot;
 import io.vertx.core.Future;
+import io.vertx.core.Promise;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -175,6 +176,14 @@ public final class HaLoop {
         running = false;
         cancelNextTurn();
         alarm.cancel();
+    }
+
+    /** Like {@link #stop}, but completes when the running turn has written the member key. */
+    public Future<Void> stopAfterTurn() {
+        stop();
+        Promise<Void> ended = Promise.promise();
+        companions.add(_ -> ended.tryComplete());
+        return turning ? ended.future() : Future.succeededFuture();
     }
 
     /**

@@ -231,6 +231,7 @@ class ClusterIT {
             assertThat(old.stop()).isZero();
             assertThat(old.postmaster()).isEmpty();
             TestNode next = cluster.awaitLeaderOtherThan(old, Duration.ofSeconds(10));
+            cluster.awaitShownAsStopped(old);
             tellTheHandOver(next, next.equals(one) ? ofOne : ofTwo);
             awaitRows(writer, writer.acknowledgedRows() + 30);
             writer.stop();

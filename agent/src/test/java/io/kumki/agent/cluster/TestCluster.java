@@ -253,6 +253,15 @@ final class TestCluster implements AutoCloseable {
                 this::describe);
     }
 
+    /** An agent's last write to its member key, which stays until the lease ends. */
+    void awaitShownAsStopped(TestNode node) {
+        Await.until(
+                node.name + " to be shown as stopped",
+                HEALTHY,
+                () -> states().getOrDefault(node.name, "").endsWith("stopped"),
+                this::describe);
+    }
+
     /** Kills a node and ends its lease, so that the test needn't wait for the ttl. */
     void killAndExpire(TestNode node) {
         node.killAll();
