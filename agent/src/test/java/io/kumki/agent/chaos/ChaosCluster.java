@@ -138,6 +138,15 @@ final class ChaosCluster {
         return states;
     }
 
+    /** The rule of the node's newest decision; empty if its agent doesn't answer. */
+    static String lastRule(ChaosNode node) {
+        try {
+            return JSON.readTree(node.body("/decisions")).path(0).path("rule").asText();
+        } catch (IOException _) {
+            return ""; // an incomplete answer from an agent that is ending
+        }
+    }
+
     /** What each node says of the cluster. */
     String describe() {
         StringBuilder text = new StringBuilder();

@@ -39,6 +39,7 @@ public final class ChaosMain {
 
     private final Options options;
     private final ChaosCluster cluster;
+    private final Incidents incidents;
     private final Journal journal = new Journal();
     private final DataWatch data;
     private final PrintWriter log;
@@ -52,6 +53,7 @@ public final class ChaosMain {
     private ChaosMain(Options options) throws IOException {
         this.options = options;
         this.cluster = new ChaosCluster(options);
+        this.incidents = new Incidents(cluster, options.seed(), this::say);
         this.data =
                 new DataWatch(
                         cluster.nodes.stream()
@@ -115,33 +117,19 @@ public final class ChaosMain {
     }
 
     private boolean wholeWithAgents() {
-        cluster.nodes.forEach(this::reinitializeIfAsked);
+        incidents.reinitializeIfAsked();
         superviseAgents();
         return cluster.healthy();
-    }
-
-    /** A late volume can lose its control file, and the agent then asks for an operator. */
-    private void reinitializeIfAsked(ChaosNode node) {
-        String decisions = node.runsPatroni() ? "" : node.body("/decisions");
-        int newest = decisions.indexOf("\"rule\"");
-        int older = decisions.indexOf("\"rule\"", newest + 1);
-        String last = older < 0 ? decisions : decisions.substring(0, older);
-        if (last.contains("pg_wal lacks the last checkpoint")) {
-            say(
-                    "    reinit of %s: %s"
-                            .formatted(node.name, node.request("POST", "/reinitialize", "{}")));
-        }
     }
 
     private void faults() {
         Random random = new Random(options.seed());
         Faults injector = new Faults(cluster, this::say);
-        Incidents incidents = new Incidents(cluster, options.seed(), this::say);
         long deadline = begin + options.time().toNanos();
         while (System.nanoTime() - deadline < 0) {
             rounds++;
             if (options.incidentEvery() > 0 && rounds % options.incidentEvery() == 0) {
-                incident(incidents);
+                incident();
                 continue;
             }
             List<Plan> plans = Plan.draw(random, options.mode());
@@ -156,7 +144,7 @@ public final class ChaosMain {
     }
 
     /** An incident begins in a complete cluster, as planned work does. */
-    private void incident(Incidents incidents) {
+    private void incident() {
         ChaosCluster.require("a complete cluster", WHOLE, this::wholeWithAgents);
         cluster.leader()
                 .ifPresent(leader -> {

@@ -7,8 +7,10 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collections;
+import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Random;
+import java.util.Set;
 import java.util.function.Consumer;
 
 /**
@@ -38,6 +40,7 @@ final class Incidents {
     private final Random random;
     private final Consumer<String> say;
     private final List<Kind> remaining = new ArrayList<>();
+    private final Set<ChaosNode> mountedLate = new LinkedHashSet<>();
     private int mounts;
 
     Incidents(ChaosCluster cluster, long seed, Consumer<String> say) {
@@ -183,9 +186,17 @@ final class Incidents {
             Files.move(node.data, node.data.resolveSibling("below-mount-" + ++mounts));
             Files.move(volume, node.data);
             cluster.hosts.thaw(node.name);
+            mountedLate.add(node);
         } catch (IOException e) {
             throw new UncheckedIOException(e);
         }
+    }
+
+    /** After a late volume, the agent may ask its operator for a new base backup. */
+    void reinitializeIfAsked() {
+        mountedLate.stream()
+                .filter(node -> ChaosCluster.lastRule(node).equals("data.unreadable"))
+                .forEach(node -> post(node, "/reinitialize", "{}"));
     }
 
     private void powerOff(ChaosNode node) {
