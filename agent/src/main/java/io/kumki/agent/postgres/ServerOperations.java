@@ -16,6 +16,7 @@ import io.kumki.agent.postgres.health.HealthWatch;
 import io.kumki.agent.postgres.health.ServerObserver;
 import io.kumki.agent.postgres.health.WalPosition;
 import io.kumki.agent.postgres.process.Callbacks;
+import io.kumki.agent.postgres.process.CoveredServer;
 import io.kumki.agent.postgres.process.Heartbeat;
 import io.kumki.agent.postgres.process.Orphans;
 import io.kumki.agent.postgres.process.ServerConfiguration;
@@ -76,6 +77,7 @@ final class ServerOperations {
     private final ServerObserver observer;
     private final HealthWatch health;
     private final ServerWatch watch;
+    private final CoveredServer covered;
     private final ServerStopper stopper;
     private final ServerStarter starter;
     private final ServerPromoter promoter;
@@ -101,8 +103,9 @@ final class ServerOperations {
         health = new HealthWatch(installation, System::nanoTime, InstantSource.system());
         watch = new ServerWatch(process);
         Orphans orphans = new Orphans(installation, process);
-        stopper = new ServerStopper(installation, process, orphans, hooks);
-        starter = new ServerStarter(installation, process, files, stopper);
+        covered = new CoveredServer(installation, process);
+        stopper = new ServerStopper(installation, process, orphans, covered, hooks);
+        starter = new ServerStarter(installation, process, files, stopper, covered);
         promoter = new ServerPromoter(installation, process, heartbeat, stopper);
         following = new Following(installation, files);
         callbacks = new Callbacks(installation::config);
@@ -131,7 +134,8 @@ final class ServerOperations {
         slots = new SlotReconciler(installation, process, slotConnection);
     }
 
-    LocalServer observe() throws IOException {
+    LocalServer observe() throws IOException, InterruptedException {
+        covered.kill();
         rejoin.look();
         LocalServer seen =
                 health.examined(observer.observe())

@@ -19,7 +19,7 @@ final class CarriedFiles {
     /** Entries at the top of a data directory that belong to its data or its running server. */
     private static final Pattern NOT_CONFIGURATION =
             Pattern.compile(
-                    "PG_VERSION|base|global|pg_[a-z_]+|(postmaster|backup_|tablespace_map|current_logfiles|core|\\.).*|.*\\.(signal|log|new)|kumki\\.(generation.*|unfinished)");
+                    "PG_VERSION|base|global|pg_[a-z_]+|(postmaster|backup_|tablespace_map|current_logfiles|core|\\.).*|.*\\.(signal|log|new)|kumki\\.(generation.*|unfinished|covered-server)");
 
     /** Other files in subdirectories may be logs, or the data of an extension. */
     private static final Pattern NESTED = Pattern.compile(".*\\.(conf|crt|key|pem|crl)");

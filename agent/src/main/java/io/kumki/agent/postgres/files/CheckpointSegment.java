@@ -63,10 +63,14 @@ public final class CheckpointSegment {
         return false;
     }
 
+    /** The name of the segment that holds a position, without the timeline at its start. */
+    public static String number(long position, long segmentBytes) {
+        return "%08X%08X".formatted(position >>> 32, (position & 0xFFFF_FFFFL) / segmentBytes);
+    }
+
     /** By its name, on any timeline. */
     private static boolean mayHold(Path segment, long position, long size) {
-        String number = "%08X%08X".formatted(position >>> 32, (position & 0xFFFF_FFFFL) / size);
-        return segment.toString().endsWith(number);
+        return segment.toString().endsWith(number(position, size));
     }
 
     private static boolean startsAt(Path segment, long position) throws IOException {

@@ -1,8 +1,6 @@
 package io.kumki.agent.postgres.files;
 
 import java.io.IOException;
-import java.nio.charset.StandardCharsets;
-import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.DateTimeException;
 import java.time.Duration;
@@ -14,6 +12,7 @@ import java.util.Optional;
  * The content of {@code postmaster.pid}.
  *
  * @param pid negative for a single-user server
+ * @param dataDirectory the absolute path with which it was started
  * @param port 0 if not yet written
  * @param socketDirectory of its first unix socket; empty if it has none
  * @param status {@code starting}; {@code ready}, of a hot standby as well; {@code standby}, of a
@@ -21,7 +20,12 @@ import java.util.Optional;
  *     stopping}; empty if not yet written
  */
 public record PostmasterPid(
-        long pid, Instant startTime, int port, Optional<String> socketDirectory, String status) {
+        long pid,
+        String dataDirectory,
+        Instant startTime,
+        int port,
+        Optional<String> socketDirectory,
+        String status) {
 
     /** A process whose start differs by more than this from the file's is another one. */
     private static final Duration TOLERANCE = Duration.ofSeconds(3);
@@ -29,9 +33,7 @@ public record PostmasterPid(
     /** The file in {@code dataDir}; empty if it is missing, unreadable or not complete yet. */
     public static Optional<PostmasterPid> read(Path dataDir) {
         try {
-            return parse(
-                    Files.readString(
-                            dataDir.resolve("postmaster.pid"), StandardCharsets.ISO_8859_1));
+            return parse(ForeignText.read(dataDir.resolve("postmaster.pid")));
         } catch (IOException e) {
             return Optional.empty();
         }
@@ -55,6 +57,7 @@ public record PostmasterPid(
             return Optional.of(
                     new PostmasterPid(
                             Long.parseLong(lines.get(0)),
+                            lines.get(1),
                             Instant.ofEpochSecond(Long.parseLong(lines.get(2))),
                             port,
                             Optional.of(lines.size() > 4 ? lines.get(4) : "")

@@ -1,5 +1,6 @@
 package io.kumki.agent.postgres.files;
 
+import io.kumki.agent.time.Deadline;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
@@ -15,6 +16,8 @@ import java.util.Optional;
  */
 public record ProcessIdentity(long pid, long startTicks) {
 
+    private static final Duration STEP = Duration.ofMillis(5);
+
     /** The process that has this number now; empty if none, or only its zombie is left. */
     public static Optional<ProcessIdentity> of(long pid) {
         return pid <= 0
@@ -25,6 +28,15 @@ public record ProcessIdentity(long pid, long startTicks) {
     /** Whether it still runs; a zombie doesn't. Costs one read of a file in {@code /proc}. */
     public boolean alive() {
         return Stat.read(pid).filter(stat -> stat.startTicks == startTicks).isPresent();
+    }
+
+    /** Waits for its end, and returns whether it has ended. */
+    public boolean endsWithin(Duration limit) throws InterruptedException {
+        Deadline deadline = Deadline.in(limit);
+        while (alive() && !deadline.passed()) {
+            deadline.pause(STEP);
+        }
+        return !alive();
     }
 
     /** When it started, as exact as the kernel's boot time (about a second). */

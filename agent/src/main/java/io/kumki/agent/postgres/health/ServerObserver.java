@@ -8,6 +8,7 @@ import io.kumki.agent.ha.LocalServer.Postmaster;
 import io.kumki.agent.ha.LocalServer.UnfinishedWork;
 import io.kumki.agent.postgres.files.CheckpointSegment;
 import io.kumki.agent.postgres.files.ControlFile;
+import io.kumki.agent.postgres.files.CoveredServerMarker;
 import io.kumki.agent.postgres.files.DataDirectories;
 import io.kumki.agent.postgres.files.EarlierCopyMarker;
 import io.kumki.agent.postgres.files.PostmasterPid;
@@ -264,6 +265,11 @@ public final class ServerObserver {
         }
     }
 
+    private static Optional<String> whyNotStartable(Path dataDir) throws IOException {
+        Optional<String> marked = CoveredServerMarker.refusal(dataDir);
+        return marked.isPresent() ? marked : OutsidePlaces.missing(dataDir);
+    }
+
     private DataDirectory data(boolean serverRuns) {
         Path dataDir = installation.dataDir();
         try {
@@ -278,10 +284,9 @@ public final class ServerObserver {
                 return new DataDirectory.Unreadable(
                         dataDir + " isn't empty, but has no global/pg_control");
             }
-            Optional<String> missing =
-                    serverRuns ? Optional.empty() : OutsidePlaces.missing(dataDir);
-            if (missing.isPresent()) {
-                return new DataDirectory.Unreadable(dataDir + ": " + missing.get());
+            Optional<String> refusal = serverRuns ? Optional.empty() : whyNotStartable(dataDir);
+            if (refusal.isPresent()) {
+                return new DataDirectory.Unreadable(dataDir + ": " + refusal.get());
             }
             boolean standby = DataDirectories.standbySignal(dataDir);
             ControlData control =

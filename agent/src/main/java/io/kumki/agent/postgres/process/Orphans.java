@@ -174,6 +174,11 @@ public final class Orphans {
         };
     }
 
+    /** Whether a process of our user may belong to any server. Accesses no disk. */
+    static boolean mayBeOfServer(long pid) {
+        return !workingDirectory(pid).isEmpty() && hasSharedMemory(Path.of("/proc/" + pid));
+    }
+
     /** As the kernel shows it; empty if it can't be read. */
     private static String workingDirectory(long pid) {
         try {

@@ -2,6 +2,7 @@ package io.kumki.agent.postgres.process;
 
 import io.kumki.agent.ha.LocalServer.UnfinishedWork;
 import io.kumki.agent.postgres.files.ControlFile;
+import io.kumki.agent.postgres.files.CoveredServerMarker;
 import io.kumki.agent.postgres.files.DataDirectories;
 import io.kumki.agent.postgres.files.DirectoryIdentity;
 import io.kumki.agent.postgres.files.PostmasterPid;
@@ -52,16 +53,19 @@ public final class ServerStarter {
     private final ServerProcess process;
     private final ConfigFiles files;
     private final ServerStopper stopper;
+    private final CoveredServer covered;
 
     public ServerStarter(
             Installation installation,
             ServerProcess process,
             ConfigFiles files,
-            ServerStopper stopper) {
+            ServerStopper stopper,
+            CoveredServer covered) {
         this.installation = installation;
         this.process = process;
         this.files = files;
         this.stopper = stopper;
+        this.covered = covered;
     }
 
     /**
@@ -217,6 +221,10 @@ public final class ServerStarter {
         if (!ControlFile.exists(dataDir)) {
             return Optional.of(dataDir + " has no global/pg_control: it isn't a data directory");
         }
+        Optional<String> marked = CoveredServerMarker.refusal(dataDir);
+        if (marked.isPresent()) {
+            return Optional.of(dataDir + ": " + marked.get());
+        }
         try {
             return UnfinishedMarker.read(dataDir)
                     // the bootstrap starts that server itself; no rule does
@@ -279,6 +287,7 @@ public final class ServerStarter {
             }
             Optional<Path> elsewhere = runsElsewhere(started);
             if (elsewhere.isPresent()) {
+                covered.kill();
                 stopper.end(started);
                 return new OperationResult.Failed(
                         "the server began to run on "

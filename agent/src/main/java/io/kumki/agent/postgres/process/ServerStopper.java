@@ -60,20 +60,30 @@ public final class ServerStopper {
     private final Installation installation;
     private final ServerProcess process;
     private final Orphans orphans;
+    private final CoveredServer covered;
     private final LastRecord lastRecord;
     private final ServerHooks hooks;
 
     public ServerStopper(
-            Installation installation, ServerProcess process, Orphans orphans, ServerHooks hooks) {
+            Installation installation,
+            ServerProcess process,
+            Orphans orphans,
+            CoveredServer covered,
+            ServerHooks hooks) {
         this.installation = installation;
         this.process = process;
         this.orphans = orphans;
+        this.covered = covered;
         this.hooks = hooks;
         this.lastRecord = new LastRecord(installation);
     }
 
     public OperationResult stop(StopMode mode, Optional<Duration> limit, ShutdownListener shutDown)
             throws InterruptedException {
+        // an immediate shutdown doesn't write pg_control, and mustn't wait for a disk
+        if (mode != StopMode.IMMEDIATE) {
+            covered.kill();
+        }
         Optional<ProcessIdentity> running = process.postmaster();
         if (running.isEmpty()) {
             return withoutOrphans(NOT_RUNNING);
@@ -140,19 +150,10 @@ public final class ServerStopper {
         if (!limit.isZero()) {
             process.signal(server, Signal.QUIT);
         }
-        if (!ended(server, limit.compareTo(IMMEDIATE_LIMIT) < 0 ? limit : IMMEDIATE_LIMIT)) {
+        if (!server.endsWithin(limit.compareTo(IMMEDIATE_LIMIT) < 0 ? limit : IMMEDIATE_LIMIT)) {
             process.kill(server);
         }
-        return ended(server, IMMEDIATE_LIMIT);
-    }
-
-    private static boolean ended(ProcessIdentity server, Duration limit)
-            throws InterruptedException {
-        Deadline deadline = Deadline.in(limit);
-        while (server.alive() && !deadline.passed()) {
-            deadline.pause(STEP);
-        }
-        return !server.alive();
+        return server.endsWithin(IMMEDIATE_LIMIT);
     }
 
     /**

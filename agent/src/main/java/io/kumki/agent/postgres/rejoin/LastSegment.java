@@ -2,6 +2,7 @@ package io.kumki.agent.postgres.rejoin;
 
 import io.kumki.agent.config.PostgresConfig;
 import io.kumki.agent.ha.LocalServer.ClusterState;
+import io.kumki.agent.postgres.files.CheckpointSegment;
 import io.kumki.agent.postgres.files.ControlFile;
 import io.kumki.agent.postgres.programs.Cancellation;
 import io.kumki.agent.postgres.programs.OperationResult;
@@ -60,8 +61,7 @@ public final class LastSegment {
 
     /** The file that holds a position. */
     static String name(int timeline, Lsn position, long segmentBytes) {
-        long number = position.bytes() / segmentBytes;
-        long perLog = 0x1_0000_0000L / segmentBytes;
-        return "%08X%08X%08X".formatted(timeline, number / perLog, number % perLog);
+        return "%08X".formatted(timeline)
+                + CheckpointSegment.number(position.bytes(), segmentBytes);
     }
 }

@@ -4,6 +4,7 @@ import io.kumki.agent.config.PostgresConfig;
 import io.kumki.agent.ha.RejoinStep;
 import io.kumki.agent.ha.Upstream;
 import io.kumki.agent.postgres.files.AtomicFiles;
+import io.kumki.agent.postgres.files.CoveredServerMarker;
 import io.kumki.agent.postgres.files.EarlierCopyMarker;
 import io.kumki.agent.postgres.programs.Cancellation;
 import io.kumki.agent.postgres.programs.PgPrograms;
@@ -174,7 +175,12 @@ final class MethodCopy {
     private void complete() throws IOException {
         Path dataDir = config.files().dataDir();
         ConfigBackups.restore(config);
-        for (String name : List.of("promote", "recovery.signal", EarlierCopyMarker.NAME)) {
+        for (String name :
+                List.of(
+                        "promote",
+                        "recovery.signal",
+                        EarlierCopyMarker.NAME,
+                        CoveredServerMarker.NAME)) {
             Files.deleteIfExists(dataDir.resolve(name));
         }
         AtomicFiles.replace(dataDir.resolve("standby.signal"), "", AtomicFiles.Access.in(dataDir));
