@@ -116,6 +116,7 @@ final class ServerOperations {
                         installation,
                         process,
                         orphans,
+                        covered,
                         files,
                         heartbeat,
                         UnfinishedMarker::read,
@@ -129,7 +130,7 @@ final class ServerOperations {
         rejoin =
                 new RejoinOperations(
                         installation,
-                        this::stop,
+                        this::stopToRejoin,
                         () -> observer.observeWithoutQuery().postmaster());
         slots = new SlotReconciler(installation, process, slotConnection);
     }
@@ -308,6 +309,14 @@ final class ServerOperations {
             callbacks.stopped();
         }
         return stopped;
+    }
+
+    /** The work that follows must find the marker, whichever mode it stops with. */
+    private OperationResult stopToRejoin(
+            StopMode mode, Optional<Duration> limit, ShutdownListener shutDown)
+            throws InterruptedException {
+        covered.kill();
+        return stop(mode, limit, shutDown);
     }
 
     /** The stop within a restart isn't reported. */

@@ -9,6 +9,7 @@ import java.util.ArrayList;
 import java.util.Collections;
 import java.util.LinkedHashSet;
 import java.util.List;
+import java.util.Optional;
 import java.util.Random;
 import java.util.Set;
 import java.util.function.Consumer;
@@ -152,14 +153,26 @@ final class Incidents {
     private void hang(ChaosNode node) {
         configure("{\"primary_start_timeout\": 5}");
         ChaosCluster.require("a synchronous standby", STEP_LIMIT, () -> cluster.hasSuccessor(node));
-        node.postmaster().ifPresent(pid -> Hosts.signal("STOP", pid));
+        Optional<Long> hung = node.postmaster();
+        hung.ifPresent(pid -> Hosts.signal("STOP", pid));
         cluster.hosts.processes(node.name, "postgres").forEach(pid -> Hosts.signal("STOP", pid));
         sleep(HANG);
         if (cluster.replacesWhenHung(node)) {
+            // if the successor stalls after the kill, the same member starts a new server
             ChaosCluster.require(
-                    "another member leads",
+                    "another server takes writes",
                     STEP_LIMIT,
-                    () -> cluster.leader().filter(leader -> leader != node).isPresent());
+                    () ->
+                            cluster.leader()
+                                    .flatMap(ChaosNode::postmaster)
+                                    .filter(pid -> !hung.equals(Optional.of(pid)))
+                                    .isPresent());
+            say.accept(
+                    "    %s leads now"
+                            .formatted(
+                                    cluster.leader()
+                                            .map(leader -> leader.name)
+                                            .orElse("no member")));
         }
         cluster.hosts.thaw(node.name);
         configure("{\"primary_start_timeout\": 30}");
@@ -181,9 +194,13 @@ final class Incidents {
             Files.move(node.data, volume);
             Hosts.giveToPostgres(Files.createDirectory(node.data));
             node.start();
+            if (++mounts % 2 == 1) {
+                boolean runs = ChaosCluster.await(STEP_LIMIT, () -> node.postmaster().isPresent());
+                say.accept("    a server runs below the mount first: " + runs);
+            }
             sleep(delay);
             cluster.hosts.freeze(node.name);
-            Files.move(node.data, node.data.resolveSibling("below-mount-" + ++mounts));
+            Files.move(node.data, node.data.resolveSibling("below-mount-" + mounts));
             Files.move(volume, node.data);
             cluster.hosts.thaw(node.name);
             mountedLate.add(node);

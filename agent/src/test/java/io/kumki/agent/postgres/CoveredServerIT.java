@@ -5,8 +5,10 @@ import static io.kumki.agent.postgres.ServerFixture.await;
 import static io.kumki.agent.postgres.ServerFixture.expectDone;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.kumki.agent.ha.ClonePurpose;
 import io.kumki.agent.ha.LocalServer.DataDirectory;
 import io.kumki.agent.ha.LocalServer.Postmaster;
+import io.kumki.agent.ha.Upstream;
 import io.kumki.agent.postgres.PostgresServer.ShutdownListener;
 import io.kumki.agent.postgres.PostgresServer.StopMode;
 import io.kumki.agent.postgres.files.CoveredServerMarker;
@@ -17,6 +19,7 @@ import io.kumki.agent.postgres.programs.OperationResult;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.nio.file.attribute.PosixFilePermissions;
 import java.util.Optional;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
@@ -65,10 +68,12 @@ class CoveredServerIT {
     }
 
     @Test
-    void aNewAgentFindsTheServer() throws Exception {
-        cover();
+    void aNewAgentFindsTheServerWhenThereIsDataToProtect() throws Exception {
+        Files.move(pg.dataDir(), below);
 
         try (ServerFixture newAgent = pg.anotherAgent()) {
+            assertThat(newAgent.observe().data()).isEqualTo(new DataDirectory.Empty());
+            Files.move(volume, pg.dataDir());
             newAgent.observeUntil(seen -> seen.data() instanceof DataDirectory.Unreadable);
 
             assertThat(server.endsWithin(LIMIT)).isTrue();
@@ -109,6 +114,42 @@ class CoveredServerIT {
 
         assertThat(server.alive()).isTrue();
         assertThat(pg.dataDir()).isEmptyDirectory();
+    }
+
+    @Test
+    void aServerThatIsStartedOnMarkedDataIsKilled() throws IOException {
+        CoveredServerMarker.write(pg.dataDir());
+
+        pg.observeUntil(seen -> seen.data() instanceof DataDirectory.Unreadable);
+
+        assertThat(server.alive()).isFalse();
+    }
+
+    @Test
+    void theMarkerIsWrittenAsSoonAsTheVolumeIsWritable() throws IOException {
+        cover();
+        Files.setPosixFilePermissions(pg.dataDir(), PosixFilePermissions.fromString("r-x------"));
+        pg.observeUntil(seen -> seen.data() instanceof DataDirectory.Unreadable);
+
+        Files.setPosixFilePermissions(pg.dataDir(), PosixFilePermissions.fromString("rwx------"));
+
+        pg.observeUntil(_ -> CoveredServerMarker.exists(pg.dataDir()));
+        assertThat(server.alive()).isFalse();
+    }
+
+    @Test
+    void onlyAnOperatorReplacesMarkedData() throws IOException {
+        cover();
+        Upstream leader = pg.upstream(Optional.empty());
+
+        OperationResult rewound = await(pg.server.rewind(leader, new Cancellation()));
+        OperationResult prepared =
+                await(
+                        pg.server.prepareClone(
+                                Optional.empty(), Optional.empty(), ClonePurpose.REPLACE));
+
+        assertThat(rewound).isEqualTo(new OperationResult.Postponed(CoveredServerMarker.REFUSAL));
+        assertThat(prepared).asString().contains("no copy is made, because this data was mounted");
     }
 
     private void cover() throws IOException {

@@ -3,7 +3,6 @@ package io.kumki.agent.postgres.files;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.util.Optional;
 
 /**
  * Marks data that was mounted or moved over a running server. The file is inside that data, so it
@@ -13,11 +12,19 @@ public final class CoveredServerMarker {
 
     public static final String NAME = "kumki.covered-server";
 
+    /** Why marked data isn't used, and what to do. */
+    public static final String REFUSAL =
+            "this data was mounted or moved over a running server, so a start could silently lose"
+                    + " rows. If another member leads, make a new base backup with \"kumkictl"
+                    + " reinit\". Otherwise read the file "
+                    + NAME
+                    + " there";
+
     private static final String TEXT =
             """
             This data was mounted or moved over the data directory of a running server.
             That server may have overwritten global/pg_control here, and may have commits that this data lacks.
-            The agent has killed that server, and doesn't start this data. Choose one:
+            The agent has killed that server, and lets no server run on this data. Choose one:
 
             - If another member leads, replace this data with "kumkictl reinit".
             - If that server's data must continue, unmount or move this data.
@@ -31,16 +38,7 @@ public final class CoveredServerMarker {
         AtomicFiles.replace(dataDir.resolve(NAME), TEXT, AtomicFiles.Access.in(dataDir));
     }
 
-    /** Why the data must not be started; empty if it has no marker. */
-    public static Optional<String> refusal(Path dataDir) {
-        if (!Files.exists(dataDir.resolve(NAME))) {
-            return Optional.empty();
-        }
-        return Optional.of(
-                "this data was mounted or moved over a running server, so a start could silently"
-                        + " lose rows. If another member leads, make a new base backup with"
-                        + " \"kumkictl reinit\". Otherwise read the file "
-                        + NAME
-                        + " there");
+    public static boolean exists(Path dataDir) {
+        return Files.exists(dataDir.resolve(NAME));
     }
 }

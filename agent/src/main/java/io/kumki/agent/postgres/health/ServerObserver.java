@@ -14,6 +14,7 @@ import io.kumki.agent.postgres.files.EarlierCopyMarker;
 import io.kumki.agent.postgres.files.PostmasterPid;
 import io.kumki.agent.postgres.files.ProcessIdentity;
 import io.kumki.agent.postgres.files.PromotionMarker;
+import io.kumki.agent.postgres.process.CoveredServer;
 import io.kumki.agent.postgres.process.Heartbeat;
 import io.kumki.agent.postgres.process.Orphans;
 import io.kumki.agent.postgres.process.ServerProcess;
@@ -57,6 +58,7 @@ public final class ServerObserver {
     private final Installation installation;
     private final ServerProcess process;
     private final Orphans orphans;
+    private final CoveredServer covered;
     private final ConfigFiles files;
     private final Heartbeat heartbeat;
     private final Marker marker;
@@ -75,6 +77,7 @@ public final class ServerObserver {
             Installation installation,
             ServerProcess process,
             Orphans orphans,
+            CoveredServer covered,
             ConfigFiles files,
             Heartbeat heartbeat,
             Marker marker,
@@ -82,6 +85,7 @@ public final class ServerObserver {
         this.installation = installation;
         this.process = process;
         this.orphans = orphans;
+        this.covered = covered;
         this.files = files;
         this.heartbeat = heartbeat;
         this.marker = marker;
@@ -265,9 +269,10 @@ public final class ServerObserver {
         }
     }
 
-    private static Optional<String> whyNotStartable(Path dataDir) throws IOException {
-        Optional<String> marked = CoveredServerMarker.refusal(dataDir);
-        return marked.isPresent() ? marked : OutsidePlaces.missing(dataDir);
+    private Optional<String> whyNotStartable(Path dataDir) throws IOException {
+        return covered.refusesData()
+                ? Optional.of(CoveredServerMarker.REFUSAL)
+                : OutsidePlaces.missing(dataDir);
     }
 
     private DataDirectory data(boolean serverRuns) {

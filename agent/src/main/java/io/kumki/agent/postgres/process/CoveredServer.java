@@ -36,19 +36,42 @@ public final class CoveredServer {
     private final ServerProcess process;
     private volatile boolean searched;
 
+    /** The directory in which the marker couldn't be written yet. */
+    private volatile Optional<DirectoryIdentity> unmarked = Optional.empty();
+
     public CoveredServer(Installation installation, ServerProcess process) {
         this.installation = installation;
         this.process = process;
     }
 
-    /** Does nothing if there is no such server. */
+    /** Kills a covered server, and one that was started on marked data. Usually there is none. */
     public void kill() throws InterruptedException {
+        if (!ControlFile.exists(installation.dataDir())) {
+            return; // nothing can be overwritten, and the volume may only be out of reach
+        }
+        if (lacksMarker()) {
+            mark();
+        }
         for (ProcessIdentity server : candidates()) {
             if (isCovered(server.pid())) {
-                kill(server);
+                killCovered(server);
             }
         }
         searched = true;
+        Optional<ProcessIdentity> running = process.postmaster();
+        if (running.isPresent() && refusesData()) {
+            kill(running.get(), CoveredServerMarker.REFUSAL);
+        }
+    }
+
+    /** Whether the data directory is marked, or would be if the marker could be written. */
+    public boolean refusesData() {
+        return CoveredServerMarker.exists(installation.dataDir()) || lacksMarker();
+    }
+
+    private boolean lacksMarker() {
+        return unmarked.isPresent()
+                && unmarked.equals(DirectoryIdentity.of(installation.dataDir()));
     }
 
     /** The data directory doesn't name a server that was covered before this agent started. */
@@ -65,11 +88,11 @@ public final class CoveredServer {
     }
 
     private boolean isCovered(long pid) {
-        Path dataDir = installation.dataDir();
         Optional<DirectoryIdentity> home = DirectoryIdentity.whereWorks(pid);
+        Optional<DirectoryIdentity> ours = DirectoryIdentity.of(installation.dataDir());
         return home.isPresent()
-                && !home.equals(DirectoryIdentity.of(dataDir))
-                && ControlFile.exists(dataDir)
+                && ours.isPresent()
+                && !home.equals(ours)
                 && PostmasterPid.read(Path.of("/proc/" + pid + "/cwd"))
                         .filter(file -> file.pid() == pid)
                         .filter(file -> leadsToDataDirectory(pid, file.dataDirectory()))
@@ -89,26 +112,39 @@ public final class CoveredServer {
     }
 
     /** The marker comes first, because the next agent can't see a server that is gone. */
-    private synchronized void kill(ProcessIdentity server) throws InterruptedException {
-        if (!server.alive()) {
-            return;
-        }
+    private void killCovered(ProcessIdentity server) throws InterruptedException {
+        mark();
+        kill(
+                server,
+                "other data was mounted or moved over it. Mount the volume before the agent starts");
+    }
+
+    private synchronized void mark() {
         try {
             CoveredServerMarker.write(installation.dataDir());
+            unmarked = Optional.empty();
         } catch (IOException e) {
-            LOG.atError()
-                    .addKeyValue("error", e.toString())
-                    .log(
-                            "can't write "
-                                    + CoveredServerMarker.NAME
-                                    + "; stop the agent, because this data must not be started");
+            if (!lacksMarker()) {
+                LOG.atError()
+                        .addKeyValue("error", e.toString())
+                        .log(
+                                "can't write "
+                                        + CoveredServerMarker.NAME
+                                        + "; make the data directory writable, and don't restart the agent until then");
+            }
+            unmarked = DirectoryIdentity.of(installation.dataDir());
         }
-        process.kill(server);
-        LOG.atError()
-                .addKeyValue("pid", server.pid())
-                .log(
-                        "other data was mounted or moved over the running server, so the agent has"
-                                + " killed it; mount the volume before the agent starts");
-        server.endsWithin(END_LIMIT);
+    }
+
+    private synchronized void kill(ProcessIdentity server, String reason)
+            throws InterruptedException {
+        if (server.alive()) {
+            process.kill(server);
+            LOG.atError()
+                    .addKeyValue("pid", server.pid())
+                    .addKeyValue("reason", reason)
+                    .log("the agent has killed the server to protect the data");
+            server.endsWithin(END_LIMIT);
+        }
     }
 }

@@ -116,7 +116,9 @@ public final class ServerStarter {
         OperationResult first =
                 launch(parameters, role, more, recovers, deadline, cancellation, Optional.empty());
         installation.notStartable(Optional.empty());
-        if (!(first instanceof OperationResult.Failed(String reason)) || recovers) {
+        if (!(first instanceof OperationResult.Failed(String reason))
+                || recovers
+                || covered.refusesData()) {
             return new Started(first, pending);
         }
         Optional<ProvenConfiguration> proven =
@@ -221,9 +223,8 @@ public final class ServerStarter {
         if (!ControlFile.exists(dataDir)) {
             return Optional.of(dataDir + " has no global/pg_control: it isn't a data directory");
         }
-        Optional<String> marked = CoveredServerMarker.refusal(dataDir);
-        if (marked.isPresent()) {
-            return Optional.of(dataDir + ": " + marked.get());
+        if (covered.refusesData()) {
+            return Optional.of(dataDir + ": " + CoveredServerMarker.REFUSAL);
         }
         try {
             return UnfinishedMarker.read(dataDir)

@@ -80,8 +80,8 @@ public final class ServerStopper {
 
     public OperationResult stop(StopMode mode, Optional<Duration> limit, ShutdownListener shutDown)
             throws InterruptedException {
-        // an immediate shutdown doesn't write pg_control, and mustn't wait for a disk
-        if (mode != StopMode.IMMEDIATE) {
+        // the other modes are urgent, so their signal mustn't wait for a disk
+        if (mode == StopMode.FAST) {
             covered.kill();
         }
         Optional<ProcessIdentity> running = process.postmaster();

@@ -3,6 +3,7 @@ package io.kumki.agent.postgres.rejoin;
 import io.kumki.agent.config.PostgresConfig;
 import io.kumki.agent.ha.ClonePurpose;
 import io.kumki.agent.ha.Upstream;
+import io.kumki.agent.postgres.files.CoveredServerMarker;
 import io.kumki.agent.postgres.rejoin.Source.Sizes;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -88,6 +89,9 @@ final class ClonePreparation {
 
     /** A volume may have been mounted since the directory was seen empty. */
     private static void mayFill(Path dataDir, ClonePurpose purpose) throws IOException {
+        if (!purpose.requested() && CoveredServerMarker.exists(dataDir)) {
+            throw new IOException("no copy is made, because " + CoveredServerMarker.REFUSAL);
+        }
         if (!purpose.replaces()
                 && UnfinishedMarker.read(dataDir).isEmpty()
                 && WorkPlace.systemIdentifier(dataDir).isPresent()) {

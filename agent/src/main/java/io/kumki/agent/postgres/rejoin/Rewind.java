@@ -5,6 +5,7 @@ import io.kumki.agent.ha.RejoinStep;
 import io.kumki.agent.ha.Upstream;
 import io.kumki.agent.postgres.files.AtomicFiles;
 import io.kumki.agent.postgres.files.ControlFile;
+import io.kumki.agent.postgres.files.CoveredServerMarker;
 import io.kumki.agent.postgres.programs.Cancellation;
 import io.kumki.agent.postgres.programs.OperationResult;
 import io.kumki.agent.postgres.programs.PgPrograms;
@@ -98,6 +99,9 @@ public final class Rewind {
             OperationResult stopped = stop.get();
             if (!stopped.done()) {
                 return stopped;
+            }
+            if (CoveredServerMarker.exists(current.files().dataDir())) {
+                return new OperationResult.Postponed(CoveredServerMarker.REFUSAL);
             }
             IdleData old = new IdleData(current.files().dataDir(), cancellation);
             if (archive.lacksSegments(programs, current, cancellation)) {

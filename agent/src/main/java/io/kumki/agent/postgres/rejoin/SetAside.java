@@ -1,6 +1,7 @@
 package io.kumki.agent.postgres.rejoin;
 
 import io.kumki.agent.postgres.files.AtomicFiles;
+import io.kumki.agent.postgres.files.CoveredServerMarker;
 import java.io.IOException;
 import java.nio.file.FileAlreadyExistsException;
 import java.nio.file.Files;
@@ -39,7 +40,8 @@ public final class SetAside {
         if (!Files.exists(dataDir)) {
             return "nothing was left";
         }
-        if (place.isPresent() && place.get().now(dataDir) == WorkPlace.Now.OTHER) {
+        if (CoveredServerMarker.exists(dataDir)
+                || (place.isPresent() && place.get().now(dataDir) == WorkPlace.Now.OTHER)) {
             return dataDir + " stays as it is: the volume has changed since the work began";
         }
         boolean ours =
