@@ -195,15 +195,21 @@ final class Incidents {
             Hosts.giveToPostgres(Files.createDirectory(node.data));
             node.start();
             if (++mounts % 2 == 1) {
-                boolean runs = ChaosCluster.await(STEP_LIMIT, () -> node.postmaster().isPresent());
-                say.accept("    a server runs below the mount first: " + runs);
+                // without a leader there is no copy, and the volume comes anyway
+                ChaosCluster.await(STEP_LIMIT, () -> node.postmaster().isPresent());
             }
             sleep(delay);
             cluster.hosts.freeze(node.name);
+            boolean covered = node.postmaster().isPresent();
             Files.move(node.data, node.data.resolveSibling("below-mount-" + mounts));
             Files.move(volume, node.data);
             cluster.hosts.thaw(node.name);
             mountedLate.add(node);
+            if (covered) {
+                say.accept("    the volume covers a running server");
+                ChaosCluster.require(
+                        node.name + " refuses the volume", STEP_LIMIT, () -> asksForReinit(node));
+            }
         } catch (IOException e) {
             throw new UncheckedIOException(e);
         }
@@ -212,8 +218,12 @@ final class Incidents {
     /** After a late volume, the agent may ask its operator for a new base backup. */
     void reinitializeIfAsked() {
         mountedLate.stream()
-                .filter(node -> ChaosCluster.lastRule(node).equals("data.unreadable"))
+                .filter(Incidents::asksForReinit)
                 .forEach(node -> post(node, "/reinitialize", "{}"));
+    }
+
+    private static boolean asksForReinit(ChaosNode node) {
+        return ChaosCluster.lastRule(node).equals("data.unreadable");
     }
 
     private void powerOff(ChaosNode node) {
