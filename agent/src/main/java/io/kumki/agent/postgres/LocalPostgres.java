@@ -171,7 +171,7 @@ public final class LocalPostgres implements PostgresServer {
     @Override
     public Future<OperationResult> prepareClone(
             Optional<Upstream> source, Optional<Upstream> follows, ClonePurpose purpose) {
-        return call(() -> operations.rejoin().prepareClone(source, follows, purpose));
+        return call(() -> operations.prepareClone(source, follows, purpose));
     }
 
     @Override

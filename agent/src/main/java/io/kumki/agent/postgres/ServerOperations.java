@@ -2,6 +2,7 @@ package io.kumki.agent.postgres;
 
 import io.kumki.agent.config.BootstrapConfig;
 import io.kumki.agent.config.PostgresConfig;
+import io.kumki.agent.ha.ClonePurpose;
 import io.kumki.agent.ha.LocalServer;
 import io.kumki.agent.ha.PermanentSlot;
 import io.kumki.agent.ha.StandbyTarget;
@@ -218,6 +219,14 @@ final class ServerOperations {
         return stopped.done() ? bootstrapper.discard(rejoin.copied()) : stopped;
     }
 
+    /** A covered server must be found before the stop that follows. */
+    OperationResult prepareClone(
+            Optional<Upstream> source, Optional<Upstream> follows, ClonePurpose purpose)
+            throws InterruptedException {
+        covered.kill();
+        return rejoin.prepareClone(source, follows, purpose);
+    }
+
     OperationResult startAsPrimary(Duration limit, Cancellation cancellation)
             throws IOException, InterruptedException {
         return start(new Role.Primary(), limit, cancellation);
@@ -311,7 +320,7 @@ final class ServerOperations {
         return stopped;
     }
 
-    /** The work that follows must find the marker, whichever mode it stops with. */
+    /** A rewind checks for the marker of a covered server after this stop. */
     private OperationResult stopToRejoin(
             StopMode mode, Optional<Duration> limit, ShutdownListener shutDown)
             throws InterruptedException {

@@ -2,6 +2,7 @@ package io.kumki.agent.restore;
 
 import io.kumki.agent.postgres.files.AtomicFiles;
 import io.kumki.agent.postgres.files.ControlFile;
+import io.kumki.agent.postgres.files.CoveredServerMarker;
 import io.kumki.agent.postgres.files.DataDirectories;
 import io.kumki.agent.postgres.files.PostmasterPid;
 import io.kumki.agent.postgres.rejoin.ClusterLinks;
@@ -107,6 +108,7 @@ record DataShelf(Path dataDir, Path live, Path shelf) {
     static boolean complete(Path data) throws IOException {
         return ControlFile.exists(data)
                 && !DataDirectories.backupLabel(data)
+                && !CoveredServerMarker.exists(data)
                 && UnfinishedMarker.read(data).isEmpty()
                 && names(data.resolve("pg_wal")).stream()
                         .anyMatch(name -> name.matches("[0-9A-F]{24}"));

@@ -8,7 +8,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.kumki.agent.ha.ClonePurpose;
 import io.kumki.agent.ha.LocalServer.DataDirectory;
 import io.kumki.agent.ha.LocalServer.Postmaster;
-import io.kumki.agent.ha.Upstream;
 import io.kumki.agent.postgres.PostgresServer.ShutdownListener;
 import io.kumki.agent.postgres.PostgresServer.StopMode;
 import io.kumki.agent.postgres.files.CoveredServerMarker;
@@ -138,17 +137,24 @@ class CoveredServerIT {
     }
 
     @Test
-    void onlyAnOperatorReplacesMarkedData() throws IOException {
+    void theOtherDataIsNotRewound() throws IOException {
         cover();
-        Upstream leader = pg.upstream(Optional.empty());
 
-        OperationResult rewound = await(pg.server.rewind(leader, new Cancellation()));
+        OperationResult rewound =
+                await(pg.server.rewind(pg.upstream(Optional.empty()), new Cancellation()));
+
+        assertThat(rewound).isEqualTo(new OperationResult.Postponed(CoveredServerMarker.REFUSAL));
+    }
+
+    @Test
+    void theOtherDataIsNotReplacedWithoutAnOperator() throws IOException {
+        cover();
+
         OperationResult prepared =
                 await(
                         pg.server.prepareClone(
                                 Optional.empty(), Optional.empty(), ClonePurpose.REPLACE));
 
-        assertThat(rewound).isEqualTo(new OperationResult.Postponed(CoveredServerMarker.REFUSAL));
         assertThat(prepared).asString().contains("no copy is made, because this data was mounted");
     }
 

@@ -3,6 +3,7 @@ package io.kumki.agent.restore;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.kumki.agent.postgres.files.CoveredServerMarker;
 import io.kumki.agent.postgres.rejoin.ClusterLinks;
 import io.kumki.agent.postgres.rejoin.UnfinishedMarker;
 import java.io.IOException;
@@ -111,6 +112,8 @@ class DataShelfTest {
         Files.createFile(Files.createDirectory(wal).resolve("000000010000000000000003"));
 
         assertThat(DataShelf.complete(kept)).isTrue();
+        CoveredServerMarker.write(kept);
+        assertThat(DataShelf.complete(kept)).isFalse();
     }
 
     @Test

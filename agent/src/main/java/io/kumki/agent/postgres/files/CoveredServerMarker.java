@@ -18,7 +18,7 @@ public final class CoveredServerMarker {
                     + " rows. If another member leads, make a new base backup with \"kumkictl"
                     + " reinit\". Otherwise read the file "
                     + NAME
-                    + " there";
+                    + " in the data directory";
 
     private static final String TEXT =
             """
@@ -27,9 +27,9 @@ public final class CoveredServerMarker {
             The agent has killed that server, and lets no server run on this data. Choose one:
 
             - If another member leads, replace this data with "kumkictl reinit".
-            - If that server's data must continue, unmount or move this data.
+            - If that server's data must continue, unmount or move this data. If it is busy, stop the agent first.
             - If this data must continue, check that global/pg_control hasn't changed since before the mount.
-              Only then delete this file. Otherwise restore a backup.
+              Only then delete this file. Otherwise move this data away, and restore a backup by hand.
             """;
 
     private CoveredServerMarker() {}

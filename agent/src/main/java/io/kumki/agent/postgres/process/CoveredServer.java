@@ -47,6 +47,9 @@ public final class CoveredServer {
     /** Kills a covered server, and one that was started on marked data. Usually there is none. */
     public void kill() throws InterruptedException {
         if (!ControlFile.exists(installation.dataDir())) {
+            if (lacksMarker()) {
+                unmarked = Optional.empty(); // a reinit has removed that data
+            }
             return; // nothing can be overwritten, and the volume may only be out of reach
         }
         if (lacksMarker()) {
@@ -116,7 +119,7 @@ public final class CoveredServer {
         mark();
         kill(
                 server,
-                "other data was mounted or moved over it. Mount the volume before the agent starts");
+                "other data was mounted or moved over the running server. Mount the volume before the agent starts");
     }
 
     private synchronized void mark() {
@@ -130,7 +133,7 @@ public final class CoveredServer {
                         .log(
                                 "can't write "
                                         + CoveredServerMarker.NAME
-                                        + "; make the data directory writable, and don't restart the agent until then");
+                                        + ", so a new agent could start this data. Make the data directory writable, or make room there");
             }
             unmarked = DirectoryIdentity.of(installation.dataDir());
         }
