@@ -16,7 +16,7 @@ final class StaleData {
         return begunByAnother(s, timeline).or(() -> EarlierCopy.why(s));
     }
 
-    /** If two members began timelines with one number, the history shows which of them led. */
+    /** If two members began timelines with one number, etcd shows which of them led last. */
     static Optional<String> begunByAnother(Situation s, int timeline) {
         TimelineHistory history = s.cluster().history();
         return timeline != history.clusterTimeline() || history.entries().isEmpty()
@@ -24,12 +24,22 @@ final class StaleData {
                 : history.entries()
                         .getLast()
                         .newLeader()
+                        .map(first -> lastWriter(s, timeline).orElse(first))
                         .filter(leader -> !leader.equals(s.me().value()))
                         .map(leader ->
                                 leader
                                         + " began the cluster's timeline "
                                         + timeline
                                         + ", not this member");
+    }
+
+    /** A leader that reuses a published number doesn't change the history, only the status. */
+    private static Optional<String> lastWriter(Situation s, int timeline) {
+        return s.cluster()
+                .status()
+                .writer()
+                .filter(writer -> writer.timeline() == timeline)
+                .map(writer -> writer.name().value());
     }
 
     /**

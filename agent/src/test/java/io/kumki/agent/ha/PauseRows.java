@@ -9,7 +9,9 @@ import static io.kumki.agent.ha.Situations.standbyAnswer;
 
 import io.kumki.agent.ha.LocalServer.Answer;
 import io.kumki.agent.ha.LocalServer.ClusterState;
+import io.kumki.dcs.cluster.ClusterStatus;
 import io.kumki.dcs.cluster.Lsn;
+import io.kumki.dcs.cluster.MemberName;
 import io.kumki.dcs.cluster.ScheduledRestart.Conditions;
 import io.kumki.dcs.cluster.SyncState;
 import io.kumki.dcs.cluster.Tags;
@@ -48,6 +50,12 @@ final class PauseRows {
         return leader().vacant().noLease().paused();
     }
 
+    /** That member was the last primary, on timeline 2. */
+    private static ClusterStatus writtenBy(String leader) {
+        return ClusterStatus.NONE.withWriter(
+                Optional.of(new ClusterStatus.Writer(new MemberName(leader), Situations.SYSID, 2)));
+    }
+
     /** The cluster is on timeline 2. */
     private static TimelineHistory begunBy(String leader) {
         return new TimelineHistory(
@@ -76,6 +84,14 @@ final class PauseRows {
                         "primary in pause, another began the timeline of that number",
                         primary().history(begunBy("n2")).heardNobody(),
                         "pause.primary-is-stale"),
+                row(
+                        "primary in pause, another reused the number of its timeline",
+                        primary().history(begunBy("n1")).status(writtenBy("n2")).heardNobody(),
+                        "pause.primary-is-stale"),
+                row(
+                        "primary in pause, it reused the number of another's timeline",
+                        primary().history(begunBy("n2")).status(writtenBy("n1")).heardNobody(),
+                        "pause.primary-takes-free-key"),
                 row(
                         "after the pause, another began the timeline of that number",
                         primary()
