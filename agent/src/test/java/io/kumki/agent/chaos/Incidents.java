@@ -13,6 +13,7 @@ import java.util.Optional;
 import java.util.Random;
 import java.util.Set;
 import java.util.function.Consumer;
+import java.util.function.Predicate;
 
 /**
  * Faults of several steps: operators' commands, maintenance mode, hanging servers, late volumes.
@@ -111,16 +112,24 @@ final class Incidents {
         awaitMaintenance();
         work.run();
         configure("{\"pause\": null}");
+        // as "kumkictl resume --wait" does, because an agent that misses the end stops no server
+        awaitAgents(
+                "all agents have left maintenance mode",
+                status -> !status.isEmpty() && !status.contains("\"pause\""));
     }
 
     private void awaitMaintenance() {
+        awaitAgents("all agents are in maintenance mode", status -> status.contains("\"pause\""));
+    }
+
+    private void awaitAgents(String what, Predicate<String> status) {
         ChaosCluster.require(
-                "all agents are in maintenance mode",
+                what,
                 STEP_LIMIT,
                 () ->
                         cluster.nodes.stream()
                                 .filter(ChaosNode::agentLives)
-                                .allMatch(node -> node.body("/patroni").contains("\"pause\"")));
+                                .allMatch(node -> status.test(node.body("/patroni"))));
     }
 
     private void stopByHand(ChaosNode node) {
