@@ -29,9 +29,21 @@ public final class Histories {
                         entry.timeline() == timeline && entry.reason().startsWith(SKIPPED));
     }
 
+    /** Whether the newest entry names another member: a number was reused, or a member renamed. */
+    static boolean endsWithAnother(TimelineHistory published, MemberName self) {
+        return !published.entries().isEmpty()
+                && published
+                        .entries()
+                        .getLast()
+                        .newLeader()
+                        .filter(name -> !name.equals(self.value()))
+                        .isPresent();
+    }
+
     /**
      * The entries of the local history file. Published entries keep their time and leader. The
-     * newest entry is this member's promotion.
+     * newest entry is this member's promotion. Another member may have been promoted at the same
+     * position, so only the time shows whether that entry is already published.
      *
      * <p>A promotion skips numbers whose history files are in the archive, from a lost member or an
      * earlier cluster. They get entries too, because the cluster's timeline is the last entry's
@@ -56,12 +68,13 @@ public final class Histories {
         List<TimelineHistory.Entry> merged = new ArrayList<>();
         for (int i = 0; i < local.entries().size(); i++) {
             TimelineHistory.Entry entry = local.entries().get(i);
+            boolean newest = i == local.entries().size() - 1;
             Optional<TimelineHistory.Entry> known =
                     byTimeline.getOrDefault(entry.timeline(), List.of()).stream()
                             .filter(other -> other.switchLsn().equals(entry.switchLsn()))
                             .filter(other -> other.newLeader().isPresent())
+                            .filter(other -> !newest || other.time().equals(entry.time()))
                             .findFirst();
-            boolean newest = i == local.entries().size() - 1;
             TimelineHistory.Entry merging =
                     known.orElseGet(() -> newest ? promotedBy(entry, self) : withoutTime(entry));
             merged.add(merging);

@@ -33,7 +33,7 @@ final class StaleData {
                                         + ", not this member");
     }
 
-    /** A leader that reuses a published number doesn't change the history, only the status. */
+    /** A leader that reuses a number writes the status first, and may die before the history. */
     private static Optional<String> lastWriter(Situation s, int timeline) {
         return s.cluster()
                 .status()

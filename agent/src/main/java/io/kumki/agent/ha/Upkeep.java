@@ -184,11 +184,16 @@ public final class Upkeep {
 
     private static void primary(
             Situation s, LocalServer.Answer.Primary primary, List<Action> actions) {
+        boolean checkpointDue =
+                primary.timeline() > 1 && s.memory().checkpointedTimeline() != primary.timeline();
+        // not in every turn, because a renamed leader's former name stays in the history
+        boolean mayReuseNumber =
+                checkpointDue && Histories.endsWithAnother(s.cluster().history(), s.me());
         // also on timeline 1: without a history, a member can't detect a foreign timeline
-        if (s.cluster().history().clusterTimeline() != primary.timeline()) {
+        if (mayReuseNumber || s.cluster().history().clusterTimeline() != primary.timeline()) {
             actions.add(new Action.PublishHistory(primary.timeline()));
         }
-        if (primary.timeline() > 1 && s.memory().checkpointedTimeline() != primary.timeline()) {
+        if (checkpointDue) {
             actions.add(new Action.CheckpointAfterPromote(primary.timeline()));
         }
     }

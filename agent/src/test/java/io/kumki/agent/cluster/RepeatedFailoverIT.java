@@ -99,6 +99,11 @@ class RepeatedFailoverIT {
         next.execute("INSERT INTO whose VALUES ('next')");
         assertThat(timeline(next)).isEqualTo(timeline);
         assertThat(history(next, timeline)).isEqualTo(history(former, timeline));
+        Await.until(
+                "the key history to name the second leader",
+                SOON,
+                () -> next.json("/history").path(timeline - 2).path(4).asText().equals(next.name),
+                cluster::describe);
 
         // as after a demotion whose agent died before it knew whom to follow
         Files.createFile(former.data().resolve("standby.signal"));

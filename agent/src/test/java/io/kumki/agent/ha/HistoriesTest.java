@@ -63,6 +63,20 @@ class HistoriesTest {
                 .containsExactly(Optional.of("n7"), Optional.of("n8"), Optional.of("n1"));
     }
 
+    /** In an idle cluster, two members are promoted at the same position. */
+    @ParameterizedTest
+    @CsvSource({"later, n1", "at 1, n7"})
+    void aReusedNumberGetsItsNewLeaderButARenamedLeaderKeepsItsEntry(
+            String localTime, String leader) {
+        Entry local = new Entry(1, new Lsn(100), "", Optional.of(localTime), Optional.empty());
+
+        TimelineHistory merged = Histories.merge(history(local), history(entry(1, "n7")), ME, 2, 0);
+
+        assertThat(merged.entries())
+                .extracting(Entry::time, Entry::newLeader)
+                .containsExactly(tuple(Optional.of(localTime), Optional.of(leader)));
+    }
+
     @Test
     void whatWasPublishedOfAnotherBranchIsNotTaken() {
         Entry elsewhere = new Entry(2, new Lsn(999), "", Optional.of("then"), Optional.of("n8"));

@@ -71,6 +71,20 @@ class UpkeepTest {
         assertThat(actions(given.history(TimelineHistory.EMPTY))).doesNotContain(publishes);
     }
 
+    @ParameterizedTest
+    @CsvSource({"n2, 0, true", "n1, 0, false", "n2, 2, false"})
+    void aNewPrimaryWritesAHistoryAgainThatNamesAnotherMember(
+            String named, int checkpointed, boolean writes) {
+        TimelineHistory.Entry entry =
+                new TimelineHistory.Entry(
+                        1, Situations.POSITION, "", Optional.empty(), Optional.of(named));
+        Situations given =
+                leader().history(new TimelineHistory(true, List.of(entry)))
+                        .memory(m -> m.withCheckpointedTimeline(checkpointed));
+
+        assertThat(actions(given).contains(new Action.PublishHistory(2))).isEqualTo(writes);
+    }
+
     private static List<Action> actions(Situations given) {
         return Upkeep.plan(given.get(), Optional.empty()).actions();
     }
