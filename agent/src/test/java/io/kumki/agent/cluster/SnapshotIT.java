@@ -52,12 +52,7 @@ class SnapshotIT {
             Files.move(standby.data(), standby.dir.resolve("given-up"));
             standby.start();
 
-            // the killed agent's member key says "streaming" until its lease ends
-            Await.until(
-                    "the new copy",
-                    TestCluster.HEALTHY,
-                    () -> standby.streamsFrom(leader),
-                    cluster::describe);
+            cluster.awaitHealthy();
             assertThat(cluster.leader()).containsSame(leader);
             assertThat(standby.query("SELECT to_regclass('orders') IS NULL")).isEqualTo("t");
         }

@@ -193,7 +193,14 @@ final class TestCluster implements AutoCloseable {
                 states.values().stream().filter(text -> text.endsWith("streaming")).count();
         return states.size() == nodes.size()
                 && states.getOrDefault(leader.get().name, "").equals("leader running")
-                && streaming == nodes.size() - 1;
+                && streaming == nodes.size() - 1
+                && others(leader.get()).stream().allMatch(TestCluster::confirmsStreaming);
+    }
+
+    /** A killed agent's member key says "streaming" until its lease ends, so ask its successor. */
+    private static boolean confirmsStreaming(TestNode node) {
+        return !node.agentLives()
+                || node.json("/patroni").path("replication_state").asText().equals("streaming");
     }
 
     /** Member name to role and state, as the first node that answers says. */
