@@ -33,7 +33,10 @@ public record Lineage(MemberName leader, int timeline) {
             return known;
         }
         int timeline = Comparison.leaderTimeline(s);
-        if (!s.otherLeads() || !s.followsTarget() || timeline == 0 || s.timeline() != timeline) {
+        if (!s.otherLeads()
+                || !receivesFromLeader(s)
+                || timeline == 0
+                || s.timeline() != timeline) {
             return known.map(before -> before.mixedWith(s, sender(s, receiver.get())));
         }
         Lineage now = new Lineage(s.cluster().leader().orElseThrow(), timeline);
@@ -42,6 +45,17 @@ public record Lineage(MemberName leader, int timeline) {
                         .filter(before -> !before.leader.equals(now.leader))
                         .isPresent();
         return contradicts && !Comparison.fits(s) ? known : Optional.of(now);
+    }
+
+    /** In a cascade, an upstream that doesn't stream itself may have a former leader's WAL. */
+    private static boolean receivesFromLeader(Situation s) {
+        return s.surelyFollowsTarget()
+                && Following.cascade(s)
+                        .flatMap(Upstream::member)
+                        .flatMap(s.cluster()::member)
+                        .map(upstream ->
+                                upstream.wal().replicationState().equals(Optional.of("streaming")))
+                        .orElse(true);
     }
 
     /**

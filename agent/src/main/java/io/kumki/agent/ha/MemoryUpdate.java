@@ -150,7 +150,7 @@ final class MemoryUpdate {
                 Standstill.look(s).filter(still -> still.sinceNanos() < s.nowNanos()).isPresent();
         if (streams && !stands) {
             // while it streams from the wrong upstream, the last comparison remains valid
-            return s.followsTarget()
+            return s.surelyFollowsTarget()
                     ? Rejoin.FRESH.withRetryAt(rejoin.retryAtNanos())
                     : rejoin.withStalledSince(OptionalLong.empty());
         }

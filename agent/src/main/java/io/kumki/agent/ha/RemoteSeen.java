@@ -18,7 +18,7 @@ public record RemoteSeen(int looks, long lastNanos) {
         boolean streams =
                 s.iHoldKey()
                         && s.followsRemote()
-                        && s.followsTarget()
+                        && s.surelyFollowsTarget()
                         && s.server().answer().orElse(null)
                                 instanceof LocalServer.Answer.Standby standby
                         && standby.receiver().filter(LocalServer.Receiver::streaming).isPresent();

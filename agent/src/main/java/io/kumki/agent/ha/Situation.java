@@ -17,8 +17,7 @@ import java.util.SortedMap;
  * @param cluster as read in this turn; if etcd is unreachable, the last view with {@link
  *     Leadership.Unknown}
  * @param server as observed in this turn
- * @param followsTarget whether the recovery settings in force are those that {@link
- *     Following#target} asks for
+ * @param targetCheck what is known about the recovery settings in force
  * @param lease the local lease
  * @param ongoing the operation that runs
  * @param command what an operator waits for
@@ -32,7 +31,7 @@ public record Situation(
         ClusterView cluster,
         ClusterSettings settings,
         LocalServer server,
-        boolean followsTarget,
+        TargetCheck targetCheck,
         Lease lease,
         Optional<Ongoing> ongoing,
         Optional<OperatorCommand> command,
@@ -308,18 +307,27 @@ public record Situation(
                 .orElse(0);
     }
 
-    /** The same, with the answer whether it {@link #followsTarget}. */
-    public Situation withFollowsTarget(boolean follows) {
-        return copy(follows, memory);
+    /** Whether the recovery settings can stay. This proves nothing about the source of the WAL. */
+    public boolean followsTarget() {
+        return targetCheck != TargetCheck.DIFFERS;
+    }
+
+    /** Whether the recovery settings were read in this turn, and name the target. */
+    boolean surelyFollowsTarget() {
+        return targetCheck == TargetCheck.FOLLOWS;
+    }
+
+    public Situation withTargetCheck(TargetCheck check) {
+        return copy(check, memory);
     }
 
     public Situation withMemory(Memory other) {
-        return copy(followsTarget, other);
+        return copy(targetCheck, other);
     }
 
-    private Situation copy(boolean follows, Memory other) {
+    private Situation copy(TargetCheck check, Memory other) {
         return new Situation(
-                self, cluster, settings, server, follows, lease, ongoing, command, peers, other,
+                self, cluster, settings, server, check, lease, ongoing, command, peers, other,
                 nowNanos, wallClock);
     }
 }

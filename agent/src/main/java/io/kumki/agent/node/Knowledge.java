@@ -10,6 +10,7 @@ import io.kumki.agent.ha.PeerAnswer;
 import io.kumki.agent.ha.Self;
 import io.kumki.agent.ha.Situation;
 import io.kumki.agent.ha.StandbyTarget;
+import io.kumki.agent.ha.TargetCheck;
 import io.kumki.agent.time.LoopClock;
 import io.kumki.dcs.cluster.ClusterSettings;
 import io.kumki.dcs.cluster.ClusterView;
@@ -43,7 +44,7 @@ final class Knowledge {
                     new TreeMap<>());
     private boolean serverIsStale = true;
     private StandbyTarget comparedTarget = StandbyTarget.NOBODY;
-    private boolean followsTarget = true;
+    private TargetCheck targetCheck = TargetCheck.UNCHECKED;
     private Memory memory = Memory.FRESH;
     private int checkpointedTimeline;
 
@@ -71,9 +72,9 @@ final class Knowledge {
                         .withUnfit(parts.guard().missing(), parts.guard().unguarded())
                         .withNamesake(own.names().other());
         Situation s = situation(self, peers);
-        return !followsTarget && Following.target(s).equals(comparedTarget)
-                ? s.withFollowsTarget(false)
-                : s;
+        return targetCheck == TargetCheck.UNCHECKED || Following.target(s).equals(comparedTarget)
+                ? s
+                : s.withTargetCheck(TargetCheck.UNCHECKED);
     }
 
     private Situation situation(Self self, Optional<SortedMap<MemberName, PeerAnswer>> peers) {
@@ -86,7 +87,7 @@ final class Knowledge {
                 view,
                 settings,
                 server.withSlotsReady(parts.server().slotsReady()),
-                true,
+                targetCheck,
                 own.lease().facts().withResetAt(parts.guard().resetAtNanos()),
                 own.operations().ongoing(),
                 own.commands().waiting(),
@@ -183,9 +184,16 @@ final class Knowledge {
         serverIsStale = false;
     }
 
-    void targetCompared(StandbyTarget target, boolean follows) {
+    void targetCompared(StandbyTarget target, TargetCheck result) {
         comparedTarget = target;
-        followsTarget = follows;
+        targetCheck = result;
+    }
+
+    /** An operation may change the settings. A known difference counts until the next check. */
+    void targetNotCompared() {
+        if (targetCheck == TargetCheck.FOLLOWS) {
+            targetCheck = TargetCheck.UNCHECKED;
+        }
     }
 
     /** A decision or the upkeep has produced the memory for the next turn. */

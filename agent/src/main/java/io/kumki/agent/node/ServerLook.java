@@ -4,6 +4,7 @@ import io.kumki.agent.ha.Following;
 import io.kumki.agent.ha.LocalServer;
 import io.kumki.agent.ha.Memory;
 import io.kumki.agent.ha.StandbyTarget;
+import io.kumki.agent.ha.TargetCheck;
 import io.kumki.agent.time.LoopClock;
 import io.kumki.agent.time.Within;
 import io.vertx.core.Future;
@@ -78,12 +79,10 @@ final class ServerLook {
         afterLook.run();
     }
 
-    /**
-     * Checks that a running standby follows the right server. Without an answer, it counts as
-     * right.
-     */
+    /** Checks that a running standby follows the right server. */
     Future<Void> compareTarget() {
         if (!knowledge.server().standby() || operations.ongoing().isPresent()) {
+            knowledge.targetNotCompared();
             return Future.succeededFuture();
         }
         StandbyTarget target = Following.target(knowledge.now());
@@ -92,9 +91,10 @@ final class ServerLook {
                         OBSERVE_LIMIT,
                         clock,
                         () -> new IllegalStateException("the settings can't be read"))
-                .otherwise(true)
-                .map(follows -> {
-                    knowledge.targetCompared(target, follows);
+                .map(follows -> follows ? TargetCheck.FOLLOWS : TargetCheck.DIFFERS)
+                .otherwise(TargetCheck.UNCHECKED)
+                .map(result -> {
+                    knowledge.targetCompared(target, result);
                     return null;
                 });
     }

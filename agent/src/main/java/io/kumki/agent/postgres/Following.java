@@ -8,6 +8,7 @@ import io.kumki.agent.postgres.health.MonitoringQuery.Reading;
 import io.kumki.agent.postgres.settings.ConfigFiles;
 import io.kumki.agent.postgres.settings.Installation;
 import io.kumki.agent.postgres.settings.RecoverySettings;
+import io.kumki.agent.postgres.sql.ConnInfo;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.util.List;
@@ -106,11 +107,9 @@ final class Following {
                 || !reading.setSlot().equals(upstream.slot().orElse(""))) {
             return false;
         }
-        return reading.receiverConninfo()
-                .map(MonitoringQuery::lenient)
-                .flatMap(info -> info.get("host"))
-                .map(host -> host.equals(upstream.host()))
-                .orElse(true);
+        ConnInfo receiver = MonitoringQuery.lenient(reading.receiverConninfo().orElse(""));
+        return receiver.get("host").map(upstream.host()::equals).orElse(true)
+                && receiver.get("port").map(Integer.toString(upstream.port())::equals).orElse(true);
     }
 
     private static boolean sameConninfo(String inForce, RecoverySettings wanted) {

@@ -129,6 +129,42 @@ class MemoryUpdateTest {
                 .contains(new Lineage(new MemberName("n1"), 2));
     }
 
+    /** The server may still stream from a former leader, whose timeline has the same number. */
+    @Test
+    void aStreamProvesNothingWhileItsSettingsAreUnchecked() {
+        Situation unchecked =
+                standby()
+                        .verdict(new Divergence.Diverged("", true))
+                        .get()
+                        .withTargetCheck(TargetCheck.UNCHECKED);
+
+        Memory memory = MemoryUpdate.refresh(unchecked);
+
+        assertThat(memory.lineage()).isEmpty();
+        assertThat(memory.rejoin().verdict()).containsInstanceOf(Divergence.Diverged.class);
+    }
+
+    @Test
+    void aCascadeHasTheLeadersWalOnlyWhileItsUpstreamStreams() {
+        Situations cascade = standby().tagged(Map.of("replicatefrom", "n3"));
+        assertThat(lineage(cascade)).contains(new Lineage(new MemberName("n1"), 2));
+
+        assertThat(lineage(cascade.streams("n3", Optional.empty(), 2))).isEmpty();
+    }
+
+    /** The stream may still come from the former remote. */
+    @Test
+    void aRemoteIsNotProvenWhileTheSettingsAreUnchecked() {
+        Situation proven =
+                StandbyClusterRows.leads()
+                        .memory(m ->
+                                m.withRemoteSeen(Optional.of(new RemoteSeen(3, Situations.NOW))))
+                        .get();
+        assertThat(RemoteSeen.refresh(proven)).isPresent();
+
+        assertThat(RemoteSeen.refresh(proven.withTargetCheck(TargetCheck.UNCHECKED))).isEmpty();
+    }
+
     /** Its settings name whom it followed before it was copied from the leader. */
     @Test
     void aLogThatWentOnWithAnotherMembersIsNobodyElses() {

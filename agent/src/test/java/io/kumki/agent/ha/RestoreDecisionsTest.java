@@ -156,7 +156,7 @@ class RestoreDecisionsTest {
                     s.cluster().withRestore(state),
                     s.settings(),
                     s.server(),
-                    s.followsTarget(),
+                    s.targetCheck(),
                     s.lease(),
                     s.ongoing(),
                     s.command(),

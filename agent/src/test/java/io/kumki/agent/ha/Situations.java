@@ -95,7 +95,7 @@ final class Situations {
     private Postmaster postmaster = Postmaster.RUNNING;
     private Health health = Health.UNKNOWN;
     private Optional<Answer> answer;
-    private boolean followsTarget = true;
+    private TargetCheck targetCheck = TargetCheck.FOLLOWS;
     private Situation.Lease lease = Situation.Lease.NONE;
     private Optional<Situation.Ongoing> ongoing = Optional.empty();
     private Optional<OperatorCommand> command = Optional.empty();
@@ -652,7 +652,7 @@ final class Situations {
     }
 
     Situations followsAnother() {
-        followsTarget = false;
+        targetCheck = TargetCheck.DIFFERS;
         return this;
     }
 
@@ -902,7 +902,7 @@ final class Situations {
                         clientsHeldOff,
                         refuses,
                         promotionAsked),
-                followsTarget,
+                targetCheck,
                 lease,
                 ongoing,
                 command,

@@ -4,6 +4,7 @@ import io.kumki.agent.ha.LocalServer;
 import io.kumki.agent.ha.Memory;
 import io.kumki.agent.ha.Self;
 import io.kumki.agent.ha.Situation;
+import io.kumki.agent.ha.TargetCheck;
 import io.kumki.dcs.cluster.ClusterSettings;
 import io.kumki.dcs.cluster.ClusterView;
 import java.time.Instant;
@@ -35,7 +36,7 @@ public final class PlainSituation {
                 view,
                 settings,
                 server,
-                true,
+                TargetCheck.FOLLOWS,
                 Situation.Lease.NONE,
                 Optional.empty(),
                 Optional.empty(),

@@ -355,7 +355,7 @@ final class BrokenRules {
                 cluster,
                 s.settings(),
                 server,
-                s.followsTarget(),
+                s.targetCheck(),
                 s.lease(),
                 s.ongoing(),
                 s.command(),
