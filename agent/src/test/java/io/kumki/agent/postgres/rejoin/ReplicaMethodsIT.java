@@ -5,6 +5,8 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.kumki.agent.ha.ClonePurpose;
 import io.kumki.agent.ha.Upstream;
+import io.kumki.agent.postgres.files.CoveredServerMarker;
+import io.kumki.agent.postgres.files.EarlierCopyMarker;
 import io.kumki.agent.postgres.programs.Cancellation;
 import io.kumki.agent.postgres.programs.OperationResult;
 import java.io.IOException;
@@ -84,6 +86,7 @@ class ReplicaMethodsIT {
             assertThat(instead.run(idle(b), true, Optional.empty()).summary())
                     .contains("exit code 0");
             assertThat(b.dataDir.resolve("PG_VERSION")).exists();
+            aMethodThatKeepsDataRemovesTheMarkers(b, source);
             aSourceOfAnotherClusterIsRefused(b, source);
             aWrongResultLeavesTheOldData(b, source);
             theLastStandbyIsOverwrittenOnlyOnRequest(b, source);
@@ -108,6 +111,25 @@ class ReplicaMethodsIT {
             b.follow(a).start();
             assertThat(b.ask("SELECT pg_is_in_recovery()")).isEqualTo("t");
         }
+    }
+
+    /** Such a method restores only what differs, and may leave unknown files in place. */
+    private static void aMethodThatKeepsDataRemovesTheMarkers(
+            TestServer b, Optional<Upstream> source) throws Exception {
+        CoveredServerMarker.write(b.dataDir);
+        Files.createFile(b.dataDir.resolve(EarlierCopyMarker.NAME));
+        ReplicaMethod delta =
+                ReplicaMethod.of(
+                        "delta",
+                        new TreeMap<>(Map.of("command", "true", "keep_data", "true")),
+                        List::of);
+
+        new MethodCopy(b.config(), b.programs(), delta, new Cancellation())
+                .run(idle(b), source, false, true, Optional.empty());
+
+        assertThat(b.dataDir.toFile().list())
+                .contains("PG_VERSION")
+                .doesNotContain(CoveredServerMarker.NAME, EarlierCopyMarker.NAME);
     }
 
     private static void aSourceOfAnotherClusterIsRefused(TestServer b, Optional<Upstream> source) {

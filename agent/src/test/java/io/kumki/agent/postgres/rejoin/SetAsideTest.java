@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.kumki.agent.ha.LocalServer.UnfinishedWork;
+import io.kumki.agent.postgres.files.CoveredServerMarker;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.ByteOrder;
@@ -51,6 +52,17 @@ class SetAsideTest {
         assertThat(UnfinishedMarker.read(dataDir)).isEmpty();
         assertThat(SetAside.orRemove(dataDir, Optional.of(elsewhere()))).contains("stays as it is");
         assertThat(WorkPlace.systemIdentifier(dataDir)).contains(Long.toString(ANOTHER));
+    }
+
+    @Test
+    void dataThatCoveredARunningServerStays() throws IOException {
+        WorkPlace begun = WorkPlace.of(dataDir);
+        holds(OURS);
+        WorkPlace place = begun.afterwards(dataDir);
+        CoveredServerMarker.write(dataDir);
+
+        assertThat(SetAside.orRemove(dataDir, Optional.of(place))).contains("stays as it is");
+        assertThat(WorkPlace.systemIdentifier(dataDir)).contains(Long.toString(OURS));
     }
 
     @Test
