@@ -310,7 +310,7 @@ public final class HaLoop {
         return look.observe()
                 .compose(_ -> look.compareTarget())
                 .compose(_ -> {
-                    Situation s = knowledge.now();
+                    Situation s = knowledge.forRules();
                     boolean goesOn = quiet.serves(s) && QuietView.isIdle(parts.decide().apply(s));
                     return goesOn ? decideAndAct() : freshTurn();
                 });
@@ -360,7 +360,7 @@ public final class HaLoop {
 
     private Future<Decision.Next> decideAndAct() {
         scheduledRestartIfDue();
-        Situation s = knowledge.now();
+        Situation s = knowledge.forRules();
         if (s.server().primary() && s.iHoldKey() && s.leadsByClock()) {
             meter.writable();
         }
@@ -517,7 +517,7 @@ public final class HaLoop {
             return;
         }
         knowledge.leadInDoubt("the lease is about to end while a loop iteration is waiting");
-        Situation s = knowledge.now();
+        Situation s = knowledge.forRules();
         Decision decision = parts.decide().apply(s);
         for (Action action : decision.actions()) {
             boolean stops =

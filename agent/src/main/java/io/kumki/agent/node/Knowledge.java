@@ -55,14 +55,25 @@ final class Knowledge {
         this.settings = parts.config().initialSettings();
     }
 
-    /** All facts at this moment. */
+    /** All facts at this moment, except the check of the target, which only the rules need. */
     Situation now() {
         return situation(Optional.empty());
     }
 
+    /** All facts at this moment. */
+    Situation forRules() {
+        return withTargetCheck(now());
+    }
+
     /** All facts at this moment, with what other members have just answered. */
     Situation with(SortedMap<MemberName, PeerAnswer> answers) {
-        return situation(Optional.of(answers));
+        return withTargetCheck(situation(Optional.of(answers)));
+    }
+
+    private Situation withTargetCheck(Situation s) {
+        return targetCheck != TargetCheck.UNCHECKED && Following.target(s).equals(comparedTarget)
+                ? s.withTargetCheck(targetCheck)
+                : s;
     }
 
     private Situation situation(Optional<SortedMap<MemberName, PeerAnswer>> peers) {
@@ -71,13 +82,6 @@ final class Knowledge {
                         .self(parts.server().canRewind())
                         .withUnfit(parts.guard().missing(), parts.guard().unguarded())
                         .withNamesake(own.names().other());
-        Situation s = situation(self, peers);
-        return targetCheck == TargetCheck.UNCHECKED || Following.target(s).equals(comparedTarget)
-                ? s
-                : s.withTargetCheck(TargetCheck.UNCHECKED);
-    }
-
-    private Situation situation(Self self, Optional<SortedMap<MemberName, PeerAnswer>> peers) {
         long now = clock.nanos();
         OptionalLong promised = own.promise().until(now);
         Memory known =
@@ -87,7 +91,7 @@ final class Knowledge {
                 view,
                 settings,
                 server.withSlotsReady(parts.server().slotsReady()),
-                targetCheck,
+                TargetCheck.UNCHECKED,
                 own.lease().facts().withResetAt(parts.guard().resetAtNanos()),
                 own.operations().ongoing(),
                 own.commands().waiting(),
