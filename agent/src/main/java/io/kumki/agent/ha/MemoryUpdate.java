@@ -43,7 +43,7 @@ final class MemoryUpdate {
         memory = memory.withPromotions(PromotionTries.refresh(s.withMemory(memory)));
         if (s.iHoldKey() && s.server().primary() && SyncTakeover.mayClaim(s)) {
             memory = memory.withLeadLapsed(false);
-        } else if (s.leaseRanOut() || !s.iHoldKey() && !s.etcdSilent()) {
+        } else if (leadLapses(s.withMemory(memory))) {
             memory = memory.withLeadLapsed(true);
         }
         if (!s.iHoldKey() || !s.server().standby()) {
@@ -71,6 +71,11 @@ final class MemoryUpdate {
         memory = memory.withStepDown(memory.stepDown().map(stepDown -> withShutdown(s, stepDown)));
         return memory.withStandstill(Standstill.look(s))
                 .withRejoin(rejoin(s, Comparison.withoutStalePause(s, memory.rejoin())));
+    }
+
+    /** An agent that hangs within a turn may renew an ended lease before any rule sees that end. */
+    private static boolean leadLapses(Situation s) {
+        return s.leaseRanOut() || Absence.happened(s) || !s.iHoldKey() && !s.etcdSilent();
     }
 
     private static Optional<RequestSeen> request(Situation s) {

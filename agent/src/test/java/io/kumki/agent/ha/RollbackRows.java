@@ -12,6 +12,7 @@ import io.kumki.agent.ha.LocalServer.ClusterState;
 import io.kumki.dcs.cluster.Tags;
 import java.time.Duration;
 import java.util.Map;
+import java.util.OptionalLong;
 import java.util.stream.Stream;
 import org.junit.jupiter.params.provider.Arguments;
 
@@ -199,6 +200,19 @@ final class RollbackRows {
                         "the old key names a primary that is down",
                         leader().stopped(ClusterState.IN_PRODUCTION, false).setBack(),
                         "recovery.set-back-gives-up-lead"),
+                row(
+                        "its lease ended and was renewed within one turn, and the rollback is marked",
+                        leader().stopped(ClusterState.IN_PRODUCTION, false)
+                                .set("synchronous_mode", true)
+                                .marked(99, "n1", "n2")
+                                .memory(m ->
+                                        m.withAbsence(
+                                                new Absence(
+                                                        5,
+                                                        Situations.NOW - 1,
+                                                        OptionalLong.empty())))
+                                .heard("n2", new PeerAnswer.NoPosition("stopped", "demoted")),
+                        "recovery.not-synchronous-gives-up-lead"),
                 row(
                         "its primary is down, and another member has marked the rollback",
                         leader().stopped(ClusterState.IN_PRODUCTION, false)
