@@ -3,7 +3,6 @@ package io.kumki.agent.ha;
 import io.kumki.agent.ha.Memory.BootstrapStage;
 import io.kumki.agent.ha.Memory.FailedWork;
 import io.kumki.agent.ha.Memory.StepDown;
-import io.kumki.dcs.cluster.Lsn;
 import java.time.Duration;
 import java.util.Optional;
 import java.util.OptionalLong;
@@ -41,7 +40,7 @@ public final class AfterOperation {
             OperationOutcome outcome,
             Duration ttl,
             long nowNanos) {
-        return after(memory, ended, outcome, ttl, nowNanos)
+        return after(withShutdown(memory, ended, nowNanos), ended, outcome, ttl, nowNanos)
                 .withFailedWork(failedWork(memory.failedWork(), ended.operation(), outcome));
     }
 
@@ -109,9 +108,7 @@ public final class AfterOperation {
                             : promotionFailed(memory, outcome, ttl, nowNanos);
             case Operation.StepDown _ ->
                     memory.withStepDown(
-                            memory.stepDown()
-                                    .map(stepDown ->
-                                            steppedDown(stepDown, ended, outcome, nowNanos)));
+                            memory.stepDown().map(stepDown -> steppedDown(stepDown, outcome)));
             case Operation.Assess assess ->
                     outcome instanceof OperationOutcome.Assessed(Divergence divergence)
                             ? memory.withRejoin(assessed(rejoin, assess, divergence, nowNanos))
@@ -165,29 +162,29 @@ public final class AfterOperation {
         return done ? NEXT_SLOTS : SLOTS_AGAIN;
     }
 
-    /** The end of the WAL as soon as it is known. */
-    static StepDown withShutdown(StepDown stepDown, Optional<Lsn> lastLsn, long nowNanos) {
-        return new StepDown(
-                stepDown.requestRevision(),
-                stepDown.candidate(),
-                stepDown.startedNanos(),
-                lastLsn.map(lsn -> new StepDown.Shutdown(lsn, nowNanos)),
-                stepDown.failure());
+    /** Records the end of the WAL for a hand-over, as soon as an operation has reported it. */
+    static Memory withShutdown(Memory memory, Situation.Ongoing operation, long nowNanos) {
+        Optional<StepDown.Shutdown> reported =
+                operation.shutdownLsn().map(lsn -> new StepDown.Shutdown(lsn, nowNanos));
+        return memory.withStepDown(
+                memory.stepDown()
+                        .map(stepDown ->
+                                new StepDown(
+                                        stepDown.requestRevision(),
+                                        stepDown.candidate(),
+                                        stepDown.startedNanos(),
+                                        stepDown.shutdown().or(() -> reported),
+                                        stepDown.failure())));
     }
 
-    private static StepDown steppedDown(
-            StepDown stepDown, Situation.Ongoing ended, OperationOutcome outcome, long nowNanos) {
-        StepDown known =
-                stepDown.shutdown().isPresent()
-                        ? stepDown
-                        : withShutdown(stepDown, ended.shutdownLsn(), nowNanos);
+    private static StepDown steppedDown(StepDown stepDown, OperationOutcome outcome) {
         return outcome instanceof OperationOutcome.Done
-                ? known
+                ? stepDown
                 : new StepDown(
-                        known.requestRevision(),
-                        known.candidate(),
-                        known.startedNanos(),
-                        known.shutdown(),
+                        stepDown.requestRevision(),
+                        stepDown.candidate(),
+                        stepDown.startedNanos(),
+                        stepDown.shutdown(),
                         Optional.of(outcome.text()));
     }
 

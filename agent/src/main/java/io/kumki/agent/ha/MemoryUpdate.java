@@ -2,7 +2,6 @@ package io.kumki.agent.ha;
 
 import io.kumki.agent.ha.Memory.LastLocked;
 import io.kumki.agent.ha.Memory.RequestSeen;
-import io.kumki.agent.ha.Memory.StepDown;
 import io.kumki.agent.ha.Memory.Vacancy;
 import io.kumki.dcs.cluster.Leadership;
 import io.kumki.dcs.cluster.Lsn;
@@ -68,7 +67,9 @@ final class MemoryUpdate {
         if (!s.iHoldKey() && !s.etcdSilent()) {
             memory = memory.withStepDown(Optional.empty()).withSlotsSeen(new TreeMap<>());
         }
-        memory = memory.withStepDown(memory.stepDown().map(stepDown -> withShutdown(s, stepDown)));
+        if (s.ongoing().isPresent()) {
+            memory = AfterOperation.withShutdown(memory, s.ongoing().get(), s.nowNanos());
+        }
         return memory.withStandstill(Standstill.look(s))
                 .withRejoin(rejoin(s, Comparison.withoutStalePause(s, memory.rejoin())));
     }
@@ -87,14 +88,6 @@ final class MemoryUpdate {
                 .request()
                 .filter(seen -> seen.modRevision() == revision)
                 .or(() -> Optional.of(new RequestSeen(revision, s.nowNanos())));
-    }
-
-    private static StepDown withShutdown(Situation s, StepDown stepDown) {
-        if (stepDown.shutdown().isPresent()) {
-            return stepDown;
-        }
-        return AfterOperation.withShutdown(
-                stepDown, s.ongoing().flatMap(Situation.Ongoing::shutdownLsn), s.nowNanos());
     }
 
     /** A leader without a live member key keeps the addresses it was last known by. */

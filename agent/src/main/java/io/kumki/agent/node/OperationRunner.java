@@ -161,6 +161,9 @@ final class OperationRunner {
             Cancellation cancellation,
             Function<Run, Future<OperationOutcome>> work) {
         Run run = new Run(operation, clock.nanos(), cancellation);
+        if (current != null) { // a fence replaces it, perhaps before a turn has seen this position
+            run.shutdownLsn = current.shutdownLsn;
+        }
         current = run;
         LOG.atInfo()
                 .addKeyValue("operation", operation.title())
