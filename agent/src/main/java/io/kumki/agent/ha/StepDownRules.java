@@ -232,10 +232,14 @@ final class StepDownRules {
 
     /**
      * While the server waits for its senders, no commit can follow. So the key is released as soon
-     * as a member has all WAL.
+     * as a member has all WAL. That doesn't hold if an operator has started the server again.
      */
     static Optional<Decision> releasesEarly(Situation s) {
-        return s.iHoldKey() && s.memory().stepDown().flatMap(StepDown::shutdown).isPresent()
+        boolean runsAgain =
+                s.server().primary() || s.server().postmaster() == LocalServer.Postmaster.STARTING;
+        return s.iHoldKey()
+                        && !runsAgain
+                        && s.memory().stepDown().flatMap(StepDown::shutdown).isPresent()
                 ? handOver(s, s.memory().stepDown().get())
                 : Optional.empty();
     }

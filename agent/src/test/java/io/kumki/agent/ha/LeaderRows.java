@@ -246,6 +246,15 @@ final class LeaderRows {
                                 .heard("n2", peer(999)),
                         "switchover.takes-lead-back"),
                 row(
+                        "a member has all, but an operator has started the server again",
+                        leader().paused()
+                                .doing(
+                                        new Operation.StepDown(Optional.empty()),
+                                        Situations.POSITION)
+                                .steppingDown(Optional.empty(), Optional.empty())
+                                .heard("n2", peer(1000)),
+                        "operation.under-way"),
+                row(
                         "a member has all",
                         stoppedLeader()
                                 .steppingDown(Optional.of(ofSeconds(1)), Optional.empty())

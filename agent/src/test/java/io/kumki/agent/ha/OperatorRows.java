@@ -196,6 +196,7 @@ final class OperatorRows {
                 row(
                         "stopping, and a member has all",
                         leader().command(END)
+                                .mute(LocalServer.Postmaster.STOPPING)
                                 .doing(
                                         new Operation.StepDown(Optional.empty()),
                                         Situations.POSITION)

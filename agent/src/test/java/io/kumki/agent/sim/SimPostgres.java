@@ -300,9 +300,14 @@ final class SimPostgres implements PostgresServer {
                     agent,
                     () -> stopCleanly(mode == StopMode.FAST, shutDown));
         }
+        // as ServerStopper does, it waits for this process, not for one that started later
+        long started = server.startedAt();
         return until(
                 limit.map(Duration::toNanos).orElse(Long.MAX_VALUE / 4),
-                () -> server.runs(Phase.STOPPED) ? done("stopped") : null,
+                () ->
+                        server.runs(Phase.STOPPED) || server.startedAt() != started
+                                ? done("stopped")
+                                : null,
                 () -> {
                     server.gone();
                     return done("stopped by force after its limit");

@@ -211,6 +211,10 @@ class SimulationTest {
                 argumentSet("a voter voted before it had replayed its log", Mode.SYNC, 715L),
                 argumentSet("an outsider won by such a vote", Mode.SYNC, 1063L),
                 argumentSet("an unchecked stream counted as the leader's", Mode.GONE, 320_000_014L),
+                argumentSet(
+                        "a fence dropped the end of a switchover's WAL", Mode.SYNC, 350_036_475L),
+                argumentSet(
+                        "a hand-over went on after an operator's start", Mode.PAUSED, 350_036_937L),
                 argumentSet("a request promoted whom no leader asks", Mode.FAILSAFE, 387L),
                 argumentSet("the named one lagged, the best wasn't named", Mode.FAILSAFE, 947L),
                 argumentSet(
