@@ -53,8 +53,7 @@ public record Lineage(MemberName leader, int timeline) {
                 && Following.cascade(s)
                         .flatMap(Upstream::member)
                         .flatMap(s.cluster()::member)
-                        .map(upstream ->
-                                upstream.wal().replicationState().equals(Optional.of("streaming")))
+                        .map(DataDirectoryRules::streams)
                         .orElse(true);
     }
 

@@ -33,7 +33,7 @@ final class StaleData {
                                         + ", not this member");
     }
 
-    /** A leader that reuses a number writes the status first, and may die before the history. */
+    /** A leader that reuses a number may die after it writes the status, but before the history. */
     private static Optional<String> lastWriter(Situation s, int timeline) {
         return s.cluster()
                 .status()
