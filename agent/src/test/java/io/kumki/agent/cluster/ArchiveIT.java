@@ -34,8 +34,8 @@ class ArchiveIT {
             startsInSpiteOfIt(cluster, leader, standby);
             isPromotedAroundIt(cluster, leader, standby);
             goesRoundInTheHistory(cluster, standby);
-            TestRestore.promoted(
-                    cluster, standby, archive, () -> replaysIt(cluster, leader, archive));
+            readsOnlyArchive(cluster, leader, archive);
+            TestRestore.promoted(cluster, standby, archive, () -> {});
             isNotLedByIt(cluster, standby, leader, archive);
         }
     }
@@ -63,14 +63,13 @@ class ArchiveIT {
             cluster.awaitHealthy();
             assertThat(last.query("SHOW restore_command")).isEmpty();
             real.execute("CREATE TABLE rows AS SELECT 1 AS id");
+            readsOnlyArchive(cluster, reader, archive);
 
             TestRestore.promoted(
                     cluster,
                     real,
                     archive,
                     () -> {
-                        tag(cluster, reader, archive, "nostream: true");
-                        cluster.awaitDecision(reader, "follower.reads-archive");
                         // no member may be elected before the copy's WAL has arrived
                         new InProcessCtl(last).exits(0, "pause --wait");
                         cluster.killAndExpire(real);
@@ -94,8 +93,11 @@ class ArchiveIT {
         }
     }
 
-    /** A member that gets its log from the archive alone sees the newest timeline there. */
-    private static void replaysIt(TestCluster cluster, TestNode standby, Path archive)
+    /**
+     * A member that gets its WAL from the archive alone sees the newest timeline there. Call this
+     * before the backup: a member that streamed past the backup's end can't follow the copy.
+     */
+    private static void readsOnlyArchive(TestCluster cluster, TestNode standby, Path archive)
             throws Exception {
         tag(cluster, standby, archive, "nostream: true");
         Await.until(

@@ -143,7 +143,9 @@ class FullDiskIT {
     /** The agent has seen it up again as well, so that its next end is a crash. */
     private static boolean accepts(TestNode node, String before) throws SQLException {
         JsonNode seen = node.json("/patroni");
-        return node.query("SELECT pg_is_in_recovery()").equals("f")
+        // a crash counts only after a turn that began once the start had ended
+        return node.json("/decisions").get(0).path("rule").asText().equals("leader.holds-lock")
+                && node.query("SELECT pg_is_in_recovery()").equals("f")
                 && seen.path("role").asText().equals("primary")
                 && seen.path("state").asText().equals("running")
                 && !seen.path("postmaster_start_time").asText().equals(before);
