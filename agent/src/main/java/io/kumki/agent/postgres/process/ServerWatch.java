@@ -19,11 +19,23 @@ public final class ServerWatch implements AutoCloseable {
     private static final long STEP_MILLIS = 100;
 
     private final ServerProcess process;
+    private final Exits exits;
     private final AtomicReference<Runnable> listener = new AtomicReference<>(() -> {});
     private final Thread thread;
 
+    /** Asks the kernel to report the exit of a process. */
+    @FunctionalInterface
+    interface Exits {
+        ProcessExit of(long pid) throws SystemCallException;
+    }
+
     public ServerWatch(ServerProcess process) {
+        this(process, ProcessExit::of);
+    }
+
+    ServerWatch(ServerProcess process, Exits exits) {
         this.process = process;
+        this.exits = exits;
         this.thread = Thread.ofPlatform().daemon().name("postmaster-watch").unstarted(this::run);
     }
 
@@ -58,8 +70,8 @@ public final class ServerWatch implements AutoCloseable {
         }
     }
 
-    private static void awaitEnd(ProcessIdentity postmaster) throws InterruptedException {
-        try (ProcessExit exit = ProcessExit.of(postmaster.pid())) {
+    private void awaitEnd(ProcessIdentity postmaster) throws InterruptedException {
+        try (ProcessExit exit = exits.of(postmaster.pid())) {
             // checked after the descriptor is open, because the ID may have been reused
             if (postmaster.alive()) {
                 exit.await();
