@@ -165,7 +165,7 @@ public final class AfterOperation {
     /** Records the end of the WAL for a hand-over, as soon as an operation has reported it. */
     static Memory withShutdown(Memory memory, Situation.Ongoing operation, long nowNanos) {
         Optional<StepDown.Shutdown> reported =
-                operation.shutdownLsn().map(lsn -> new StepDown.Shutdown(lsn, nowNanos));
+                operation.shutdown().map(end -> new StepDown.Shutdown(end, nowNanos));
         return memory.withStepDown(
                 memory.stepDown()
                         .map(stepDown ->

@@ -22,7 +22,7 @@ final class BrokenSwitchover {
         if (!asked || s.server().postmaster() != LocalServer.Postmaster.STOPPED) {
             return Optional.empty();
         }
-        // StepDownRules has its own answer to a stop that was cut short
+        // HandOverRules has its own answer to a stop that was cut short
         boolean handsOver =
                 s.memory().stepDown().isPresent() || s.memory().yieldUntilNanos().isPresent();
         boolean planned =

@@ -68,7 +68,7 @@ final class ForcedFailoverRules {
         }
         return Optional.of(
                 stopped(s)
-                        ? StepDownRules.givesAway(
+                        ? HandOverRules.givesAway(
                                 s.withMemory(s.memory().withStepDown(Optional.empty())),
                                 "failover.hands-over",
                                 "a failover to "

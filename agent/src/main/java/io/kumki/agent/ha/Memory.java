@@ -200,8 +200,8 @@ public record Memory(
             Optional<Shutdown> shutdown,
             Optional<String> failure) {
 
-        /** The last position that standbys can have, and when it was known. */
-        public record Shutdown(Lsn lastLsn, long knownNanos) {}
+        /** The end of the WAL, and when it was known. */
+        public record Shutdown(CleanShutdown end, long knownNanos) {}
 
         /** A hand-over without a request, to any member that can take over. */
         static StepDown unasked(long nowNanos) {

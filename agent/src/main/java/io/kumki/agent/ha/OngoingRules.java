@@ -68,7 +68,7 @@ final class OngoingRules {
                             .after(Duration.ofMillis(200)));
         }
         if (ongoing.operation() instanceof Operation.StepDown) {
-            Optional<Decision> early = StepDownRules.releasesEarly(s);
+            Optional<Decision> early = HandOverRules.releasesEarly(s);
             // a server can also hang before a standby has received its last record
             Optional<Decision> next =
                     early.filter(step -> !step.actions().isEmpty())

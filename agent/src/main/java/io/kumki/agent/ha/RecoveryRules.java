@@ -237,7 +237,7 @@ final class RecoveryRules {
             return Optional.empty();
         }
         Decision gives =
-                StepDownRules.givesAway(
+                HandOverRules.givesAway(
                         s,
                         "recovery.hands-over",
                         why + ", and another member can take over",

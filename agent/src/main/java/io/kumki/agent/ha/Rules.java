@@ -39,7 +39,7 @@ public final class Rules {
                     // a server that isn't up
                     OrphanRules::decide,
                     EarlierCopyRules::staysDown,
-                    StepDownRules::handsOver,
+                    HandOverRules::handsOver,
                     RecoveryRules::decide,
                     StartingRules::decide,
                     // a server that is up

@@ -41,7 +41,9 @@ final class ShutdownRules {
                                     s.memory()
                                             .stepDown()
                                             .flatMap(StepDown::shutdown)
-                                            .map(StepDown.Shutdown::lastLsn),
+                                            .map(StepDown.Shutdown::end)
+                                            .filter(end -> end.isLatest(s.server()))
+                                            .map(CleanShutdown::lastLsn),
                                     "shutdown.gives-up-lead",
                                     "the server is stopped")
                             .atOnce());
@@ -54,7 +56,7 @@ final class ShutdownRules {
         if (operation instanceof Operation.StepDown
                 || operation instanceof Operation.StopInTime
                 || operation instanceof Operation.FenceStop) {
-            Optional<Decision> early = StepDownRules.releasesEarly(s);
+            Optional<Decision> early = HandOverRules.releasesEarly(s);
             return early.or(() -> OngoingRules.stopHangs(s))
                     .or(() ->
                             Optional.of(

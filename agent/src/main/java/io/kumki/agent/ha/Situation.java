@@ -83,9 +83,10 @@ public record Situation(
     }
 
     /**
-     * @param shutdownLsn during a clean stop: the last position, once no commit can follow
+     * @param shutdown during a clean stop: the end of the WAL, once no commit can follow
      */
-    public record Ongoing(Operation operation, long startedNanos, Optional<Lsn> shutdownLsn) {}
+    public record Ongoing(
+            Operation operation, long startedNanos, Optional<CleanShutdown> shutdown) {}
 
     public MemberName me() {
         return self.name();

@@ -86,7 +86,7 @@ final class StandbyLeaderRules {
 
     /** An operator wants another member to lead: nothing is written here, so nothing must stop. */
     static Decision handsOver(Situation s, String why) {
-        return StepDownRules.givesAway(s, "standby-leader.hands-over", why, Optional.empty());
+        return HandOverRules.givesAway(s, "standby-leader.hands-over", why, Optional.empty());
     }
 
     private static StandbyTarget remote(Situation s) {

@@ -1,5 +1,6 @@
 package io.kumki.agent.node;
 
+import io.kumki.agent.ha.CleanShutdown;
 import io.kumki.agent.ha.ClonePurpose;
 import io.kumki.agent.ha.Operation;
 import io.kumki.agent.ha.OperationOutcome;
@@ -10,7 +11,6 @@ import io.kumki.agent.postgres.PostgresServer.StopMode;
 import io.kumki.agent.postgres.programs.Cancellation;
 import io.kumki.agent.postgres.programs.OperationResult;
 import io.kumki.agent.time.LoopClock;
-import io.kumki.dcs.cluster.Lsn;
 import io.kumki.restapi.NodeEvent;
 import io.vertx.core.Future;
 import java.time.Duration;
@@ -53,7 +53,7 @@ final class OperationRunner {
         final Operation operation;
         final long startedNanos;
         final Cancellation cancellation;
-        Optional<Lsn> shutdownLsn = Optional.empty();
+        Optional<CleanShutdown> shutdown = Optional.empty();
         Future<OperationOutcome> work = Future.succeededFuture(new OperationOutcome.Cancelled());
         @Nullable OperationOutcome outcome;
 
@@ -64,7 +64,7 @@ final class OperationRunner {
         }
 
         Situation.Ongoing facts() {
-            return new Situation.Ongoing(operation, startedNanos, shutdownLsn);
+            return new Situation.Ongoing(operation, startedNanos, shutdown);
         }
     }
 
@@ -162,7 +162,7 @@ final class OperationRunner {
             Function<Run, Future<OperationOutcome>> work) {
         Run run = new Run(operation, clock.nanos(), cancellation);
         if (current != null) { // a fence replaces it, perhaps before a turn has seen this position
-            run.shutdownLsn = current.shutdownLsn;
+            run.shutdown = current.shutdown;
         }
         current = run;
         LOG.atInfo()
@@ -305,10 +305,10 @@ final class OperationRunner {
     }
 
     private ShutdownListener shutdownOf(Run run) {
-        return lsn ->
+        return end ->
                 clock.execute(() -> {
                     if (current == run) {
-                        run.shutdownLsn = Optional.of(lsn);
+                        run.shutdown = Optional.of(end);
                         onProgress.run();
                     }
                 });

@@ -2,6 +2,7 @@ package io.kumki.agent.postgres;
 
 import io.kumki.agent.config.BootstrapConfig;
 import io.kumki.agent.config.PostgresConfig;
+import io.kumki.agent.ha.CleanShutdown;
 import io.kumki.agent.ha.ClonePurpose;
 import io.kumki.agent.ha.Divergence;
 import io.kumki.agent.ha.LocalServer;
@@ -13,7 +14,6 @@ import io.kumki.agent.ha.Upstream;
 import io.kumki.agent.postgres.programs.Cancellation;
 import io.kumki.agent.postgres.programs.OperationResult;
 import io.kumki.agent.postgres.rejoin.CloneProgress;
-import io.kumki.dcs.cluster.Lsn;
 import io.kumki.dcs.cluster.TimelineHistory;
 import io.vertx.core.Future;
 import java.time.Duration;
@@ -280,6 +280,6 @@ public interface PostgresServer {
         ShutdownListener NONE = _ -> {};
 
         /** May be called on any thread. */
-        void shutDown(Lsn lastLsn);
+        void shutDown(CleanShutdown end);
     }
 }

@@ -2,6 +2,8 @@ package io.kumki.agent.cluster;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import java.nio.file.Files;
+import java.nio.file.Path;
 import java.sql.SQLException;
 import org.junit.jupiter.api.Test;
 
@@ -32,6 +34,54 @@ class BrokenSwitchoverIT {
             cluster.etcd.expireLeaseOf("/service/it/members/" + leader.name);
             cluster.awaitDecision(candidate, "election.cancels-switchover");
             assertCancelled(cluster, candidate);
+        }
+    }
+
+    /** The leader can't hand over without etcd, so the operator uses the server again. */
+    @Test
+    void commitsAfterAnOperatorsStartAreKept() throws Exception {
+        try (TestCluster cluster =
+                TestCluster.prepare(2, TestCluster.Settings.USUAL.withTtl(120))) {
+            TestNode leader = cluster.nodes.getFirst();
+            TestNode candidate = cluster.nodes.getLast();
+            Path hold = leader.dir.resolve("hold");
+            String waits = "sh -c 'while test -f %s; do sleep 0.1; done'".formatted(hold);
+            leader.writeConfig(
+                    cluster.yaml(leader)
+                            .replace("  pgpass:", "  before_stop: " + waits + "\n  pgpass:"));
+            leader.start();
+            cluster.awaitLeader(TestCluster.HEALTHY);
+            candidate.start();
+            cluster.awaitHealthy();
+            new InProcessCtl(candidate).exits(0, "pause --wait");
+
+            Files.createFile(hold);
+            request(cluster, leader, candidate);
+            cluster.awaitDecision(leader, "switchover.stops-primary");
+            cluster.etcd.freeze(0);
+            try {
+                cluster.awaitDecision(leader, "store.paused-keeps-everything");
+                Files.delete(hold);
+                Await.until(
+                        "the end of the stop",
+                        TestCluster.HEALTHY,
+                        () -> leader.logText().contains("stopped after"),
+                        leader::logTail);
+                // without WAL senders, the candidate doesn't get the commit
+                leader.pgCtl("-o", "-c max_wal_senders=0", "start");
+                leader.execute("CREATE TABLE kept (id int)");
+                leader.pgCtl("stop");
+            } finally {
+                cluster.etcd.thaw(0);
+            }
+
+            Await.until(
+                    "the end of the switchover",
+                    TestCluster.HEALTHY,
+                    () -> !cluster.etcd.ctl("get", REQUEST).contains(candidate.name),
+                    cluster::describe);
+            assertCancelled(cluster, candidate);
+            cluster.awaitDecision(leader, "switchover.stop-failed");
         }
     }
 

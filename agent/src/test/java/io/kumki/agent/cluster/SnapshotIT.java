@@ -6,7 +6,6 @@ import io.kumki.agent.postgres.files.EarlierCopyMarker;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
-import java.util.ArrayList;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 
@@ -44,7 +43,7 @@ class SnapshotIT {
             InProcessCtl ctl = new InProcessCtl(leader);
             startSnapshotByHand(cluster, leader, standby);
 
-            pgCtl(standby, "stop");
+            standby.pgCtl("stop");
             Files.delete(leader.data().resolve(EarlierCopyMarker.NAME));
             ctl.exits(0, "resume");
             cluster.awaitDecision(leader, "election.earlier-copy");
@@ -68,13 +67,13 @@ class SnapshotIT {
         leader.execute("SELECT pg_switch_wal()");
         leader.execute("CREATE TABLE orders AS SELECT generate_series(1, 100) AS id");
         ctl.exits(0, "pause --wait");
-        pgCtl(leader, "stop");
+        leader.pgCtl("stop");
         cluster.awaitDecision(leader, "pause.leaves-server-stopped");
         standby.killAgent();
 
         Files.move(leader.data(), leader.dir.resolve("real"));
         Files.move(snapshot, leader.data());
-        pgCtl(leader, "--no-wait", "start");
+        leader.pgCtl("--no-wait", "start");
 
         cluster.awaitDecision(leader, "data.earlier-copy");
         assertThat(leader.postmaster()).isEmpty();
@@ -87,19 +86,6 @@ class SnapshotIT {
         run(List.of("cp", "-a", node.data().toString(), snapshot.toString()));
         node.thawAgent();
         Files.delete(snapshot.resolve("postmaster.pid"));
-    }
-
-    private static void pgCtl(TestNode node, String... arguments) {
-        List<String> command =
-                new ArrayList<>(
-                        List.of(
-                                "/usr/lib/postgresql/15/bin/pg_ctl",
-                                "-D",
-                                node.data().toString(),
-                                "-l",
-                                node.dir.resolve("by-hand.log").toString()));
-        command.addAll(List.of(arguments));
-        run(command);
     }
 
     private static void run(List<String> command) {

@@ -126,6 +126,23 @@ final class TestNode {
         }
     }
 
+    /** Runs pg_ctl on the data directory, as an operator would. */
+    void pgCtl(String... arguments) {
+        List<String> command =
+                new ArrayList<>(
+                        List.of(
+                                "/usr/lib/postgresql/15/bin/pg_ctl",
+                                "-D",
+                                data().toString(),
+                                "-l",
+                                dir.resolve("by-hand.log").toString()));
+        command.addAll(List.of(arguments));
+        Programs.Result result = Programs.run(Duration.ofSeconds(60), command);
+        if (result.exitCode() != 0) {
+            throw new AssertionError(result.output());
+        }
+    }
+
     Path log() {
         return dir.resolve("agent.log");
     }

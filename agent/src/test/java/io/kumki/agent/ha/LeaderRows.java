@@ -13,6 +13,7 @@ import static java.time.Duration.ofSeconds;
 
 import io.kumki.agent.ha.LocalServer.Answer;
 import io.kumki.agent.ha.LocalServer.Postmaster;
+import io.kumki.dcs.cluster.Lsn;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
@@ -231,17 +232,17 @@ final class LeaderRows {
                         "switchover.hands-over-unclean"),
                 row(
                         "stopped, asks",
-                        stoppedLeader().steppingDown(Optional.of(ofSeconds(0)), Optional.empty()),
+                        shutDownLeader().steppingDown(Optional.of(ofSeconds(0)), Optional.empty()),
                         "switchover.asks-for-last-record"),
                 row(
                         "one byte is missing",
-                        stoppedLeader()
+                        shutDownLeader()
                                 .steppingDown(Optional.of(ofSeconds(1)), Optional.empty())
                                 .heard("n2", peer(999)),
                         "switchover.waits-for-last-record"),
                 row(
                         "no member in time",
-                        stoppedLeader()
+                        shutDownLeader()
                                 .steppingDown(Optional.of(ofMillis(5001)), Optional.empty())
                                 .heard("n2", peer(999)),
                         "switchover.takes-lead-back"),
@@ -255,8 +256,33 @@ final class LeaderRows {
                                 .heard("n2", peer(1000)),
                         "operation.under-way"),
                 row(
-                        "a member has all",
+                        "a member has all, but the server runs again and doesn't answer",
+                        leader().paused()
+                                .mute(LocalServer.Postmaster.RUNNING)
+                                .doing(
+                                        new Operation.StepDown(Optional.empty()),
+                                        Situations.POSITION)
+                                .steppingDown(Optional.empty(), Optional.empty())
+                                .heard("n2", peer(1000)),
+                        "operation.under-way"),
+                row(
+                        "an operator has started the server, and it has crashed",
                         stoppedLeader()
+                                .paused()
+                                .steppingDown(Optional.of(ofSeconds(1)), Optional.empty())
+                                .heard("n2", peer(1000)),
+                        "switchover.stop-failed"),
+                row(
+                        "an operator has started and stopped the server",
+                        shutDownLeader()
+                                .paused()
+                                .steppingDown(
+                                        new Lsn(900), Optional.of(ofSeconds(1)), Optional.empty())
+                                .heard("n2", peer(999)),
+                        "switchover.stop-failed"),
+                row(
+                        "a member has all",
+                        shutDownLeader()
                                 .steppingDown(Optional.of(ofSeconds(1)), Optional.empty())
                                 .heard("n2", peer(1000)),
                         "switchover.hands-over"),
@@ -266,6 +292,10 @@ final class LeaderRows {
                                         Optional.empty(),
                                         Optional.of("the server did not stop in time")),
                         "switchover.stop-failed"));
+    }
+
+    private static Situations shutDownLeader() {
+        return leader().stopped(LocalServer.ClusterState.SHUT_DOWN, false);
     }
 
     /** A switchover is asked for, its candidates are fine, and no receiver is connected. */

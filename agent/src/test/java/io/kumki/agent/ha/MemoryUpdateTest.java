@@ -310,7 +310,7 @@ class MemoryUpdateTest {
     void aFailedFollowIsNotRepeatedAtOnce() {
         Situation.Ongoing follow =
                 new Situation.Ongoing(
-                        new Operation.Follow(StandbyTarget.NOBODY), NOW, Optional.<Lsn>empty());
+                        new Operation.Follow(StandbyTarget.NOBODY), NOW, Optional.empty());
         Memory memory =
                 AfterOperation.of(
                         Memory.FRESH,
@@ -335,7 +335,7 @@ class MemoryUpdateTest {
             Memory after =
                     AfterOperation.of(
                             known,
-                            new Situation.Ongoing(operation, NOW, Optional.<Lsn>empty()),
+                            new Situation.Ongoing(operation, NOW, Optional.empty()),
                             new OperationOutcome.Failed("disk full"),
                             ofSeconds(30),
                             NOW);
@@ -356,8 +356,7 @@ class MemoryUpdateTest {
         Memory after =
                 AfterOperation.of(
                         given.get().memory(),
-                        new Situation.Ongoing(
-                                new Operation.Rewind(leader), NOW, Optional.<Lsn>empty()),
+                        new Situation.Ongoing(new Operation.Rewind(leader), NOW, Optional.empty()),
                         new OperationOutcome.Failed("no end within 30 min"),
                         ofSeconds(30),
                         NOW);
@@ -375,7 +374,7 @@ class MemoryUpdateTest {
                         "postgres",
                         Optional.empty());
         Situation.Ongoing assess =
-                new Situation.Ongoing(new Operation.Assess(leader, 2), NOW, Optional.<Lsn>empty());
+                new Situation.Ongoing(new Operation.Assess(leader, 2), NOW, Optional.empty());
         Memory memory = Memory.FRESH;
         for (int pause : List.of(1, 2, 4, 8, 16, 30, 30)) {
             memory =

@@ -139,7 +139,7 @@ class PermanentSlotsTest {
             Memory after =
                     AfterOperation.of(
                             Memory.FRESH,
-                            new Situation.Ongoing(copy, Situations.NOW, Optional.<Lsn>empty()),
+                            new Situation.Ongoing(copy, Situations.NOW, Optional.empty()),
                             outcome,
                             Duration.ofSeconds(30),
                             Situations.NOW);

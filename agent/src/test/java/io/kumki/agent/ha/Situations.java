@@ -680,7 +680,8 @@ final class Situations {
                         new Situation.Ongoing(
                                 operation,
                                 NOW - Duration.ofSeconds(2).toNanos(),
-                                Optional.ofNullable(shutdown)));
+                                Optional.ofNullable(shutdown)
+                                        .map(lsn -> new CleanShutdown(lsn, lsn))));
         return this;
     }
 
@@ -813,8 +814,13 @@ final class Situations {
 
     /** A planned hand-over began; the last record is known since {@code known}, if at all. */
     Situations steppingDown(Optional<Duration> known, Optional<String> failure) {
+        return steppingDown(POSITION, known, failure);
+    }
+
+    Situations steppingDown(Lsn checkpoint, Optional<Duration> known, Optional<String> failure) {
+        CleanShutdown end = new CleanShutdown(checkpoint, checkpoint);
         Optional<Memory.StepDown.Shutdown> shutdown =
-                known.map(since -> new Memory.StepDown.Shutdown(POSITION, NOW - since.toNanos()));
+                known.map(since -> new Memory.StepDown.Shutdown(end, NOW - since.toNanos()));
         return memory(m ->
                 m.withStepDown(
                         Optional.of(

@@ -6,6 +6,7 @@ import static io.kumki.agent.postgres.ServerFixture.expectDone;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.kumki.agent.config.PostgresConfig;
+import io.kumki.agent.ha.CleanShutdown;
 import io.kumki.agent.ha.LocalServer;
 import io.kumki.agent.ha.LocalServer.Answer;
 import io.kumki.agent.ha.LocalServer.ClusterState;
@@ -82,12 +83,13 @@ class LocalPostgresIT {
         expectDone(pg.server.restart(LIMIT, new Cancellation()));
         assertThat(pg.observe().primary()).isTrue();
 
-        BlockingQueue<Lsn> told = new LinkedBlockingQueue<>();
+        BlockingQueue<CleanShutdown> told = new LinkedBlockingQueue<>();
         expectDone(pg.server.stop(StopMode.FAST, Optional.of(LIMIT), told::add));
         LocalServer stopped = pg.observe();
         assertThat(stopped.postmaster()).isEqualTo(Postmaster.STOPPED);
         assertThat(stopped.control().orElseThrow().state()).isEqualTo(ClusterState.SHUT_DOWN);
-        assertThat(told).containsExactly(stopped.control().orElseThrow().checkpointLsn());
+        Lsn checkpoint = stopped.control().orElseThrow().checkpointLsn();
+        assertThat(told).containsExactly(new CleanShutdown(checkpoint, checkpoint));
     }
 
     @Test
@@ -431,14 +433,15 @@ class LocalPostgresIT {
                                 "test ! -f " + archive + "/%f && cp %p " + archive + "/%f"))) {
             archiving.bootstrapped();
             archiving.sql("CREATE TABLE public.t AS SELECT generate_series(1, 100) AS x");
-            BlockingQueue<Lsn> told = new LinkedBlockingQueue<>();
+            BlockingQueue<CleanShutdown> told = new LinkedBlockingQueue<>();
 
             expectDone(archiving.server.stop(StopMode.FAST, Optional.of(LIMIT), told::add));
 
             LocalServer.ControlData control = archiving.observe().control().orElseThrow();
             assertThat(control.checkpointLsn().bytes() % (16 << 20)).isEqualTo(40);
             assertThat(told).hasSize(1);
-            assertThat(told.remove())
+            assertThat(told.element().checkpointLsn()).isEqualTo(control.checkpointLsn());
+            assertThat(told.element().lastLsn())
                     .isLessThan(new Lsn(control.checkpointLsn().bytes() - 40))
                     .isGreaterThan(new Lsn(control.checkpointLsn().bytes() - (16 << 20)));
 

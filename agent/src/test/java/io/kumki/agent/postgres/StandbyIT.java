@@ -5,6 +5,7 @@ import static io.kumki.agent.postgres.ServerFixture.await;
 import static io.kumki.agent.postgres.ServerFixture.expectDone;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.kumki.agent.ha.CleanShutdown;
 import io.kumki.agent.ha.Divergence;
 import io.kumki.agent.ha.LocalServer;
 import io.kumki.agent.ha.LocalServer.Answer;
@@ -173,11 +174,11 @@ class StandbyIT {
         expectDone(standby.server.startAsStandby(followPrimary(), LIMIT, new Cancellation()));
         standby.observeUntil(StandbyIT::streaming);
         primary.sql("CREATE TABLE public.t AS SELECT generate_series(1, 10000) AS x");
-        BlockingQueue<Lsn> told = new LinkedBlockingQueue<>();
+        BlockingQueue<CleanShutdown> told = new LinkedBlockingQueue<>();
 
         expectDone(primary.server.stop(StopMode.FAST, Optional.of(LIMIT), told::add));
 
-        Lsn last = told.remove();
+        Lsn last = told.remove().lastLsn();
         assertThat(told).isEmpty();
         Answer.Standby answer = (Answer.Standby) standby.observe().answer().orElseThrow();
         assertThat(answer.position()).isGreaterThanOrEqualTo(last);
@@ -197,6 +198,28 @@ class StandbyIT {
         assertThat(Files.readString(standby.dataDir().resolve("postgresql.conf")))
                 .contains("primary_conninfo = 'host=127.0.0.1")
                 .doesNotContain("rep:pass");
+    }
+
+    @Test
+    void aReceiverThatIsStillConnectedToAnotherPortDoesNotFollow() throws Exception {
+        expectDone(standby.server.startAsStandby(followPrimary(), LIMIT, new Cancellation()));
+        standby.observeUntil(StandbyIT::streaming);
+        String receiver = standby.query("SELECT pid FROM pg_stat_wal_receiver");
+        assertThat(new ProcessBuilder("kill", "-STOP", receiver).start().waitFor()).isZero();
+        try (ServerFixture other = new ServerFixture(standby.home, "pg-3")) {
+            StandbyTarget target = StandbyTarget.of(other.upstream(Optional.of("pg_2")));
+            expectDone(standby.server.follow(target));
+            standby.observeUntil(
+                    _ -> standby.query("SHOW primary_conninfo").contains("port=" + other.port));
+            standby.observe();
+
+            assertThat(await(standby.server.follows(target))).isFalse();
+
+            assertThat(new ProcessBuilder("kill", "-CONT", receiver).start().waitFor()).isZero();
+            standby.observeUntil(_ -> await(standby.server.follows(target)));
+        } finally {
+            new ProcessBuilder("kill", "-CONT", receiver).start().waitFor();
+        }
     }
 
     @Test

@@ -2,6 +2,7 @@ package io.kumki.agent.sim;
 
 import io.kumki.agent.config.BootstrapConfig;
 import io.kumki.agent.config.PostgresConfig;
+import io.kumki.agent.ha.CleanShutdown;
 import io.kumki.agent.ha.ClonePurpose;
 import io.kumki.agent.ha.Divergence;
 import io.kumki.agent.ha.LocalServer;
@@ -332,12 +333,12 @@ final class SimPostgres implements PostgresServer {
                         return;
                     }
                     boolean primary = server.primary();
-                    long last = server.shutDownRecord();
+                    Lsn last = new Lsn(server.shutDownRecord());
                     if (primary) {
                         world.after(
                                 chance.millis(1, 10),
                                 agent,
-                                () -> shutDown.shutDown(new Lsn(last)));
+                                () -> shutDown.shutDown(new CleanShutdown(last, last)));
                     }
                     drain(world.now() + 5 * SimWorld.SECOND);
                 });

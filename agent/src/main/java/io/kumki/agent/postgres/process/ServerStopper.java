@@ -1,5 +1,6 @@
 package io.kumki.agent.postgres.process;
 
+import io.kumki.agent.ha.CleanShutdown;
 import io.kumki.agent.ha.LocalServer.ClusterState;
 import io.kumki.agent.postgres.PostgresServer.ShutdownListener;
 import io.kumki.agent.postgres.PostgresServer.StopMode;
@@ -171,7 +172,8 @@ public final class ServerStopper {
             if (control.state() != ClusterState.SHUT_DOWN) {
                 return false;
             }
-            shutDown.shutDown(lastRecord.before(control));
+            shutDown.shutDown(
+                    new CleanShutdown(lastRecord.before(control), control.checkpointLsn()));
             return true;
         } catch (IOException e) {
             LOG.atWarn()
