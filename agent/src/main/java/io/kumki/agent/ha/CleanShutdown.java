@@ -26,4 +26,11 @@ public record CleanShutdown(Lsn lastLsn, Lsn checkpointLsn) {
             case STARTING, RUNNING, ORPHANED -> false;
         };
     }
+
+    /** The position that a successor must have. It is later if the server has run again. */
+    Lsn required(LocalServer server) {
+        return isLatest(server)
+                ? lastLsn
+                : server.control().map(LocalServer.ControlData::checkpointLsn).orElse(lastLsn);
+    }
 }

@@ -41,9 +41,7 @@ final class ShutdownRules {
                                     s.memory()
                                             .stepDown()
                                             .flatMap(StepDown::shutdown)
-                                            .map(StepDown.Shutdown::end)
-                                            .filter(end -> end.isLatest(s.server()))
-                                            .map(CleanShutdown::lastLsn),
+                                            .map(shutdown -> shutdown.end().required(s.server())),
                                     "shutdown.gives-up-lead",
                                     "the server is stopped")
                             .atOnce());

@@ -372,10 +372,16 @@ public final class HaLoop {
         knowledge.remember(first.memory());
         return parts.peers()
                 .ask(questions, s.vacant() ? ELECTION_ASK_LIMIT : ASK_LIMIT)
+                .compose(answers -> lookBeforeHandOver(s).map(answers))
                 .compose(answers -> {
                     Situation asked = knowledge.with(answers);
                     return act(asked, parts.decide().apply(asked));
                 });
+    }
+
+    /** An operator may have started the server while this turn waited for etcd and the members. */
+    private Future<?> lookBeforeHandOver(Situation s) {
+        return s.memory().stepDown().isPresent() ? look.observe() : Future.succeededFuture();
     }
 
     private Future<Decision.Next> act(Situation s, Decision decision) {

@@ -67,6 +67,13 @@ class BrokenSwitchoverIT {
                         TestCluster.HEALTHY,
                         () -> leader.logText().contains("stopped after"),
                         leader::logTail);
+                // the next turn sees the stopped server, and then waits for etcd
+                long turns = leader.turns();
+                Await.until(
+                        "the end of this turn",
+                        TestCluster.HEALTHY,
+                        () -> leader.turns() > turns,
+                        leader::logTail);
                 // without WAL senders, the candidate doesn't get the commit
                 leader.pgCtl("-o", "-c max_wal_senders=0", "start");
                 leader.execute("CREATE TABLE kept (id int)");

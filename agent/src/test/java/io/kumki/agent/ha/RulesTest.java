@@ -82,6 +82,17 @@ class RulesTest {
     }
 
     @Test
+    void anEndingAgentPublishesTheLaterCheckpointIfItsServerRanAgain() {
+        Situations ranAgain =
+                leader().stopped(ClusterState.SHUT_DOWN, false)
+                        .steppingDown(new Lsn(900), Optional.of(Duration.ZERO), Optional.empty())
+                        .command(END);
+
+        assertThat(Rules.decide(ranAgain.get()).actions())
+                .containsExactly(new Action.ReleaseLeadership(Optional.of(Situations.POSITION)));
+    }
+
+    @Test
     void aLeaderStoppedByHandPublishesItsLastRecordForAPendingSwitchover() {
         Situations stopped =
                 leader().paused().stopped(ClusterState.SHUT_DOWN, false).request("n1", "n2", "");
