@@ -94,6 +94,7 @@ final class PromotionRules {
     /**
      * A standby looks for a later timeline when its stream ends, and may be fetching one right now.
      * After a switchover its WAL is too new for that, and a failover by hand accepts any timeline.
+     * A lost leader's unpublished timeline is ignored too, because it looks like a test restore's.
      */
     private static Optional<Decision> keepsTimeline(Situation s) {
         boolean switchover =
@@ -102,7 +103,7 @@ final class PromotionRules {
         boolean due =
                 !s.memory().archiveChecked()
                         && Timelines.hasArchive(s)
-                        && Timelines.isLast(s, s.timeline())
+                        && Timelines.mayIgnoreLater(s, s.timeline())
                         && s.timeline() == s.memory().timelines().newest()
                         && !switchover
                         && !SyncTakeover.askedForByHand(s);

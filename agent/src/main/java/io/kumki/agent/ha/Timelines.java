@@ -153,17 +153,17 @@ public record Timelines(
      * @param timeline the newest that a leader had; 0 if unknown
      */
     static Operation.StartStandby start(Situation s, StandbyTarget target, int timeline) {
-        boolean there = Comparison.newestTimeline(s) == timeline && isLast(s, timeline);
+        boolean there =
+                Comparison.newestTimeline(s) == timeline
+                        && s.memory().timelines().told
+                        && mayIgnoreLater(s, timeline);
         return new Operation.StartStandby(
                 target, there ? OptionalInt.of(timeline) : OptionalInt.empty());
     }
 
     /** Whether this member may ignore all timelines after the newest that a leader had. */
-    static boolean isLast(Situation s, int newest) {
-        return newest > 0
-                && s.memory().timelines().told
-                && !s.followsRemote()
-                && !s.self().tags().nostream();
+    static boolean mayIgnoreLater(Situation s, int newest) {
+        return newest > 0 && !s.followsRemote() && !s.self().tags().nostream();
     }
 
     static boolean hasArchive(Situation s) {

@@ -95,6 +95,13 @@ final class TimelineRows {
                         "election.foreign-timeline"),
                 row("elected, and it has an archive", elected(), "leader.keeps-timeline"),
                 row(
+                        "elected after a leader that published no timeline",
+                        elected()
+                                .memory(m ->
+                                        m.withTimelines(
+                                                new Timelines(2, true, 5, false, 0, false))),
+                        "leader.keeps-timeline"),
+                row(
                         "elected, and the archive was checked",
                         elected().memory(m -> m.withArchiveChecked(true)),
                         "leader.promotes"),

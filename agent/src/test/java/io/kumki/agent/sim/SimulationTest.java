@@ -215,6 +215,10 @@ class SimulationTest {
                         "a fence dropped the end of a switchover's WAL", Mode.SYNC, 350_036_475L),
                 argumentSet(
                         "a hand-over went on after an operator's start", Mode.PAUSED, 350_036_937L),
+                argumentSet(
+                        "a promotion replayed a test restore's timeline",
+                        Mode.COPIES,
+                        360_002_338L),
                 argumentSet("a request promoted whom no leader asks", Mode.FAILSAFE, 387L),
                 argumentSet("the named one lagged, the best wasn't named", Mode.FAILSAFE, 947L),
                 argumentSet(
