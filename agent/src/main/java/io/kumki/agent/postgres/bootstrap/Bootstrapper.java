@@ -250,8 +250,10 @@ public final class Bootstrapper {
         if (made.isEmpty() && UnfinishedMarker.read(dataDir).isEmpty()) {
             return new OperationResult.Done("nothing was made, so " + dataDir + " stays as it is");
         }
-        Optional<WorkPlace> place = made.isPresent() ? made : UnfinishedMarker.place(dataDir);
-        String what = SetAside.orRemove(dataDir, place);
+        String what =
+                made.isPresent()
+                        ? SetAside.currentAttempt(dataDir, made.get())
+                        : SetAside.orRemove(dataDir, UnfinishedMarker.place(dataDir));
         UnfinishedMarker.end(dataDir);
         begun = Optional.empty();
         return new OperationResult.Done(what);

@@ -121,7 +121,7 @@ public final class DataRemoval {
                 });
     }
 
-    static void removeIfPossible(Path directory) {
+    private static void removeIfPossible(Path directory) {
         try {
             Files.deleteIfExists(directory);
         } catch (DirectoryNotEmptyException e) {

@@ -1,6 +1,5 @@
 package io.kumki.agent.postgres.rejoin;
 
-import io.kumki.agent.postgres.files.AtomicFiles;
 import io.kumki.agent.postgres.files.CoveredServerMarker;
 import java.io.IOException;
 import java.nio.file.FileAlreadyExistsException;
@@ -13,23 +12,50 @@ import java.nio.file.attribute.PosixFilePermissions;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import java.util.stream.IntStream;
 
 /**
  * Sets aside the data of an interrupted creation. It is renamed to {@code DATADIR.failed}, or
- * removed where that is impossible and it is certain that nothing else is there. Never call it
- * while a server runs there.
+ * removed where that is impossible and it is certain that nothing else is there. Data that was set
+ * aside is never removed, because an operator may use it. Never call this class while a server runs
+ * in the data directory.
  */
 public final class SetAside {
 
     private static final String SUFFIX = ".failed";
 
-    /** Marks a directory that this class set aside. Only such a directory may be replaced. */
-    private static final String NOTE = "kumki.set-aside";
+    /** Without a limit, an agent that is restarted after each failure would fill the disk. */
+    private static final int KEPT_ATTEMPTS = 3;
 
     /** More directories than an operator would keep. */
     private static final int NAMES = 1000;
 
     private SetAside() {}
+
+    /**
+     * Like {@link #orRemove}, but also removes the data if enough attempts are kept already. Only
+     * for a creation by the running agent, because an operator may have used an earlier agent's.
+     */
+    public static String currentAttempt(Path dataDir, WorkPlace place) throws IOException {
+        if (Files.exists(dataDir)
+                && !CoveredServerMarker.exists(dataDir)
+                && enoughAreKept(dataDir.toRealPath())
+                && place.madeAll(dataDir)) {
+            String kept = name(dataDir.toRealPath(), 1) + "*";
+            DataRemoval.remove(dataDir);
+            return "the data of this attempt was removed, because "
+                    + kept
+                    + " already holds "
+                    + KEPT_ATTEMPTS
+                    + " attempts; delete those that you don't need";
+        }
+        return orRemove(dataDir, Optional.of(place));
+    }
+
+    private static boolean enoughAreKept(Path directory) {
+        return IntStream.rangeClosed(1, KEPT_ATTEMPTS)
+                .allMatch(number -> Files.exists(name(directory, number)));
+    }
 
     /**
      * @param place where the creation began, if that was noted
@@ -49,7 +75,7 @@ public final class SetAside {
                         ? place.get().madeAll(dataDir)
                         : WorkPlace.systemIdentifier(dataDir).isEmpty();
         try {
-            return move(dataDir, ours) + " holds what was there";
+            return move(dataDir) + " holds what was there";
         } catch (IOException e) {
             if (!ours) {
                 throw new IOException(
@@ -62,12 +88,11 @@ public final class SetAside {
                         e);
             }
             try {
-                DataRemoval.clear(dataDir);
+                DataRemoval.remove(dataDir);
             } catch (IOException alsoFailed) {
                 alsoFailed.addSuppressed(e);
                 throw alsoFailed;
             }
-            DataRemoval.removeIfPossible(dataDir);
             return dataDir + " was emptied, since it can't be set aside: " + e;
         }
     }
@@ -76,12 +101,9 @@ public final class SetAside {
      * Includes the targets of its links, so that the data stays complete. The directory itself is
      * renamed last, so that the next agent finishes the work after a crash.
      */
-    private static Path move(Path dataDir, boolean ours) throws IOException {
+    private static Path move(Path dataDir) throws IOException {
         Path real = dataDir.toRealPath();
         ClusterLinks links = ClusterLinks.of(real);
-        if (ours) {
-            AtomicFiles.replace(real.resolve(NOTE), "", AtomicFiles.Access.OWNER);
-        }
         Path aside = free(real);
         mustBeRenamable(real, aside);
         if (links.wal().isPresent()) {
@@ -118,15 +140,15 @@ public final class SetAside {
         Files.createSymbolicLink(link, target);
     }
 
-    /** The next name that is free, or whose directory only keeps what an earlier creation left. */
+    private static Path name(Path directory, int number) {
+        return directory.resolveSibling(
+                directory.getFileName() + SUFFIX + (number == 1 ? "" : "-" + number));
+    }
+
+    /** The next name that is free, or whose directory is empty. */
     private static Path free(Path directory) throws IOException {
         for (int number = 1; number < NAMES; number++) {
-            Path aside =
-                    directory.resolveSibling(
-                            directory.getFileName() + SUFFIX + (number == 1 ? "" : "-" + number));
-            if (Files.exists(aside.resolve(NOTE))) {
-                DataRemoval.clear(aside);
-            }
+            Path aside = name(directory, number);
             if (Files.isDirectory(aside, LinkOption.NOFOLLOW_LINKS)
                     && ClusterLinks.entries(aside).isEmpty()) {
                 Files.delete(aside);

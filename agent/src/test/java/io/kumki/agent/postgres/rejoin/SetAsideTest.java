@@ -147,21 +147,49 @@ class SetAsideTest {
     }
 
     @Test
-    void onlyWhatAnEarlierCreationLeftGivesWayToTheNext() throws IOException {
-        Path kept = Files.createDirectories(base.resolve("volumes/data.failed/old-cluster"));
-        for (int time = 0; time < 3; time++) {
-            Files.createDirectories(dataDir);
-            WorkPlace begun = WorkPlace.of(dataDir);
-            holds(OURS + time);
-            assertThat(SetAside.orRemove(dataDir, Optional.of(begun.afterwards(dataDir))))
-                    .isEqualTo(dataDir + ".failed-2 holds what was there");
+    void aSymbolicLinkStaysIfItsDirectoryIsEmptied() throws IOException {
+        Path volume = Files.createDirectory(base.resolve("d".repeat(250)));
+        dataDir = Files.createSymbolicLink(base.resolve("link"), volume);
+
+        SetAside.orRemove(dataDir, Optional.of(created(OURS)));
+
+        assertThat(dataDir).isSymbolicLink();
+        assertThat(volume).isEmptyDirectory();
+    }
+
+    @Test
+    void dataThatWasSetAsideIsNeverReplaced() throws IOException {
+        for (int time = 1; time <= 4; time++) {
+            SetAside.orRemove(dataDir, Optional.of(created(OURS + time)));
         }
 
-        assertThat(kept).exists();
+        assertThat(WorkPlace.systemIdentifier(base.resolve("volumes/data.failed")))
+                .contains(Long.toString(OURS + 1));
+        assertThat(WorkPlace.systemIdentifier(base.resolve("volumes/data.failed-4")))
+                .contains(Long.toString(OURS + 4));
+    }
+
+    @Test
+    void afterThreeAttemptsAnAgentRemovesOnlyWhatItHasJustMade() throws IOException {
+        for (int time = 1; time <= 3; time++) {
+            SetAside.currentAttempt(dataDir, created(OURS + time));
+        }
+
+        assertThat(SetAside.currentAttempt(dataDir, created(OURS))).contains("was removed");
         assertThat(base.resolve("volumes").toFile().list())
-                .containsOnly("data.failed", "data.failed-2");
-        assertThat(WorkPlace.systemIdentifier(base.resolve("volumes/data.failed-2")))
-                .contains(Long.toString(OURS + 2));
+                .containsOnly("data.failed", "data.failed-2", "data.failed-3");
+
+        WorkPlace place = created(OURS);
+        holds(ANOTHER);
+        SetAside.currentAttempt(dataDir, place);
+        assertThat(WorkPlace.systemIdentifier(base.resolve("volumes/data.failed-4")))
+                .contains(Long.toString(ANOTHER));
+    }
+
+    private WorkPlace created(long system) throws IOException {
+        WorkPlace begun = WorkPlace.of(Files.createDirectories(dataDir));
+        holds(system);
+        return begun.afterwards(dataDir);
     }
 
     @Test
