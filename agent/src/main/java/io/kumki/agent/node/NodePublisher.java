@@ -41,7 +41,10 @@ public final class NodePublisher {
     private @Nullable Future<NodeSnapshot> refreshing;
     private @Nullable Future<NodeSnapshot> queued;
     private volatile NodeSnapshot snapshot;
-    private volatile long snapshotNanos;
+
+    /** Empty while the snapshot is the initial one, which shows a server that wasn't observed. */
+    private volatile OptionalLong snapshotNanos = OptionalLong.empty();
+
     private volatile Optional<WatchdogMetrics> watchdog = Optional.empty();
 
     /** What the loop records about its own work. */
@@ -101,7 +104,7 @@ public final class NodePublisher {
                         .withParameterProblems(problems)
                         .withSlotsReady(parts.server().slotsReady())
                         .withRejoin(decisions.rejoin());
-        snapshotNanos = clock.nanos();
+        snapshotNanos = OptionalLong.of(clock.nanos());
         events.published(clock.wall(), snapshot);
         meter.renewed(own.lease().facts().sentNanos());
         watchdog = parts.guard().watchdog();
@@ -117,7 +120,8 @@ public final class NodePublisher {
 
     /** The snapshot unless it is older than {@code maxAge}. On any thread. */
     public Optional<NodeSnapshot> recent(Duration maxAge) {
-        return clock.nanos() - snapshotNanos < maxAge.toNanos()
+        OptionalLong published = snapshotNanos;
+        return published.isPresent() && clock.nanos() - published.getAsLong() < maxAge.toNanos()
                 ? Optional.of(snapshot())
                 : Optional.empty();
     }

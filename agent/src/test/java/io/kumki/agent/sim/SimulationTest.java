@@ -219,6 +219,8 @@ class SimulationTest {
                         "a promotion replayed a test restore's timeline",
                         Mode.COPIES,
                         360_002_338L),
+                argumentSet(
+                        "a new agent reported its primary as stopped", Mode.PAUSED, 370_005_337L),
                 argumentSet("a request promoted whom no leader asks", Mode.FAILSAFE, 387L),
                 argumentSet("the named one lagged, the best wasn't named", Mode.FAILSAFE, 947L),
                 argumentSet(
