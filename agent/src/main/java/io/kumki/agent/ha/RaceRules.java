@@ -106,7 +106,7 @@ final class RaceRules {
         return missing > 0 ? Optional.of(lacksVotes(s, missing)) : Optional.empty();
     }
 
-    private static Optional<Decision> waitsForFlowingWal(Situation s) {
+    static Optional<Decision> waitsForFlowingWal(Situation s) {
         boolean mayFlow = !hasSteppedDown(s, askedToStepDown(s)) && !s.followsRemote();
         return mayFlow
                         && s.server().answer().orElse(null)
@@ -122,7 +122,8 @@ final class RaceRules {
     private static boolean hasSteppedDown(Situation s, Optional<MemberName> asked) {
         return switch (asked.map(name -> answers(s).get(name)).orElse(null)) {
             case PeerAnswer.Reached answer -> !answer.primary();
-            case PeerAnswer.NoPosition answer -> !answer.state().equals("running");
+            case PeerAnswer.NoPosition(String state, String role) ->
+                    role.equals("replica") || state.equals("stopping") || state.equals("stopped");
             case PeerAnswer.Unreachable _ -> false;
             case null -> false;
         };

@@ -127,6 +127,7 @@ final class RequestedElection {
             }
         }
         return FailsafeRules.barsLeadership(s)
+                .or(() -> request.leader().flatMap(_ -> RaceRules.waitsForFlowingWal(s)))
                 .orElseGet(() ->
                         take(
                                 s,

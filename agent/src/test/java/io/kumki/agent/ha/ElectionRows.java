@@ -349,6 +349,30 @@ final class ElectionRows {
                                 .heardNobody(),
                         "election.wal-still-flows"),
                 row(
+                        "a switchover was asked for, its leader's server runs without answering, and WAL arrives",
+                        race().request("n1", "", "")
+                                .answers(standbyAnswer(1001, true))
+                                .heard("n1", new PeerAnswer.NoPosition("unknown", "demoted")),
+                        "election.wal-still-flows"),
+                row(
+                        "a switchover names it, its leader is silent, and WAL arrives",
+                        race().request("n1", "n2", "")
+                                .answers(standbyAnswer(1001, true))
+                                .heardNobody(),
+                        "election.wal-still-flows"),
+                row(
+                        "a switchover names it, and its leader is stopping",
+                        race().request("n1", "n2", "")
+                                .answers(standbyAnswer(1001, true))
+                                .heard("n1", new PeerAnswer.NoPosition("stopping", "demoted")),
+                        "election.requested"),
+                row(
+                        "a failover names it, and WAL arrives",
+                        race().request("", "n2", "")
+                                .answers(standbyAnswer(1001, true))
+                                .heardNobody(),
+                        "election.requested"),
+                row(
                         "a switchover was asked for, and its leader is down",
                         race().request("n1", "", "")
                                 .answers(standbyAnswer(1001, true))
