@@ -272,7 +272,7 @@ record DataShelf(Path dataDir, Path live, Path shelf) {
                 if (Files.isDirectory(data, LinkOption.NOFOLLOW_LINKS)) {
                     // no server starts on what an interruption leaves
                     Files.deleteIfExists(data.resolve("global/pg_control"));
-                    withWal(data, SeparateWal::delete);
+                    withWal(data, wal -> wal.deleteUnlessUsedBy(live));
                 }
                 DataRemoval.deleteTree(data);
             }

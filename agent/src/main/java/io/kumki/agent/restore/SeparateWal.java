@@ -99,9 +99,9 @@ record SeparateWal(Path link, Path target, DataShelf home) {
         relink(home.live());
     }
 
-    /** Never touches the usual directory. */
-    void delete() throws IOException {
-        if (shelved()) {
+    /** Never touches the usual directory. Data that was copied from the shelf links here too. */
+    void deleteUnlessUsedBy(Path data) throws IOException {
+        if (shelved() && of(data).filter(other -> other.target.equals(target)).isEmpty()) {
             DataRemoval.deleteTree(target);
             home.removeIfEmpty();
         }

@@ -102,6 +102,16 @@ class DataShelfTest {
     }
 
     @Test
+    void walThatTheLiveDataUsesIsNotDeleted() throws IOException {
+        relink(dataDir, shelf.prepared().resolve("pg_wal").toRealPath()); // as after "cp -a"
+
+        shelf.delete(String.valueOf(shelf.prepared().getFileName()));
+
+        assertThat(shelf.prepared()).doesNotExist();
+        assertThat(dataDir.resolve("pg_wal/" + SEGMENT)).hasContent("new");
+    }
+
+    @Test
     void keptDataIsIncompleteWithoutItsWalVolume(@TempDir Path kept, @TempDir Path volume)
             throws IOException {
         Files.createFile(Files.createDirectory(kept.resolve("global")).resolve("pg_control"));
