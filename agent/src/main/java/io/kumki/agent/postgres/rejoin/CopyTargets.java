@@ -133,8 +133,9 @@ record CopyTargets(SortedMap<String, Path> tablespaces, Optional<Path> wal, List
         if (!foreign.isEmpty()) {
             throw new IOException(
                     foreign.getFirst()
-                            + " isn't known to be this member's, so nothing is copied there: remove it"
-                            + " if no cluster uses it, or configure another place"
+                            + " isn't known to be this member's, so nothing is copied there."
+                            + " It may belong to a data directory that was moved or isn't mounted."
+                            + " Remove it if no cluster uses it, or configure another place"
                             + " (postgresql.basebackup: waldir, tablespace-mapping)");
         }
         return entries;

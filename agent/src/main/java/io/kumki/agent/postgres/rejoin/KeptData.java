@@ -159,9 +159,34 @@ final class KeptData {
                     DataRemoval.deleteTree(rename.from());
                 }
             }
+        } else {
+            mustHoldOldData(dataDir, log);
         }
         log.back();
         end(dataDir, log);
+    }
+
+    /** The kept directory is also missing if an operator has moved it, either back or away. */
+    private static void mustHoldOldData(Path dataDir, CopyLog log) throws IOException {
+        long inode = WorkPlace.of(dataDir).inode();
+        if (UnfinishedMarker.place(dataDir).filter(old -> old.inode() != inode).isPresent()) {
+            throw new IOException(
+                    "the old data is no longer in "
+                            + log.renames().getLast().to()
+                            + ", so nothing is changed. Move it back. For a new copy instead, empty "
+                            + dataDir
+                            + " and remove "
+                            + UnfinishedMarker.beside(dataDir));
+        }
+        for (Rename rename : log.renames()) {
+            if (Files.exists(rename.from()) && Files.exists(rename.to())) {
+                throw new IOException(
+                        rename.to()
+                                + " belongs to the old data, but "
+                                + rename.from()
+                                + " is in its place. Remove the latter if the interrupted copy made it");
+            }
+        }
     }
 
     private static void end(Path dataDir, CopyLog log) throws IOException {

@@ -139,8 +139,28 @@ final class MethodCopy {
                 throw e;
             }
             complete();
+            syncToDisk();
         }
         return run;
+    }
+
+    /**
+     * Programs such as cp and rsync leave their files in the cache, where a power failure would
+     * lose them.
+     */
+    private void syncToDisk() throws IOException {
+        ProgramRun run =
+                Programs.run(
+                        programs.call(
+                                        "initdb",
+                                        "--sync-only",
+                                        "--pgdata=" + config.files().dataDir())
+                                .within(RejoinStep.Limits.COPY)
+                                .cancelledBy(cancellation));
+        if (!run.succeeded()) {
+            throw new IOException(
+                    "the copy can't be written to disk by initdb --sync-only: " + run.summary());
+        }
     }
 
     private ProgramRun call(Optional<Upstream> upstream) throws IOException {

@@ -19,7 +19,8 @@ import org.slf4j.LoggerFactory;
  * more. Without the record, they could belong to another running cluster.
  *
  * <p>The note names the member and the inode of what is noted, so a directory that was made later
- * isn't taken for it.
+ * isn't taken for it. It also has the data directory's inode, because a directory that was moved or
+ * isn't mounted still needs these entries.
  */
 public final class OutsidePlaces {
 
@@ -122,12 +123,14 @@ public final class OutsidePlaces {
         return foreign;
     }
 
-    private static String member(PostgresConfig config) {
+    private static String member(PostgresConfig config) throws IOException {
         return config.clusterName()
                 + " "
                 + config.memberName()
                 + " "
                 + config.files().dataDir().toAbsolutePath()
+                + " "
+                + WorkPlace.of(config.files().dataDir()).inode()
                 + "\n";
     }
 

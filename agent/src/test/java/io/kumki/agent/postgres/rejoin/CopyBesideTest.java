@@ -326,6 +326,16 @@ class CopyBesideTest {
     }
 
     @Test
+    void aDataDirectoryThatWasMovedAwayKeepsItsTablespace() throws IOException {
+        OutsidePlaces.note(config);
+        Path moved = Files.move(dataDir, base.resolve("moved"));
+
+        assertThatThrownBy(() -> begin(false)).hasMessageContaining("was moved or isn't mounted");
+
+        assertThat(moved.resolve("pg_tblspc/16384/PG_15_1/table")).hasContent("old");
+    }
+
+    @Test
     void aVolumeThatIsNotThereYetIsMissed() throws IOException {
         assertThat(OutsidePlaces.missing(dataDir)).isEmpty();
 

@@ -76,6 +76,35 @@ class KeptDataTest {
         assertThat(KeptData.finishLeftOver(dataDir)).isFalse();
     }
 
+    @Test
+    void oldDataThatWasMovedBackByHandKeepsItsTablespace() throws IOException {
+        Path old = KeptData.begin(dataDir, true, () -> {}).location().orElseThrow();
+        fill("half");
+        DataRemoval.deleteTree(dataDir);
+        Files.move(old, dataDir);
+
+        assertThatThrownBy(() -> KeptData.finishLeftOver(dataDir))
+                .hasMessageContaining("ts/.kumki-old/PG_15_1");
+        assertThat(UnfinishedMarker.isWhole(dataDir)).isFalse();
+
+        DataRemoval.deleteTree(tablespace.resolve("PG_15_1"));
+        KeptData.finishLeftOver(dataDir);
+        isWhole("old");
+    }
+
+    @Test
+    void halfACopyStaysUnfinishedIfTheOldDataWasMovedAway() throws IOException {
+        Path old = KeptData.begin(dataDir, true, () -> {}).location().orElseThrow();
+        fill("half");
+        Files.move(old, base.resolve("rescued"));
+
+        assertThatThrownBy(() -> KeptData.finishLeftOver(dataDir))
+                .hasMessageContaining("Move it back");
+
+        assertThat(UnfinishedMarker.isWhole(dataDir)).isFalse();
+        assertThat(tablespace.resolve(".kumki-old/PG_15_1/table")).hasContent("old");
+    }
+
     private void staysUntilAnOperatorDecides() throws IOException {
         assertThatThrownBy(() -> KeptData.finishLeftOver(dataDir))
                 .hasMessageContaining("may not be its work");

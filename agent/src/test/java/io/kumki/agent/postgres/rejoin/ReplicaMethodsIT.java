@@ -3,12 +3,14 @@ package io.kumki.agent.postgres.rejoin;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.kumki.agent.config.PostgresConfig;
 import io.kumki.agent.ha.ClonePurpose;
 import io.kumki.agent.ha.Upstream;
 import io.kumki.agent.postgres.files.CoveredServerMarker;
 import io.kumki.agent.postgres.files.EarlierCopyMarker;
 import io.kumki.agent.postgres.programs.Cancellation;
 import io.kumki.agent.postgres.programs.OperationResult;
+import io.kumki.agent.postgres.programs.PgPrograms;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -89,6 +91,7 @@ class ReplicaMethodsIT {
             aMethodThatKeepsDataRemovesTheMarkers(b, source);
             aSourceOfAnotherClusterIsRefused(b, source);
             aWrongResultLeavesTheOldData(b, source);
+            aCopyThatIsNotOnDiskLeavesTheOldData(b, source);
             theLastStandbyIsOverwrittenOnlyOnRequest(b, source);
             pendingWalIsArchivedFirst(b, source);
             a.sql(
@@ -160,6 +163,36 @@ class ReplicaMethodsIT {
                 server.programs(),
                 ReplicaMethod.of(command, null, List::of),
                 new Cancellation());
+    }
+
+    private void aCopyThatIsNotOnDiskLeavesTheOldData(TestServer b, Optional<Upstream> source)
+            throws IOException {
+        WorkPlace old = WorkPlace.of(b.dataDir);
+        PostgresConfig.Files at = b.config().files();
+        Map<String, String> failing =
+                Map.of("initdb", script("initdb", "echo \"$1 failed\" >&2; exit 1"));
+        PostgresConfig.Files files =
+                new PostgresConfig.Files(
+                        at.dataDir(),
+                        at.configDir(),
+                        at.binDir(),
+                        failing,
+                        at.configBaseName(),
+                        at.customConf(),
+                        at.pgpass());
+        String command = script("cp", "cp -a " + b.dataDir + CopyLog.OLD + " " + b.dataDir);
+        MethodCopy copy =
+                new MethodCopy(
+                        b.config(),
+                        new PgPrograms(() -> files),
+                        ReplicaMethod.of(command, null, List::of),
+                        new Cancellation());
+
+        assertThatThrownBy(() -> copy.run(idle(b), source, true, true, Optional.empty()))
+                .hasMessageContaining("--sync-only failed");
+
+        assertThat(WorkPlace.of(b.dataDir)).isEqualTo(old);
+        assertThat(UnfinishedMarker.isWhole(b.dataDir)).isTrue();
     }
 
     private void aWrongResultLeavesTheOldData(TestServer b, Optional<Upstream> source)
