@@ -101,7 +101,9 @@ final class FastProbes extends ChannelInboundHandlerAdapter {
                 && connections.answered(context.channel(), nowNanos)) {
             ReferenceCountUtil.release(message);
             meter.answeredFromCache();
-            ChannelFuture _ = context.writeAndFlush(routes.bytes(document).retainedDuplicate());
+            ChannelFuture _ =
+                    context.writeAndFlush(
+                            routes.bytes(document).retainedDuplicate(), context.voidPromise());
             pauseIfBlocked(context.channel());
         } else {
             leave(context, message);

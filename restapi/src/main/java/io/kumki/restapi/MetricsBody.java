@@ -19,12 +19,23 @@ final class MetricsBody {
     private final NodeView view;
     private final RestMeter meter;
     private final Map<MetricsFormat, Kept> kept = new EnumMap<>(MetricsFormat.class);
+    private String lastAccept = "";
+    private MetricsFormat lastFormat = MetricsFormat.wanted(lastAccept);
 
     private record Kept(Probes.Moment moment, long writtenNanos, Buffer bytes) {}
 
     MetricsBody(NodeView view, RestMeter meter) {
         this.view = view;
         this.meter = meter;
+    }
+
+    /** Scrapers repeat the same {@code Accept} header, so the last one is kept. */
+    MetricsFormat formatFor(String accept) {
+        if (!accept.equals(lastAccept)) {
+            lastFormat = MetricsFormat.wanted(accept);
+            lastAccept = accept;
+        }
+        return lastFormat;
     }
 
     Buffer of(Probes probes, MetricsFormat format) {

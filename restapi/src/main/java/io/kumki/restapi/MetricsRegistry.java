@@ -1,5 +1,6 @@
 package io.kumki.restapi;
 
+import io.micrometer.core.instrument.Meter;
 import io.micrometer.core.instrument.MeterRegistry;
 import io.micrometer.core.instrument.binder.jvm.ClassLoaderMetrics;
 import io.micrometer.core.instrument.binder.jvm.JvmMemoryMetrics;
@@ -28,8 +29,20 @@ final class MetricsRegistry {
     MetricsRegistry(NodeView view) {
         registry.config()
                 .meterFilter(MeterFilter.renameTag("netty", "name", "thread"))
+                .meterFilter(MeterFilter.deny(MetricsRegistry::isUnneeded))
                 .commonTags("scope", view.snapshot().scope(), "name", view.snapshot().name());
         view.loopMetrics().timings().bindTo(registry);
+    }
+
+    /**
+     * The machine's load is a node exporter's job, and thread states omit virtual threads. Both are
+     * slow to read. The agent maps no files.
+     */
+    private static boolean isUnneeded(Meter.Id id) {
+        String name = id.getName();
+        return name.startsWith("system.")
+                || name.equals("jvm.threads.states")
+                || name.startsWith("jvm.buffer.") && !"direct".equals(id.getTag("id"));
     }
 
     MeterRegistry meters() {

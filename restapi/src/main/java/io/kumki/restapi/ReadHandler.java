@@ -146,7 +146,7 @@ final class ReadHandler {
     }
 
     Future<Answer> metrics(Endpoint.Call call) {
-        MetricsFormat format = MetricsFormat.wanted(call.accept());
+        MetricsFormat format = metrics.formatFor(call.accept());
         return Future.succeededFuture(
                 new Answer.Document(
                         200, format.contentType(), metrics.of(probes(), format), Map.of()));

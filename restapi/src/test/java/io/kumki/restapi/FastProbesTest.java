@@ -31,7 +31,7 @@ class FastProbesTest {
     private static final String HEAD = " HTTP/1.1\r\nHost: n1:8008\r\n";
 
     private static final String VOLATILE_METRICS =
-            "(kumki_(jvm|lease|rest|event_loop)|jvm_|process_|system_).*";
+            "(kumki_(jvm|lease|rest|event_loop)|jvm_|process_).*";
 
     static Stream<String> paths() {
         return Stream.concat(Probes.CHECKS.stream(), Stream.of("/patroni", "/metrics"));

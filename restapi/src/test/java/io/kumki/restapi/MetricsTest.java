@@ -168,7 +168,9 @@ class MetricsTest {
                             "kumki_jvm_threads{name=\"n1\",scope=\"demo\"} ",
                             "\njvm_memory_used_bytes{",
                             "\nprocess_uptime_seconds{",
-                            "\nprocess_files_open_files{");
+                            "\nprocess_files_open_files{",
+                            "\njvm_buffer_memory_used_bytes{id=\"direct\"")
+                    .doesNotContain("\nsystem_", "\njvm_threads_states", "id=\"mapped");
         }
     }
 
