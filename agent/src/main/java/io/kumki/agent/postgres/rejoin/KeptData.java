@@ -176,7 +176,9 @@ final class KeptData {
                             + ", so nothing is changed. Move it back. For a new copy instead, empty "
                             + dataDir
                             + " and remove "
-                            + UnfinishedMarker.beside(dataDir));
+                            + UnfinishedMarker.beside(dataDir)
+                            + ". Also move this member's tablespaces and separate WAL away, including "
+                            + CopyLog.OLD);
         }
         for (Rename rename : log.renames()) {
             if (Files.exists(rename.from()) && Files.exists(rename.to())) {

@@ -47,7 +47,7 @@ public final class SetAside {
                     + kept
                     + " already holds "
                     + KEPT_ATTEMPTS
-                    + " attempts; delete those that you don't need";
+                    + " attempts. Delete those that you don't need";
         }
         return orRemove(dataDir, Optional.of(place));
     }
