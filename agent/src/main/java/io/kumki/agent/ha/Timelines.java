@@ -19,9 +19,9 @@ import java.util.OptionalInt;
  * @param ownBelonged whether this agent has seen the local server on a timeline of the cluster
  * @param term the revision at which the last leader key of another member was created; 0 for none
  * @param told whether a leader has published its timeline since, or has reported that it began none
- * @param stray a newer timeline that the local standby had while every leader had published its
- *     own, or while the last leader answered from an earlier one; 0 for none. No later leader began
- *     it
+ * @param stray a newer timeline that the local standby had before this agent saw a leader that
+ *     could begin it, or while the last leader answered from an earlier one; 0 for none. It isn't
+ *     attributed to a later leader
  * @param exposed whether this agent has seen a way by which the archive's WAL reaches the local
  *     standby. Removing that way doesn't undo what was replayed
  */
@@ -64,7 +64,6 @@ public record Timelines(
                                         || !s.leaderAwaitsPromotion()));
         boolean unexplained =
                 before.told
-                        && told
                         && newest > 0
                         && own > newest
                         && s.server().answer().orElse(null)

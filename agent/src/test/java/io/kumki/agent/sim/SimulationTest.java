@@ -221,6 +221,10 @@ class SimulationTest {
                         360_002_338L),
                 argumentSet(
                         "a new agent reported its primary as stopped", Mode.PAUSED, 370_005_337L),
+                argumentSet(
+                        "a timeline from before a leader's term counted as its own",
+                        Mode.COPIES,
+                        380_004_399L),
                 argumentSet("a request promoted whom no leader asks", Mode.FAILSAFE, 387L),
                 argumentSet("the named one lagged, the best wasn't named", Mode.FAILSAFE, 947L),
                 argumentSet(
