@@ -23,6 +23,7 @@ import io.kumki.dcs.cluster.TimelineHistory;
 import io.vertx.core.Future;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.SortedMap;
 import java.util.TreeMap;
@@ -147,7 +148,8 @@ public final class FakeStore implements OperatorStore {
     }
 
     @Override
-    public Future<WriteOutcome> acquireLeader(MemberName self, long leaseId, long seenRevision) {
+    public Future<WriteOutcome> acquireLeader(
+            MemberName self, long leaseId, long seenRevision, Optional<SyncState> claim) {
         throw notForClients();
     }
 

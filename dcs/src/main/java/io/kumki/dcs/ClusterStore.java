@@ -11,6 +11,7 @@ import io.kumki.dcs.cluster.SyncState;
 import io.kumki.dcs.cluster.TimelineHistory;
 import io.vertx.core.Future;
 import java.util.Map;
+import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.SortedMap;
 
@@ -47,8 +48,15 @@ public interface ClusterStore {
      * meanwhile.
      *
      * @param seenRevision {@link ClusterView#revision} of that view
+     * @param claim written to the key {@code sync} in the same transaction
      */
-    Future<WriteOutcome> acquireLeader(MemberName self, long leaseId, long seenRevision);
+    Future<WriteOutcome> acquireLeader(
+            MemberName self, long leaseId, long seenRevision, Optional<SyncState> claim);
+
+    /** Takes the leader key, and leaves the key {@code sync} as it is. */
+    default Future<WriteOutcome> acquireLeader(MemberName self, long leaseId, long seenRevision) {
+        return acquireLeader(self, leaseId, seenRevision, Optional.empty());
+    }
 
     /**
      * Writes the leader key again, with this lease. The key must still have its create revision,

@@ -391,6 +391,18 @@ public abstract class ClusterStoreContract {
     }
 
     @Test
+    void the_sync_key_is_claimed_only_together_with_the_leader_key() {
+        applied(store.acquireLeader(A, lease(store).leaseId(), ANY_REVISION, claimOf(A)));
+        rejected(other.acquireLeader(B, lease(other).leaseId(), ANY_REVISION, claimOf(B)));
+
+        assertThat(get(store.read()).sync().leader()).contains(A);
+    }
+
+    private static Optional<SyncState> claimOf(MemberName leader) {
+        return Optional.of(new SyncState(Optional.of(leader), 0, List.of(), 0));
+    }
+
+    @Test
     void the_leader_key_is_not_taken_after_an_unseen_term() {
         long term = applied(store.acquireLeader(A, lease(store).leaseId(), ANY_REVISION));
         long status = applied(store.putStatus(A, ClusterStatus.NONE));

@@ -33,7 +33,16 @@ public sealed interface Action {
 
     record CancelOperation() implements Action {}
 
-    record AcquireLeadership() implements Action {}
+    /**
+     * Takes the free leader key.
+     *
+     * @param claim written to the sync key in the same transaction
+     */
+    record AcquireLeadership(Optional<SyncState> claim) implements Action {
+        public AcquireLeadership() {
+            this(Optional.empty());
+        }
+    }
 
     /** Give the leader key away, with the last position if it is known. */
     record ReleaseLeadership(Optional<Lsn> finalLsn) implements Action {}

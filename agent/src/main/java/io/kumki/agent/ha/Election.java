@@ -91,7 +91,12 @@ final class Election {
                 s.memory()
                         .withElectedOn(OptionalLong.of(s.cluster().sync().modRevision()))
                         .withPromotions(s.memory().promotions().electedBy(s));
-        return Decision.of(rule, reason, memory, new Action.AcquireLeadership()).atOnce();
+        return Decision.of(
+                        rule,
+                        reason,
+                        memory,
+                        new Action.AcquireLeadership(SyncTakeover.claimWithLeaderKey(s)))
+                .atOnce();
     }
 
     static Decision no(Situation s, String rule, String reason) {

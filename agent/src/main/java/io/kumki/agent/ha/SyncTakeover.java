@@ -98,6 +98,22 @@ final class SyncTakeover {
                 && request.candidate().filter(s.me()::equals).isPresent();
     }
 
+    /**
+     * A server that is a primary already gets clients with the leader key. From then on, the sync
+     * key must not let the former leader take over. After a rollback of etcd, that key doesn't
+     * decide elections.
+     */
+    static Optional<SyncState> claimWithLeaderKey(Situation s) {
+        boolean due =
+                s.server().primary()
+                        && Candidates.syncActive(s)
+                        && !StoreTrust.commitsInDoubt(s)
+                        && s.cluster().sync().leader().filter(s.me()::equals).isEmpty();
+        return due
+                ? Optional.of(new SyncState(Optional.of(s.me()), 0, List.of(), 0))
+                : Optional.empty();
+    }
+
     /** In this order, before the promotion; each must succeed. */
     static List<Action> steps(Situation s) {
         List<Action> steps = new ArrayList<>();

@@ -6,6 +6,7 @@ import io.kumki.dcs.LeaseRenewal;
 import io.kumki.dcs.WriteOutcome;
 import io.kumki.dcs.cluster.Leadership;
 import io.kumki.dcs.cluster.MemberName;
+import io.kumki.dcs.cluster.SyncState;
 import io.vertx.core.Future;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -176,10 +177,10 @@ public final class LeaseKeeper {
     /**
      * Takes the leader key, free in the view of this revision, on a lease refreshed just before.
      */
-    public Future<WriteOutcome> acquire(long seenRevision) {
+    public Future<WriteOutcome> acquire(long seenRevision, Optional<SyncState> claim) {
         return refresh()
                 .compose(renewal ->
-                        store.acquireLeader(self, renewal.leaseId(), seenRevision)
+                        store.acquireLeader(self, renewal.leaseId(), seenRevision, claim)
                                 .map(outcome -> acquired(renewal, outcome)))
                 .otherwise(
                         failure -> new WriteOutcome.Unknown(String.valueOf(failure.getMessage())));

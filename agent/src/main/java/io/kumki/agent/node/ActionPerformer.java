@@ -19,6 +19,7 @@ import io.kumki.dcs.cluster.FailoverRequest;
 import io.kumki.dcs.cluster.Leadership;
 import io.kumki.dcs.cluster.Lsn;
 import io.kumki.dcs.cluster.MemberName;
+import io.kumki.dcs.cluster.SyncState;
 import io.kumki.restapi.NodeControl.FailsafeCall;
 import io.vertx.core.AsyncResult;
 import io.vertx.core.Future;
@@ -167,7 +168,7 @@ final class ActionPerformer {
                 operations.cancel();
                 yield done();
             }
-            case Action.AcquireLeadership() -> acquire(s);
+            case Action.AcquireLeadership(var claim) -> acquire(s, claim);
             case Action.ReleaseLeadership(var lsn) -> release(s, lsn.orElse(null));
             case Action.BeginBootstrap() -> written(store.beginBootstrap());
             case Action.CancelBootstrap() -> written(store.cancelBootstrap());
@@ -278,7 +279,7 @@ final class ActionPerformer {
     }
 
     /** A member that confirmed another leader keeps that promise, whatever a rule decides. */
-    private Future<Outcome> acquire(Situation s) {
+    private Future<Outcome> acquire(Situation s, Optional<SyncState> claim) {
         Optional<MemberName> promised = promise.leader(clock.nanos());
         if (promised.isPresent()) {
             return Future.succeededFuture(
@@ -288,7 +289,7 @@ final class ActionPerformer {
                                     + " stays leader"));
         }
         promise.asksForKey();
-        return written(lease.acquire(s.cluster().revision()));
+        return written(lease.acquire(s.cluster().revision(), claim));
     }
 
     private Future<Outcome> askFailsafe(Action.AskFailsafe ask, Situation s) {

@@ -426,7 +426,7 @@ public final class HaLoop {
 
     private void afterAction(Situation s, Action action, ActionPerformer.Outcome outcome) {
         switch (action) {
-            case Action.AcquireLeadership() -> {
+            case Action.AcquireLeadership _ -> {
                 if (outcome instanceof ActionPerformer.Outcome.Done) {
                     meter.elected();
                 }

@@ -188,7 +188,7 @@ class FailsafePromiseTest {
                                 Future.succeededFuture(new WriteOutcome.Applied(1))));
         LeaseKeeper lease = new LeaseKeeper(store, ME);
         assertThat(lease.keep(NOW, Duration.ofNanos(TTL), NOW)).isFalse();
-        assertThat(lease.acquire(1).result().applied()).isTrue();
+        assertThat(lease.acquire(1, Optional.empty()).result().applied()).isTrue();
         long until = lease.facts().leaderUntilNanos().orElseThrow();
 
         assertThat(lease.keep(NOW + 100, Duration.ofNanos(TTL), NOW + 200)).isTrue();

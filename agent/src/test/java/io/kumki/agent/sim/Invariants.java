@@ -392,6 +392,7 @@ final class Invariants {
         if (winner != null && winner.server().primary()) {
             if (chosen != null) {
                 leadsByChoice(winner.server());
+                told = winner.server().branch(); // as after a promotion
             }
             keepsWhatWasAcknowledged(winner.server());
             if (cluster.scenario().has(Faults.Kind.MAINTENANCE)

@@ -201,7 +201,11 @@ final class SimStore implements ClusterStore {
     }
 
     private Future<WriteOutcome> lead(
-            String what, MemberName self, long leaseId, BooleanSupplier condition) {
+            String what,
+            MemberName self,
+            long leaseId,
+            Optional<SyncState> claim,
+            BooleanSupplier condition) {
         return write(
                         what,
                         () -> {
@@ -215,6 +219,7 @@ final class SimStore implements ClusterStore {
                                             () -> etcd.put(SimEtcd.LEADER, self.value(), leaseId));
                             if (free && outcome.applied()) {
                                 node.parts().cluster().invariants().acquired(self.value());
+                                claim.ifPresent(state -> etcd.put("sync", state, 0));
                             }
                             return outcome;
                         })
@@ -236,11 +241,13 @@ final class SimStore implements ClusterStore {
     }
 
     @Override
-    public Future<WriteOutcome> acquireLeader(MemberName self, long leaseId, long seenRevision) {
+    public Future<WriteOutcome> acquireLeader(
+            MemberName self, long leaseId, long seenRevision, Optional<SyncState> claim) {
         return lead(
                 "acquire",
                 self,
                 leaseId,
+                claim,
                 () ->
                         etcd.leader().isEmpty()
                                 && Stream.of("failsafe", "sync", "status")
@@ -255,12 +262,13 @@ final class SimStore implements ClusterStore {
                 "reattach",
                 self,
                 leaseId,
+                Optional.empty(),
                 () -> etcd.term() == held.createRevision() && leaderIs(self));
     }
 
     @Override
     public Future<WriteOutcome> takeLeaderAfterBootstrap(MemberName self, long leaseId) {
-        return lead("take", self, leaseId, () -> true);
+        return lead("take", self, leaseId, Optional.empty(), () -> true);
     }
 
     @Override

@@ -225,6 +225,10 @@ class SimulationTest {
                         "a timeline from before a leader's term counted as its own",
                         Mode.COPIES,
                         380_004_399L),
+                argumentSet(
+                        "a chosen primary led while the sync key named another",
+                        Mode.PAUSED,
+                        390_011_221L),
                 argumentSet("a request promoted whom no leader asks", Mode.FAILSAFE, 387L),
                 argumentSet("the named one lagged, the best wasn't named", Mode.FAILSAFE, 947L),
                 argumentSet(

@@ -24,6 +24,7 @@ import io.kumki.dcs.json.StatusJson;
 import io.kumki.dcs.json.SyncJson;
 import io.vertx.core.Future;
 import java.util.Map;
+import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.Set;
 import java.util.SortedMap;
@@ -73,8 +74,9 @@ abstract class KeyValueStore implements OperatorStore {
     }
 
     @Override
-    public Future<WriteOutcome> acquireLeader(MemberName self, long leaseId, long seenRevision) {
-        return perform(
+    public Future<WriteOutcome> acquireLeader(
+            MemberName self, long leaseId, long seenRevision, Optional<SyncState> claim) {
+        Write take =
                 Write.create(
                                 path,
                                 "leader",
@@ -86,7 +88,10 @@ abstract class KeyValueStore implements OperatorStore {
                                                         .equals(EtcdApi.bytes(self.value())))
                         .unlessNewer(path.key("failsafe"), seenRevision)
                         .unlessNewer(path.key("sync"), seenRevision)
-                        .unlessNewer(path.key("status"), seenRevision));
+                        .unlessNewer(path.key("status"), seenRevision);
+        return perform(
+                claim.map(state -> take.andPut(path.key("sync"), SyncJson.write(state)))
+                        .orElse(take));
     }
 
     @Override

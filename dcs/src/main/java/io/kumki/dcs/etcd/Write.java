@@ -136,6 +136,15 @@ record Write(
         return and(seen);
     }
 
+    /** Also puts another key, without a lease, if the condition holds. */
+    Write andPut(String otherKey, String value) {
+        return new Write(
+                transaction.toBuilder().addSuccess(putOp(otherKey, value, 0)).build(),
+                key,
+                repeatable,
+                doneBefore);
+    }
+
     private Write and(Compare condition) {
         return new Write(
                 transaction.toBuilder().addCompare(condition).build(), key, repeatable, doneBefore);
