@@ -176,6 +176,17 @@ public record Timelines(
                 || s.server().standby() && (cascades(s) || s.memory().timelines().exposed);
     }
 
+    /** Whether a leader's stream gave the local standby a timeline that etcd never showed. */
+    static boolean streamedUnpublished(Situation s) {
+        int history = s.cluster().history().clusterTimeline();
+        return s.server().standby()
+                && !isExposed(s)
+                && !s.followsRemote()
+                && history > 0
+                && s.memory().timelines().told
+                && s.timeline() > Math.max(history, s.memory().timelines().newest);
+    }
+
     private static boolean cascades(Situation s) {
         return s.self().tags().replicatefrom().isPresent();
     }

@@ -229,6 +229,10 @@ class SimulationTest {
                         "a chosen primary led while the sync key named another",
                         Mode.PAUSED,
                         390_011_221L),
+                argumentSet(
+                        "a standby missed a restore that its timeline showed",
+                        Mode.RESTORED,
+                        400_005_365L),
                 argumentSet("a request promoted whom no leader asks", Mode.FAILSAFE, 387L),
                 argumentSet("the named one lagged, the best wasn't named", Mode.FAILSAFE, 947L),
                 argumentSet(
