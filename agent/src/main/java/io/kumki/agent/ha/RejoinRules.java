@@ -59,11 +59,9 @@ final class RejoinRules {
                 Comparison.fits(s)
                         || Comparison.cantBeCompared(s)
                         || !Lineage.doubtful(s, newest) && !Lineage.unknown(s, newest);
+        StandbyTarget safeTarget = fitsLeader ? target : Following.noUpstream(s);
         if (repaired) { // maybe for a leader that isn't one any more
-            return start(
-                    s,
-                    fitsLeader ? target : Following.noUpstream(s),
-                    "its data directory was rewound or copied");
+            return start(s, safeTarget, "its data directory was rewound or copied");
         }
         if (ordinary
                 && rejoin.failedStarts() > 0
@@ -75,10 +73,7 @@ final class RejoinRules {
             }
         }
         if (ordinary) {
-            return startsWhatFits(
-                    s,
-                    fitsLeader ? target : Following.noUpstream(s),
-                    "it was a standby" + Comparison.uncompared(s));
+            return startsWhatFits(s, safeTarget, "it was a standby" + Comparison.uncompared(s));
         }
         Optional<Upstream> leader = Following.reference(s);
         Optional<Decision> wait = waitsForLeader(s, leader);
@@ -86,7 +81,7 @@ final class RejoinRules {
             return wait.get();
         }
         if (control.state().unclean()) {
-            return recoversCrash(s, control);
+            return recoversCrash(s, control, safeTarget);
         }
         if (wait.isPresent()) {
             return start(s, target, "there is no server to compare with, only an archive");
@@ -216,11 +211,11 @@ final class RejoinRules {
     /**
      * WAL can be compared only after a clean shutdown. If crash recovery fails, only a copy helps.
      */
-    private static Decision recoversCrash(Situation s, ControlData control) {
+    private static Decision recoversCrash(Situation s, ControlData control, StandbyTarget target) {
         if (control.backupLabel()) {
             // recovery alone would begin at the wrong checkpoint
             return Repair.clone(s, "a copy that can't be started")
-                    .orElseGet(() -> start(s, Following.target(s), "it is a copy"));
+                    .orElseGet(() -> start(s, target, "it is a copy"));
         }
         Decision recover =
                 singleUser(

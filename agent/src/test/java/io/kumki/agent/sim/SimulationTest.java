@@ -233,6 +233,10 @@ class SimulationTest {
                         "a standby missed a restore that its timeline showed",
                         Mode.RESTORED,
                         400_005_365L),
+                argumentSet(
+                        "a copy followed other WAL after three failed starts",
+                        Mode.PAUSED,
+                        410_000_792L),
                 argumentSet("a request promoted whom no leader asks", Mode.FAILSAFE, 387L),
                 argumentSet("the named one lagged, the best wasn't named", Mode.FAILSAFE, 947L),
                 argumentSet(
