@@ -9,6 +9,9 @@ import java.util.OptionalInt;
 /** What an operator asked of this member. */
 final class OperatorRules {
 
+    /** Reloading a standby's recovery settings usually takes milliseconds. */
+    private static final Duration FOLLOW_WAIT = Duration.ofSeconds(5);
+
     private OperatorRules() {}
 
     static Optional<Decision> decide(Situation s) {
@@ -25,7 +28,7 @@ final class OperatorRules {
 
     private static Decision restart(Situation s, ScheduledRestart.Conditions conditions) {
         if (s.ongoing().isPresent()) {
-            return refuse(s, "restart.busy", busy(s));
+            return waitOrRefuse(s, "restart.busy");
         }
         boolean stopped = s.server().postmaster() == LocalServer.Postmaster.STOPPED;
         boolean standby =
@@ -154,8 +157,21 @@ final class OperatorRules {
                         : number + Integer.parseInt(parts[1]) * 100 + Integer.parseInt(parts[2]));
     }
 
-    static CommandRefusal busy(Situation s) {
-        return new CommandRefusal.Busy(s.ongoing().orElseThrow().operation().title());
+    /**
+     * Refuses a command because an operation is running. A reload of the recovery settings is
+     * awaited instead, because scripts change a setting and then restart at once.
+     */
+    static Decision waitOrRefuse(Situation s, String refusingRule) {
+        Situation.Ongoing ongoing = s.ongoing().orElseThrow();
+        Duration left = FOLLOW_WAIT.minus(s.since(ongoing.startedNanos()));
+        if (ongoing.operation() instanceof Operation.Follow && left.isPositive()) {
+            return Decision.of(
+                            "operation.delays-command",
+                            "the operator's command waits until the standby has its new recovery settings",
+                            s.memory())
+                    .after(Durations.shorter(left, Duration.ofMillis(200)));
+        }
+        return refuse(s, refusingRule, new CommandRefusal.Busy(ongoing.operation().title()));
     }
 
     static Decision refuse(Situation s, String rule, CommandRefusal refusal) {

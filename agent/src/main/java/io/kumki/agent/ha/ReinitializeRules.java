@@ -30,7 +30,7 @@ final class ReinitializeRules {
                                     s.memory(),
                                     new Action.CancelOperation())
                             .after(Duration.ofMillis(200))
-                    : OperatorRules.refuse(s, "reinitialize.busy", OperatorRules.busy(s));
+                    : OperatorRules.waitOrRefuse(s, "reinitialize.busy");
         }
         Optional<Decision> leaves = SyncLeave.first(s, "an operator requested a new base backup");
         if (leaves.isPresent()) {

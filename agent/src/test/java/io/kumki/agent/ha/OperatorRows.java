@@ -21,6 +21,7 @@ import static java.time.Duration.ofSeconds;
 import io.kumki.agent.ha.LocalServer.Postmaster;
 import io.kumki.dcs.cluster.ScheduledRestart.Conditions;
 import io.kumki.dcs.cluster.Tags;
+import java.time.Duration;
 import java.util.Map;
 import java.util.Optional;
 import java.util.OptionalInt;
@@ -30,6 +31,8 @@ import org.junit.jupiter.params.provider.Arguments;
 
 /** Operators' commands, and operations that are running. */
 final class OperatorRows {
+
+    private static final Operation FOLLOW = new Operation.Follow(StandbyTarget.NOBODY);
 
     private OperatorRows() {}
 
@@ -46,6 +49,18 @@ final class OperatorRows {
                 row("restart", leader().command(RESTART), "restart.restarts"),
                 row("restart in pause", leader().paused().command(RESTART), "restart.restarts"),
                 row("restart while busy", standby().doing(ASSESS).command(RESTART), "restart.busy"),
+                row(
+                        "restart right after a changed recovery setting",
+                        standby().doing(FOLLOW).command(RESTART),
+                        "operation.delays-command"),
+                row(
+                        "reinit right after a changed recovery setting",
+                        standby().doing(FOLLOW).command(reinit(false)),
+                        "operation.delays-command"),
+                row(
+                        "restart while a changed recovery setting hangs",
+                        standby().doingFor(Duration.ofSeconds(5), FOLLOW).command(RESTART),
+                        "restart.busy"),
                 row("older than", leader().command(restart("15.5")), "restart.restarts"),
                 row(
                         "not older than",
