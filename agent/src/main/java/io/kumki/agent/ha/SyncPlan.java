@@ -123,7 +123,12 @@ final class SyncPlan {
 
     /** This member has every acknowledged commit, and so far no other member is sure to. */
     static Action claim(Situation s) {
-        return write(s, 0, List.of());
+        return new Action.WriteSync(claimed(s), s.cluster().sync().modRevision());
+    }
+
+    /** The sync key that names only this member. */
+    static SyncState claimed(Situation s) {
+        return new SyncState(Optional.of(s.me()), 0, List.of(), 0);
     }
 
     private static Action write(Situation s, int quorum, List<MemberName> standbys) {

@@ -109,9 +109,7 @@ final class SyncTakeover {
                         && Candidates.syncActive(s)
                         && !StoreTrust.commitsInDoubt(s)
                         && s.cluster().sync().leader().filter(s.me()::equals).isEmpty();
-        return due
-                ? Optional.of(new SyncState(Optional.of(s.me()), 0, List.of(), 0))
-                : Optional.empty();
+        return due ? Optional.of(SyncPlan.claimed(s)) : Optional.empty();
     }
 
     /** In this order, before the promotion; each must succeed. */
