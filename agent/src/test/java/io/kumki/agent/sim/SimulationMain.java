@@ -11,8 +11,8 @@ import java.util.concurrent.Future;
 
 /**
  * {@code --seeds N --from N} runs many seeds, {@code --seed N} one with its trace; {@code --mode M}
- * chooses one of {@link Simulation.Mode}, or {@code all}. Exits with 1 when one fails, and prints
- * the command that replays it.
+ * chooses a comma-separated list of {@link Simulation.Mode}, or {@code all}. Exits with 1 when one
+ * fails, and prints the command that replays it.
  */
 public final class SimulationMain {
 
@@ -33,7 +33,9 @@ public final class SimulationMain {
                 modes =
                         args[i + 1].equalsIgnoreCase("all")
                                 ? List.of(Simulation.Mode.values())
-                                : List.of(mode(args[i + 1]));
+                                : Arrays.stream(args[i + 1].split(",", -1))
+                                        .map(SimulationMain::mode)
+                                        .toList();
                 continue;
             }
             if (i + 1 >= args.length || !args[i + 1].matches("-?[0-9]{1,18}")) {
@@ -66,7 +68,7 @@ public final class SimulationMain {
     private static void usage(String problem) {
         System.err.println(
                 problem
-                        + "; known are --seeds N, --from N, --seed N, --mode all or one of "
+                        + "; known are --seeds N, --from N, --seed N, --mode all or a comma-separated list of "
                         + Arrays.toString(Simulation.Mode.values()).toLowerCase(Locale.ROOT));
         System.exit(2);
     }
