@@ -30,6 +30,7 @@ final class ElectionRules {
                     EarlierCopyRules::candidate,
                     ElectionRules::isOnForeignTimeline,
                     ElectionRules::isOnUnconfirmedTimeline,
+                    ElectionRules::isOnUnpublishedTimeline,
                     ElectionRules::waitsAfterRollback,
                     ElectionRules::cannotReadSyncKey,
                     ElectionRules::isNotSynchronous,
@@ -123,6 +124,28 @@ final class ElectionRules {
                 .filter(_ -> !SyncTakeover.askedForByHand(s))
                 .map(why ->
                         no(s, "election.unconfirmed-timeline", why + Timelines.REMEDY).after(SOON));
+    }
+
+    /**
+     * A leader publishes its timeline before it chooses standbys, so a sync key that names this one
+     * is older than that promotion. The key stays as it is, because it may still be right about the
+     * other members.
+     */
+    private static Optional<Decision> isOnUnpublishedTimeline(Situation s) {
+        boolean outdated =
+                Candidates.syncActive(s)
+                        && !StoreTrust.commitsInDoubt(s)
+                        && s.cluster().sync().namesStandby(s.me())
+                        && Timelines.streamedUnpublished(s);
+        return outdated && !SyncTakeover.askedForByHand(s)
+                ? abstains(
+                        s,
+                        "election.unpublished-timeline",
+                        "this standby has streamed timeline "
+                                + s.timeline()
+                                + ", which etcd doesn't show, so it may lack acknowledged commits."
+                                + " Perhaps etcd was restored, or a server was promoted by hand. Start the member that led last")
+                : Optional.empty();
     }
 
     private static Optional<Decision> waitsAfterRollback(Situation s) {

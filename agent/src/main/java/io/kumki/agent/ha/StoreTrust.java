@@ -55,7 +55,7 @@ public record StoreTrust(ClusterView seen, Duration lead, Optional<Doubt> doubt)
             return before;
         }
         Optional<Doubt> doubt =
-                before.wentBack(now) || lacksPromotion(s)
+                before.wentBack(now)
                         ? Optional.of(before.doubt(s))
                         : before.doubt.filter(known -> !isOver(s, known));
         return new StoreTrust(now, longestLead(s.settings().timing()), doubt);
@@ -66,17 +66,6 @@ public record StoreTrust(ClusterView seen, Duration lead, Optional<Doubt> doubt)
                 || isOlder(now.sync().modRevision(), seen.sync().modRevision())
                 || isOlder(created(now), created(seen))
                 || isOlder(written(now), written(seen));
-    }
-
-    /**
-     * Shows a rollback that this agent missed. A leader publishes its timeline before it chooses
-     * standbys, so a sync key that names this one must be older than the promotion.
-     */
-    private static boolean lacksPromotion(Situation s) {
-        return s.vacant()
-                && Candidates.syncActive(s)
-                && s.cluster().sync().namesStandby(s.me())
-                && Timelines.streamedUnpublished(s);
     }
 
     /** A key that isn't there may have been deleted. */

@@ -1,5 +1,6 @@
 package io.kumki.agent.ha;
 
+import io.kumki.agent.ha.LocalServer.ClusterState;
 import io.kumki.dcs.cluster.ClusterView;
 import io.kumki.dcs.cluster.Leadership;
 import io.kumki.dcs.cluster.Member;
@@ -154,10 +155,23 @@ public record Timelines(
     static Operation.StartStandby start(Situation s, StandbyTarget target, int timeline) {
         boolean there =
                 Comparison.newestTimeline(s) == timeline
-                        && s.memory().timelines().told
+                        && (s.memory().timelines().told || lastRanAsPrimary(s))
                         && mayIgnoreLater(s, timeline);
         return new Operation.StartStandby(
                 target, there ? OptionalInt.of(timeline) : OptionalInt.empty());
+    }
+
+    /**
+     * Such a server has confirmed no commit of a later leader. Replaying a test restore's timeline
+     * would discard its last commits.
+     */
+    private static boolean lastRanAsPrimary(Situation s) {
+        return s.server()
+                .control()
+                .filter(control -> !control.backupLabel())
+                .map(LocalServer.ControlData::state)
+                .filter(state -> state.unclean() || state == ClusterState.SHUT_DOWN)
+                .isPresent();
     }
 
     /** Whether this member may ignore all timelines after the newest that a leader had. */
@@ -212,18 +226,24 @@ public record Timelines(
      * an archive can bring it there.
      */
     static Optional<String> foreign(Situation s) {
+        if (!isExposed(s) || s.followsRemote()) {
+            return Optional.empty();
+        }
         int newest = s.memory().timelines().newest;
-        boolean newer = newest > 0 && s.timeline() > newest && !mayBeLastLeaders(s);
-        return isExposed(s)
-                        && !s.followsRemote()
-                        && (newer || Histories.skipped(s.cluster().history(), s.timeline()))
+        if (newest > 0 && s.timeline() > newest && !mayBeLastLeaders(s)) {
+            return Optional.of(
+                    "timeline "
+                            + s.timeline()
+                            + " came from the archive, and no leader of this cluster began it"
+                            + " (their newest is "
+                            + newest
+                            + "): perhaps a test restore wrote it there");
+        }
+        return Histories.skipped(s.cluster().history(), s.timeline())
                 ? Optional.of(
                         "timeline "
                                 + s.timeline()
-                                + " came from the archive, and no leader of this cluster began it"
-                                + " (their newest is "
-                                + newest
-                                + "): perhaps a test restore wrote it there")
+                                + " isn't in the cluster's history: a failover abandoned it, or a test restore wrote it to the archive")
                 : Optional.empty();
     }
 

@@ -34,7 +34,8 @@ final class TimelineRows {
     }
 
     static Stream<Arguments> all() {
-        return Stream.of(onForeignTimeline(), withoutArchive(), besideOne()).flatMap(rows -> rows);
+        return Stream.of(onForeignTimeline(), withoutArchive(), unpublished(), besideOne())
+                .flatMap(rows -> rows);
     }
 
     /** A standby with an archive that has replayed this timeline, and streams nothing. */
@@ -63,6 +64,33 @@ final class TimelineRows {
     private static Situations lastLeaderTold(boolean told) {
         return race().ledBy("n1")
                 .memory(m -> m.withTimelines(new Timelines(2, true, 5, told, 0, false)));
+    }
+
+    static Situations synchronousOnNext(boolean told) {
+        return lastLeaderTold(told)
+                .answers(on(3, false))
+                .set("synchronous_mode", true)
+                .sync(0, "n1", "n2");
+    }
+
+    private static Stream<Arguments> unpublished() {
+        return Stream.of(
+                row(
+                        "a synchronous standby streamed a timeline that etcd doesn't show",
+                        synchronousOnNext(true),
+                        "election.unpublished-timeline"),
+                row(
+                        "it streamed from a server that was promoted by hand in pause",
+                        synchronousOnNext(true).paused(),
+                        "election.paused"),
+                row(
+                        "it streamed from a leader that was lost before it published its timeline",
+                        synchronousOnNext(false),
+                        "election.asks-everybody"),
+                row(
+                        "a failover by hand to a member on an unpublished timeline",
+                        synchronousOnNext(true).request("", "n2", "").heardNobody(),
+                        "election.requested"));
     }
 
     private static Timelines foreignBeforeElection() {

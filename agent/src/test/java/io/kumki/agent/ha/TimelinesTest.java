@@ -88,6 +88,22 @@ class TimelinesTest {
     }
 
     @Test
+    void aFormerPrimaryKeepsItsTimelineAfterALeaderThatPublishedNone() {
+        Situations former = stopped(2).memory(m -> m.withTimelines(LEADER_LOST_EARLY));
+        assertThat(lastTimeline(former.stopped(ClusterState.IN_PRODUCTION, false).recoveredOn(2)))
+                .hasValue(2);
+        assertThat(lastTimeline(former.stopped(ClusterState.SHUT_DOWN, true).recoveredOn(2)))
+                .hasValue(2);
+    }
+
+    @Test
+    void anUnpublishedTimelineLeavesTheSyncKeyValid() {
+        Situations streamed = TimelineRows.synchronousOnNext(true);
+        assertThat(StoreTrust.commitsInDoubt(after(streamed))).isFalse();
+        assertThat(StoreTrust.commitsInDoubt(after(streamed.paused()))).isFalse();
+    }
+
+    @Test
     void aCascadeRemembersThatNoLeaderBeganTheTimelineThatItStreams() {
         Situations streaming =
                 standby().answers(Situations.standbyAnswer(1000, true).withTimeline(3));

@@ -165,7 +165,9 @@ final class Faults {
         SimNode most =
                 cluster.nodes().stream()
                         .max(
-                                Comparator.<SimNode, Boolean>comparing(node ->
+                                Comparator.<SimNode, Boolean>comparing(
+                                                node -> node.server().hasCompleteCopy())
+                                        .thenComparing(node ->
                                                 !SimArchive.isOfCopy(node.server().branch()))
                                         .thenComparingInt(node -> node.server().branch().timeline())
                                         .thenComparingLong(node -> node.server().end()))

@@ -42,7 +42,7 @@ final class SimArchive {
         return false;
     }
 
-    /** Every member has replayed the copy's timeline, so no other data is left. */
+    /** Every complete copy has replayed the test restore's timeline, so no other data is left. */
     void operatorAcceptsCopy() {
         world.trace(() -> "operator: accepts the restored copy's timeline");
         copyAccepted = true;

@@ -226,6 +226,10 @@ class SimulationTest {
                         Mode.COPIES,
                         380_004_399L),
                 argumentSet(
+                        "the former primary replayed a test restore after a short term",
+                        Mode.COPIES,
+                        420_015_517L),
+                argumentSet(
                         "a chosen primary led while the sync key named another",
                         Mode.PAUSED,
                         390_011_221L),
