@@ -85,13 +85,9 @@ public final class SingleUserRecovery {
         }
         data.mustBeDispensable();
         ReadySegments.forgetArchived(dataDir);
-        boolean signal = Files.deleteIfExists(dataDir.resolve("standby.signal"));
-        signal |= Files.deleteIfExists(dataDir.resolve("recovery.signal"));
-        if (signal) {
-            AtomicFiles.syncDirectory(dataDir);
-        }
         ProgramRun run =
-                Programs.run(
+                runWithoutSignals(
+                        dataDir,
                         command(current, dataDir)
                                 .within(RejoinStep.Limits.CRASH_RECOVERY)
                                 .cancelledBy(cancellation));
@@ -103,6 +99,25 @@ public final class SingleUserRecovery {
                 ? new OperationResult.Done("recovered in single-user mode and shut down")
                 : new OperationResult.Failed(
                         "single-user recovery: " + run.summary() + "; control file: " + state);
+    }
+
+    /**
+     * Single-user mode refuses standby mode. A standby gets its signal file back afterwards,
+     * because it would otherwise start as a primary on its upstream's timeline.
+     */
+    private static ProgramRun runWithoutSignals(Path dataDir, ProgramCall call) throws IOException {
+        Path signal = dataDir.resolve("standby.signal");
+        boolean standby = Files.deleteIfExists(signal);
+        try {
+            if (Files.deleteIfExists(dataDir.resolve("recovery.signal")) || standby) {
+                AtomicFiles.syncDirectory(dataDir);
+            }
+            return Programs.run(call);
+        } finally {
+            if (standby) {
+                AtomicFiles.replace(signal, "", AtomicFiles.Access.in(dataDir));
+            }
+        }
     }
 
     private ProgramCall command(PostgresConfig current, Path dataDir) throws IOException {

@@ -149,6 +149,8 @@ class RewindIT {
             String segment = pendingSegment(c, archive);
             SingleUserRecovery recovery = new SingleUserRecovery(c::config, c.programs());
             assertThat(recovery.run(NEVER)).isInstanceOf(OperationResult.Done.class);
+            assertThat(c.dataDir.resolve("standby.signal")).as("it is still a standby").exists();
+            assertThat(c.check().assess(b.asUpstream())).isInstanceOf(Divergence.Diverged.class);
             assertThat(c.rewind().run(b.asUpstream(), NEVER))
                     .isInstanceOfSatisfying(
                             OperationResult.Postponed.class,
