@@ -116,6 +116,34 @@ class ReplicaMethodsIT {
         }
     }
 
+    @Test
+    void aDamagedPageOnTheSourceLeavesTheOldDirectory() throws Exception {
+        try (TestServer a = TestServer.at(base, "a").create("--data-checksums");
+                TestServer b = TestServer.at(base, "b")) {
+            a.sql("CREATE TABLE public.orders AS SELECT 7 AS id");
+            assertThat(
+                            b.cloning()
+                                    .run(Optional.of(a.asUpstream()), false, new Cancellation())
+                                    .done())
+                    .isTrue();
+            Path table = a.dataDir.resolve(a.ask("SELECT pg_relation_filepath('public.orders')"));
+            a.stop("fast");
+            byte[] page = Files.readAllBytes(table);
+            page[page.length - 1] ^= 1;
+            Files.write(table, page);
+            a.start();
+            Basebackup copy =
+                    new Basebackup(b.config(), b.programs(), a.asUpstream(), new Cancellation());
+
+            assertThatThrownBy(() -> copy.run(idle(b), true, Optional.empty()))
+                    .hasMessageContaining("the trial read of the source failed")
+                    .hasMessageContaining("checksum");
+
+            b.follow(a).start();
+            assertThat(b.ask("SELECT id FROM public.orders")).isEqualTo("7");
+        }
+    }
+
     /** Such a method restores only what differs, and may leave unknown files in place. */
     private static void aMethodThatKeepsDataRemovesTheMarkers(
             TestServer b, Optional<Upstream> source) throws Exception {

@@ -198,7 +198,7 @@ final class TestServer implements AutoCloseable {
     }
 
     /** A new primary with the replication role, and with defaults that users may have. */
-    TestServer create() throws IOException, SQLException {
+    TestServer create(String... initdbOptions) throws IOException, SQLException {
         Path password = base.resolve("initial-password");
         Files.writeString(password, PASSWORD);
         must(
@@ -212,7 +212,8 @@ final class TestServer implements AutoCloseable {
                                 "-U",
                                 "postgres",
                                 "--no-sync",
-                                "--pwfile=" + password));
+                                "--pwfile=" + password)
+                        .plus(List.of(initdbOptions)));
         append(
                 """
                 unix_socket_directories = ''
