@@ -58,7 +58,7 @@ bench: ## failover gaps, REST throughput and memory on this machine
 	tools/make-distribution
 	bench/run $(ARGS)
 
-sim: ## the simulation: SEEDS=2000 FROM=1, or SEED=17 for one with its trace; MODE=all or one of those in docs/dev/simulation.md
+sim: ## the simulation: SEEDS=2000 FROM=1, or SEED=17 for one with its trace; MODE=all or some of those in docs/dev/simulation.md
 	tools/install-deps build
 	tools/run-simulation $(sim_args)
 

@@ -224,6 +224,12 @@ final class SimPostgres implements PostgresServer {
                 .compose(_ -> {
                     server.fix(true);
                     return start(false, limit, cancellation);
+                })
+                .onSuccess(result -> {
+                    // this restart is the first step of a promotion
+                    if (result instanceof OperationResult.Failed) {
+                        node.promotionEnded(result);
+                    }
                 });
     }
 
