@@ -127,25 +127,27 @@ final class ElectionRules {
     }
 
     /**
-     * A leader publishes its timeline before it chooses standbys, so a sync key that names this one
-     * is older than that promotion. The key stays as it is, because it may still be right about the
+     * A leader publishes its timeline before it chooses standbys, so a sync key with standbys is
+     * older than that promotion. The key stays as it is, because it may still be right about the
      * other members.
      */
     private static Optional<Decision> isOnUnpublishedTimeline(Situation s) {
         boolean outdated =
                 Candidates.syncActive(s)
                         && !StoreTrust.commitsInDoubt(s)
-                        && s.cluster().sync().namesStandby(s.me())
+                        && s.cluster().sync().names(s.me())
+                        && !s.cluster().sync().standbys().isEmpty()
                         && Timelines.streamedUnpublished(s);
-        return outdated && !SyncTakeover.askedForByHand(s)
-                ? abstains(
-                        s,
-                        "election.unpublished-timeline",
-                        "this standby has streamed timeline "
-                                + s.timeline()
-                                + ", which etcd doesn't show, so it may lack acknowledged commits."
-                                + " Perhaps etcd was restored, or a server was promoted by hand. Start the member that led last")
-                : Optional.empty();
+        if (!outdated || SyncTakeover.askedForByHand(s)) {
+            return Optional.empty();
+        }
+        String why =
+                "this standby has streamed timeline "
+                        + s.timeline()
+                        + ", which etcd doesn't show, so the key \"sync\" may be outdated."
+                        + " Perhaps etcd was restored, or a server was promoted by hand."
+                        + " Choose the member with the right data: kumkictl failover --candidate NAME";
+        return Optional.of(no(s, "election.unpublished-timeline", why).needingOperator());
     }
 
     private static Optional<Decision> waitsAfterRollback(Situation s) {

@@ -72,6 +72,7 @@ class RulesTest {
                         "data.half-rewound",
                         "election.cancels-switchover",
                         "election.foreign-timeline",
+                        "election.unpublished-timeline",
                         "election.needs-person",
                         "follower.reads-foreign-timeline",
                         "leader.needs-person",

@@ -80,6 +80,14 @@ final class TimelineRows {
                         synchronousOnNext(true),
                         "election.unpublished-timeline"),
                 row(
+                        "the leader in an outdated sync key streamed a later timeline",
+                        synchronousOnNext(true).sync(0, "n2", "n1"),
+                        "election.unpublished-timeline"),
+                row(
+                        "it began the unpublished timeline itself",
+                        synchronousOnNext(true).sync(0, "n2"),
+                        "election.asks-everybody"),
+                row(
                         "it streamed from a server that was promoted by hand in pause",
                         synchronousOnNext(true).paused(),
                         "election.paused"),
