@@ -73,7 +73,20 @@ final class HandOverRules {
                             .atOnce());
         }
         if (stepDown.shutdown().isEmpty()) {
-            return Optional.of(cutShort(s, stepDown));
+            // for example, an operator stopped it first
+            boolean clean =
+                    s.server()
+                            .control()
+                            .filter(control ->
+                                    control.state() == LocalServer.ClusterState.SHUT_DOWN)
+                            .isPresent();
+            return Optional.of(
+                    clean
+                            ? takeBack(
+                                    s,
+                                    stepDown,
+                                    "the agent missed the server's shutdown, so the end of its WAL is unknown")
+                            : cutShort(s, stepDown));
         }
         return handOver(s, stepDown);
     }

@@ -12,6 +12,7 @@ import static java.time.Duration.ofMillis;
 import static java.time.Duration.ofSeconds;
 
 import io.kumki.agent.ha.LocalServer.Answer;
+import io.kumki.agent.ha.LocalServer.ClusterState;
 import io.kumki.agent.ha.LocalServer.Postmaster;
 import io.kumki.dcs.cluster.Lsn;
 import java.time.Duration;
@@ -226,6 +227,12 @@ final class LeaderRows {
                                 .heard("n2", peer(990))
                                 .heard("n3", peer(1000)),
                         "switchover.hands-over-unclean"),
+                row(
+                        "a clean shutdown that the agent missed, and a synchronous standby lags",
+                        cutShort(0, "n1", "n2")
+                                .stopped(ClusterState.SHUT_DOWN, false)
+                                .heard("n2", peer(990)),
+                        "switchover.takes-lead-back"),
                 row(
                         "cut short, a standby confirmed",
                         cutShort(0, "n1", "n2").heard("n2", peer(990)),

@@ -207,6 +207,7 @@ class RulesTest {
     /** The stop for a hand-over was ended by its limit. */
     static Situations cutShort(int syncQuorum, String leader, String... standbys) {
         return stoppedLeader()
+                .stopped(ClusterState.IN_PRODUCTION, false)
                 .request("n1", "", "")
                 .steppingDown(Optional.empty(), Optional.empty())
                 .set("synchronous_mode", true)

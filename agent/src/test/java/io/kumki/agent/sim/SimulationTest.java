@@ -230,6 +230,10 @@ class SimulationTest {
                         Mode.COPIES,
                         420_015_517L),
                 argumentSet(
+                        "a missed clean shutdown counted as one that was cut short",
+                        Mode.PAUSED,
+                        450_047_005L),
+                argumentSet(
                         "a chosen primary led while the sync key named another",
                         Mode.PAUSED,
                         390_011_221L),
