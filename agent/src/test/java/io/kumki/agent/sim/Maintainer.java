@@ -105,6 +105,7 @@ final class Maintainer {
             world.trace(() -> "operator: pg_ctl start on " + node.name());
             shell(node).startByHand();
             cluster.invariants().startedByHand(server);
+            node.watchdog().serverStartedByHand();
         }
     }
 

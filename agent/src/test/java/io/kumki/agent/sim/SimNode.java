@@ -238,6 +238,10 @@ final class SimNode {
         return maintenanceEnded;
     }
 
+    SimWatchdog watchdog() {
+        return watchdog;
+    }
+
     void promotionEnded(OperationResult result) {
         failedPromotions = result.done() ? 0 : failedPromotions + 1;
     }

@@ -18,6 +18,7 @@ final class SimWatchdog implements WatchdogDevice {
     private final SimNode node;
     private int timeout = 60;
     private boolean announced;
+    private long startedByHandAt = Long.MIN_VALUE / 2;
     private OptionalLong firesAt = OptionalLong.empty();
 
     SimWatchdog(SimNode node) {
@@ -34,6 +35,11 @@ final class SimWatchdog implements WatchdogDevice {
     /** A third of the machines have one; drawn without a number, so that old seeds stay. */
     boolean installed() {
         return Math.floorMod(node.rate().at(0) / 2, 3) == 0 && !node.parts().scenario().unfenced();
+    }
+
+    /** An agent can't stop a server that an operator starts in the last second before the reset. */
+    void serverStartedByHand() {
+        startedByHandAt = node.world().now();
     }
 
     /** Power off. */
@@ -74,6 +80,7 @@ final class SimWatchdog implements WatchdogDevice {
         boolean healthy =
                 node.looksAfterItself()
                         && steady > Duration.ofSeconds(timeout).toNanos()
+                        && node.world().now() - startedByHandAt > SimWorld.SECOND
                         && node.server().writable();
         node.world().trace(() -> node.name() + " watchdog resets the machine");
         if (healthy) {
