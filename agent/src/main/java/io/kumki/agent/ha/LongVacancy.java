@@ -79,9 +79,15 @@ final class LongVacancy {
 
     private static String advice(Situation s, String rule) {
         Optional<String> unable = PromotionTries.unable(s);
-        if (unable.isPresent()) {
+        boolean onlyYields =
+                rule.equals("election.yields") || rule.equals("recovery.waits-for-successor");
+        if (unable.isPresent() && onlyYields) {
             return unable.get() + ". Fix that, or start another member";
         }
+        return remedy(s, rule) + unable.map(why -> ". Also, " + why).orElse("");
+    }
+
+    private static String remedy(Situation s, String rule) {
         return switch (rule) {
             case "election.tagged-nofailover" ->
                     "Start another member, or remove the tag nofailover from this one";

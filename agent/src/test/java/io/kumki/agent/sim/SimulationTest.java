@@ -234,6 +234,10 @@ class SimulationTest {
                         Mode.PAUSED,
                         450_047_005L),
                 argumentSet(
+                        "earlier failed promotions hid the remedy for a blocked election",
+                        Mode.LASTING,
+                        450_049_373L),
+                argumentSet(
                         "a chosen primary led while the sync key named another",
                         Mode.PAUSED,
                         390_011_221L),
