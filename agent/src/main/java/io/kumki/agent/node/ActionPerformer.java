@@ -61,6 +61,7 @@ final class ActionPerformer {
     private boolean checkpointRuns;
     private boolean slotsAreChanging;
     private boolean replayIsResuming;
+    private boolean exited;
 
     /** How an action ended. */
     sealed interface Outcome {
@@ -132,7 +133,7 @@ final class ActionPerformer {
             knowledge.syncWriteUnanswered(revision);
         }
         // an agent that ends closes its connection itself
-        LOG.atLevel(commands.endsAgent() ? Level.DEBUG : Level.WARN)
+        LOG.atLevel(exited || commands.endsAgent() ? Level.DEBUG : Level.WARN)
                 .addKeyValue("member", self)
                 .addKeyValue("action", action.getClass().getSimpleName())
                 .addKeyValue("error", outcome.text())
@@ -241,6 +242,7 @@ final class ActionPerformer {
                 yield done();
             }
             case Action.Exit exit -> {
+                exited = true;
                 onExit.accept(exit);
                 yield done();
             }

@@ -95,7 +95,10 @@ class FailedBootstrapIT {
     private void givesUp(String why) {
         Await.until("the agent to end", LIMIT, () -> !n1.agentLives(), n1::logTail);
         assertThat(n1.exitCode()).isNotZero();
-        assertThat(n1.logText()).contains("Failed to bootstrap cluster").contains(why);
+        assertThat(n1.logText())
+                .contains("Failed to bootstrap cluster")
+                .contains(why)
+                .doesNotContain("etcd stopped answering");
     }
 
     private String script(String name, String body) throws IOException {
