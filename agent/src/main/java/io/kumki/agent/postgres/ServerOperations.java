@@ -31,6 +31,7 @@ import io.kumki.agent.postgres.process.ServerStopper;
 import io.kumki.agent.postgres.process.ServerWatch;
 import io.kumki.agent.postgres.programs.Cancellation;
 import io.kumki.agent.postgres.programs.OperationResult;
+import io.kumki.agent.postgres.rejoin.ConfigBackups;
 import io.kumki.agent.postgres.rejoin.NewerTimeline;
 import io.kumki.agent.postgres.rejoin.UnfinishedMarker;
 import io.kumki.agent.postgres.settings.ConfigFiles;
@@ -210,6 +211,8 @@ final class ServerOperations {
         OperationResult done = bootstrapper.afterBootstrap(bootstrap, cancellation);
         if (done.done()) {
             configuration.catchUp();
+            // the copy from the first start has no archive_command
+            ConfigBackups.save(installation.config());
         }
         return done;
     }

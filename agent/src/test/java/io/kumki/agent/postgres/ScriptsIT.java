@@ -180,7 +180,15 @@ class ScriptsIT {
             BootstrapConfig good =
                     bootstrap("initdb", Map.of(), Optional.of(script("good", body + 0)));
             expectDone(archiving.server.bootstrap(good, new Cancellation()));
+            String started = archiving.query("SELECT pg_postmaster_start_time()");
+            assertThat(archiving.query("SHOW archive_command")).isEmpty();
             expectDone(archiving.server.afterBootstrap(good, new Cancellation()));
+            assertThat(archiving.query("SELECT pg_postmaster_start_time()"))
+                    .as("a restart would end the first clients' sessions")
+                    .isEqualTo(started);
+            assertThat(archiving.dataDir().resolve("postgresql.conf.backup"))
+                    .content()
+                    .contains(copy);
 
             Path first = archive.resolve("000000010000000000000001");
             long deadline = System.nanoTime() + LIMIT.toNanos();
@@ -189,6 +197,17 @@ class ScriptsIT {
             }
             assertThat(first).exists();
         }
+    }
+
+    @Test
+    void aVolumeWithLostAndFoundGetsARemedy() throws IOException {
+        Path found = Files.createDirectories(pg.dataDir().resolve("lost+found"));
+
+        assertThat(await(pg.server.bootstrap(pg.bootstrapConfig(), new Cancellation())))
+                .asString()
+                .contains("mount the volume at " + pg.home + " instead");
+        expectDone(pg.server.discardFailedBootstrap());
+        assertThat(found).exists();
     }
 
     /** A volume was mounted after the directory had been seen empty. */

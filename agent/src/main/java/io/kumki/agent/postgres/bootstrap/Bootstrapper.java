@@ -34,6 +34,7 @@ import java.sql.SQLException;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -85,6 +86,11 @@ public final class Bootstrapper {
             return new OperationResult.Failed(
                     "initdb was not run: " + String.join("; ", bootstrap.initdbProblems()));
         }
+        if (bootstrap.method().equals("initdb") && Files.exists(dataDir.resolve("lost+found"))) {
+            return new OperationResult.Failed(
+                    "initdb refuses %s because it contains lost+found: mount the volume at %s instead, or keep the data in a subdirectory"
+                            .formatted(dataDir, dataDir.getParent()));
+        }
         mark(dataDir, WorkPlace.of(dataDir));
         if (!bootstrap.method().equals("initdb")) {
             return custom.run(bootstrap, cancellation, () -> markMade(dataDir));
@@ -98,6 +104,7 @@ public final class Bootstrapper {
             return new OperationResult.Failed("initdb failed: " + run.summary());
         }
         appendAccess(bootstrap);
+        installation.override(HeldArchive.parameters(installation.major()));
         return starter.start(
                         new Role.Primary(),
                         firstArguments(bootstrap),
@@ -106,13 +113,11 @@ public final class Bootstrapper {
                 .result();
     }
 
-    /** What differs until the cluster is complete. The server restarts then, unless it is empty. */
-    private List<String> firstArguments(BootstrapConfig bootstrap) throws IOException {
+    /** Closes the port to clients. Opening it needs a restart. */
+    private List<String> firstArguments(BootstrapConfig bootstrap) {
         PostgresConfig config = installation.config();
         List<String> arguments = new ArrayList<>();
-        if (HeldArchive.needed(config)) {
-            arguments.addAll(HeldArchive.arguments(installation.major()));
-        }
+
         if (bootstrap.listen() != BootstrapConfig.Listen.ALL) {
             boolean socket =
                     bootstrap.listen() == BootstrapConfig.Listen.SOCKET
@@ -185,7 +190,10 @@ public final class Bootstrapper {
                 AtomicFiles.Access.in(installation.dataDir()));
     }
 
-    /** Roles and {@code post_bootstrap} on the new primary. */
+    /**
+     * Roles and {@code post_bootstrap} on the new primary. The caller then writes the configuration
+     * files, so that archiving begins.
+     */
     public OperationResult afterBootstrap(BootstrapConfig bootstrap, Cancellation cancellation)
             throws IOException, InterruptedException {
         PostgresConfig config = installation.config();
@@ -213,6 +221,7 @@ public final class Bootstrapper {
             return new OperationResult.Failed(
                     "the new cluster's roles can't be created: " + e.getMessage());
         }
+        installation.override(Map.of());
         OperationResult finished = custom.finish(firstArguments(bootstrap), cancellation);
         if (finished.done()) {
             begun = Optional.empty();
@@ -244,6 +253,7 @@ public final class Bootstrapper {
      * @param copied the copy of a remote with which a standby cluster began
      */
     public OperationResult discard(Optional<WorkPlace> copied) throws IOException {
+        installation.override(Map.of());
         custom.discard();
         Path dataDir = installation.dataDir();
         Optional<WorkPlace> made = begun.or(() -> copied);

@@ -1,8 +1,7 @@
 package io.kumki.agent.postgres.bootstrap;
 
-import io.kumki.agent.config.PostgresConfig;
-import io.kumki.dcs.cluster.LenientValues;
 import java.util.List;
+import java.util.Map;
 
 /**
  * Archives nothing of a new cluster until it is complete. If its bootstrap fails, the next try
@@ -17,16 +16,15 @@ final class HeldArchive {
 
     private HeldArchive() {}
 
-    /** For the start of the new server. */
-    static List<String> arguments(int major) {
+    /** For the configuration file, where a reload can take them back. */
+    static Map<String, String> parameters(int major) {
         return major >= WITH_LIBRARY
-                ? List.of("--archive_command=", "--archive_library=")
-                : List.of("--archive_command=");
+                ? Map.of("archive_command", "", "archive_library", "")
+                : Map.of("archive_command", "");
     }
 
-    /** Whether the configured server archives, so that it has to be started again at the end. */
-    static boolean needed(PostgresConfig config) {
-        String mode = config.parameters().getOrDefault("archive_mode", "off");
-        return mode.equalsIgnoreCase("always") || LenientValues.bool(mode).orElse(false);
+    /** For the command line, which also overrides a backup's {@code postgresql.auto.conf}. */
+    static List<String> arguments(int major) {
+        return parameters(major).keySet().stream().sorted().map(name -> "--" + name + "=").toList();
     }
 }

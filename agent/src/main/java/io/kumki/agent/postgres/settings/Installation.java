@@ -9,6 +9,7 @@ import java.io.IOException;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.SortedMap;
 import java.util.TreeMap;
@@ -38,6 +39,8 @@ public final class Installation {
 
     private final AtomicReference<List<String>> accessProblems = new AtomicReference<>(List.of());
 
+    private volatile Map<String, String> overrides = Map.of();
+
     /** A configuration that the server didn't start with. */
     private record NotStartable(
             SortedMap<String, String> taken, List<String> pgHba, String problem) {}
@@ -54,6 +57,11 @@ public final class Installation {
 
     public void use(PostgresConfig changed) {
         config.set(changed);
+    }
+
+    /** These values replace the configured ones in {@link #parameters}, until the next call. */
+    public void override(Map<String, String> parameters) {
+        overrides = Map.copyOf(parameters);
     }
 
     public PgPrograms programs() {
@@ -88,7 +96,9 @@ public final class Installation {
                             adapted.warnings());
             checked.set(known);
         }
-        return new TreeMap<>(known.taken);
+        SortedMap<String, String> parameters = new TreeMap<>(known.taken);
+        parameters.putAll(overrides);
+        return parameters;
     }
 
     /** The real WAL directory, which may be on another volume. */
