@@ -115,8 +115,12 @@ final class StartChecks {
             return Optional.of(
                     misleading.get() + ", and no cluster has this name. Remove the character");
         }
-        // a node with data may have the newest commits, so there is always room for it
-        return MemberLimit.refusal(cluster, new MemberName(postgres.memberName()))
+        MemberName name = new MemberName(postgres.memberName());
+        // a node with data may have the newest commits, so it is never refused
+        return MisleadingPath.ofMember(node)
+                .filter(_ -> cluster.member(name).isEmpty())
+                .map(finding -> finding + ", and this member has no data yet. Remove the character")
+                .or(() -> MemberLimit.refusal(cluster, name))
                 .filter(_ -> Files.notExists(postgres.files().dataDir().resolve("PG_VERSION")));
     }
 

@@ -63,6 +63,16 @@ class StartChecksTest {
         }
     }
 
+    @Test
+    void aNameWithAStrayBlankWorksOnlyWithData() throws Exception {
+        Map<String, String> name = Map.of("KUMKI_NAME", "n1 ");
+        assertThat(refusal(name, 2).orElseThrow())
+                .contains("name = \"n1 \"", "Remove the character");
+
+        Files.writeString(data.resolve("PG_VERSION"), "15");
+        assertThat(refusal(name, 2)).isEmpty();
+    }
+
     /**
      * @param count the number of members; 0 if the cluster doesn't exist
      */

@@ -112,8 +112,8 @@ final class ConfigKeys {
         }
 
         private List<Key> keys() {
-            needed("name", Form.NAME, "name: pg-1");
-            needed("scope", Form.SCOPE, "scope: main");
+            needed("name", Form.EXISTING_NAME, "name: pg-1");
+            needed("scope", Form.EXISTING_NAME, "scope: main");
             maybe(Form.TEXT, "", "namespace");
             maybe(Form.yamlInteger(5, INT).runsWithAnything(), "", "thread_pool_size");
             maybe(Form.ANY, "", "thread_stack_size");

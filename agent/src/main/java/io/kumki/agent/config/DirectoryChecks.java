@@ -69,7 +69,7 @@ final class DirectoryChecks {
     private List<String> compareVersions(String ofDirectory) {
         Optional<String> ofProgram =
                 find(programName("postgres"))
-                        .flatMap(surroundings::version)
+                        .flatMap(program -> surroundings.output(program, "--version"))
                         .map(VERSION::matcher)
                         .filter(Matcher::find)
                         .map(matcher ->
@@ -84,6 +84,15 @@ final class DirectoryChecks {
                                 + ofProgram.get()
                                 + ")")
                 : List.of();
+    }
+
+    /** Asks the installed server, which reads no data directory for that. */
+    boolean isParameter(String name) {
+        return find(programName("postgres"))
+                .flatMap(program ->
+                        surroundings.output(
+                                program, "-C", name, "-D", "/", "--config-file=/dev/null"))
+                .isPresent();
     }
 
     private static boolean isEmpty(Path directory) throws IOException {

@@ -47,8 +47,8 @@ record Form(
                                     ? unless(isName(value), WRONG_VALUE)
                                     : Optional.of("is not a string"));
 
-    /** An existing cluster may have any such name; see {@link MisleadingPath}. */
-    static final Form SCOPE =
+    /** An existing cluster or member may have any such name; see {@link MisleadingPath}. */
+    static final Form EXISTING_NAME =
             new Form(
                     NAME.expected(),
                     value ->

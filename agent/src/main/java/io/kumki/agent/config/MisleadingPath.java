@@ -16,6 +16,11 @@ public final class MisleadingPath {
         return of("scope", node.scope()).or(() -> of("namespace", node.namespace()));
     }
 
+    /** The same for the member's name, which works only for a member that exists. */
+    public static Optional<String> ofMember(NodeConfig node) {
+        return of("name", node.name());
+    }
+
     private static Optional<String> of(String key, String value) {
         return Form.looksAsWritten(value)
                 ? Optional.empty()

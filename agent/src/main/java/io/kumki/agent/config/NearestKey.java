@@ -59,7 +59,7 @@ final class NearestKey {
                 }
             }
         }
-        return best.isEmpty() ? Optional.empty() : Optional.of(best);
+        return least > FARTHEST ? Optional.empty() : Optional.of(best);
     }
 
     private static String section(String path) {

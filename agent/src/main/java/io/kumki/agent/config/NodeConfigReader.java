@@ -56,6 +56,9 @@ public final class NodeConfigReader {
                         reader.warnings.add(
                                 finding
                                         + ". It works only for a cluster that already has this name"));
+        MisleadingPath.ofMember(config)
+                .map(finding -> finding + ". It works only for a member that already exists")
+                .ifPresent(reader.warnings::add);
         return new Reading(config, reader.warnings);
     }
 

@@ -10,13 +10,16 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /**
  * {@code --validate-config}: the strict check of a local configuration, with its surroundings. It
  * refuses more than a node does at start, loopback connect addresses among it: such a node runs,
- * but no other host reaches it. What the start refuses or ignores is among its findings, too.
+ * but no other host reaches it. A key without meaning is a finding only if it looks misplaced or
+ * misspelt, because deployment tools keep notes in these files.
  *
  * <p>Of the stores only {@code etcd3} is asked for; the line for a section {@code etcd} says what
  * to do.
@@ -24,6 +27,8 @@ import org.jspecify.annotations.Nullable;
 public final class StrictValidator {
 
     private static final int ETCD_PORT = 2379;
+    private static final Pattern BESIDE_PARAMETERS =
+            Pattern.compile("(?:postgresql|bootstrap\\.dcs|bootstrap\\.dcs\\.postgresql)\\.(\\w+)");
 
     private final Map<String, ?> tree;
     private final AddressChecks addresses;
@@ -48,26 +53,45 @@ public final class StrictValidator {
             LocalConfig local, boolean ignoreListenPort, String searchPath) {
         List<Problem> problems = new ArrayList<>(local.problems());
         problems.addAll(local.mistakes());
-        problems.addAll(validate(local.tree(), ignoreListenPort, Surroundings.real(searchPath)));
-        problems.addAll(ofStart(OldLayouts.renewed(local.tree()), problems));
+        Surroundings machine = Surroundings.real(searchPath);
+        problems.addAll(validate(local.tree(), ignoreListenPort, machine));
+        problems.addAll(ofStart(OldLayouts.renewed(local.tree()), problems, machine));
         return ImageDefaults.adapt(problems, local);
     }
 
     /** What the start refuses or ignores besides. */
-    static List<Problem> ofStart(Map<String, ?> tree, List<Problem> found) {
+    static List<Problem> ofStart(
+            Map<String, ?> tree, List<Problem> found, Surroundings surroundings) {
+        DirectoryChecks programs =
+                new DirectoryChecks(surroundings, Section.of(tree.get("postgresql")));
         Set<String> named = found.stream().map(Problem::path).collect(Collectors.toSet());
         List<Problem> more = new ArrayList<>();
         ConfigValidator.problems(tree).stream()
                 .filter(problem -> !named.contains(problem.path()))
                 .forEach(more::add);
         for (String unknown : KnownKeys.unknown(tree)) {
-            String meant =
-                    KnownKeys.meant(unknown)
-                            .map(key -> "did you mean " + key + "?")
-                            .orElse("check its spelling and place");
-            more.add(new Problem(unknown, "", "has no meaning and is ignored; " + meant));
+            KnownKeys.meant(unknown)
+                    .or(() -> asParameter(unknown, programs))
+                    .ifPresent(meant ->
+                            more.add(
+                                    new Problem(
+                                            unknown,
+                                            "",
+                                            "has no meaning and is ignored; did you mean "
+                                                    + meant
+                                                    + "?")));
         }
         return more;
+    }
+
+    /** The right place of a server parameter that is written just outside {@code parameters}. */
+    private static Optional<String> asParameter(String path, DirectoryChecks programs) {
+        Matcher key = BESIDE_PARAMETERS.matcher(path);
+        if (!key.matches() || !programs.isParameter(key.group(1))) {
+            return Optional.empty();
+        }
+        String section = path.startsWith("bootstrap.") ? "bootstrap.dcs.postgresql" : "postgresql";
+        return Optional.of(section + ".parameters." + key.group(1));
     }
 
     static List<Problem> validate(

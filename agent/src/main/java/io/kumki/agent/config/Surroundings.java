@@ -7,6 +7,8 @@ import java.net.Socket;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.TimeUnit;
 
@@ -16,8 +18,8 @@ interface Surroundings {
     /** Whether something accepts a TCP connection there. */
     boolean answers(HostPort address);
 
-    /** What {@code PROGRAM --version} prints; empty if it can't be run. */
-    Optional<String> version(Path program);
+    /** The start of what the program prints; empty if it fails. */
+    Optional<String> output(Path program, String... arguments);
 
     /** Where programs are searched. */
     String searchPath();
@@ -41,12 +43,11 @@ interface Surroundings {
             }
 
             @Override
-            public Optional<String> version(Path program) {
+            public Optional<String> output(Path program, String... arguments) {
+                List<String> command = new ArrayList<>(List.of(arguments));
+                command.addFirst(program.toString());
                 try {
-                    Process process =
-                            new ProcessBuilder(program.toString(), "--version")
-                                    .redirectErrorStream(true)
-                                    .start();
+                    Process process = new ProcessBuilder(command).redirectErrorStream(true).start();
                     process.getOutputStream().close();
                     if (!process.waitFor(RUN.toMillis(), TimeUnit.MILLISECONDS)) {
                         process.destroyForcibly();

@@ -66,7 +66,7 @@ class ConfigFuzzTest {
                 }
 
                 @Override
-                public Optional<String> version(Path program) {
+                public Optional<String> output(Path program, String... arguments) {
                     return Optional.of("postgres 9.6");
                 }
 

@@ -31,6 +31,14 @@ class MisleadingValuesTest {
     }
 
     @Test
+    void aNameWithAStrayBlankGetsAWarning() throws Exception {
+        var reading = Configs.readingWith("name: 'n1 '");
+
+        assertThat(reading.config().name()).isEqualTo("n1 ");
+        assertThat(reading.warnings()).singleElement().asString().contains("stray blank");
+    }
+
+    @Test
     void recoverySettingsThatTheAgentChoosesGetAWarning() throws Exception {
         NodeConfig node =
                 Configs.readingWith(

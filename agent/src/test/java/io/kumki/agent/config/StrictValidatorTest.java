@@ -124,7 +124,9 @@ class StrictValidatorTest {
     })
     void namesTheRightPlaceOfAKeyWithoutMeaning(String yaml, String key, String right)
             throws Exception {
-        assertThat(StrictValidator.ofStart(Configs.local(yaml).tree(), List.of()))
+        assertThat(
+                        StrictValidator.ofStart(
+                                Configs.local(yaml).tree(), List.of(), Surroundings.real("")))
                 .contains(
                         new Problem(
                                 key,
@@ -207,7 +209,7 @@ class StrictValidatorTest {
         }
 
         @Override
-        public Optional<String> version(Path program) {
+        public Optional<String> output(Path program, String... arguments) {
             return Optional.of("postgres (PostgreSQL) 15.9 (Debian 15.9-1)");
         }
 
