@@ -10,7 +10,7 @@ import org.jspecify.annotations.Nullable;
  * Body of {@code POST /switchover} and {@code /failover}.
  *
  * @param leader if present, the request is a switchover, whatever its path
- * @param scheduledAt as given, or null
+ * @param scheduledAt as given; null or an empty text means now
  */
 record FailoverBody(
         Optional<String> leader, Optional<String> candidate, @Nullable Object scheduledAt) {
@@ -55,9 +55,7 @@ record FailoverBody(
             throw Refusal.text(400, "Switchover could be performed only from a specific leader");
         }
         Optional<String> at = Optional.empty();
-        // An empty time is often an unset variable, so it must not start a switchover now.
-        boolean unscheduledFailover = route == Kind.FAILOVER && "".equals(scheduledAt);
-        if (scheduledAt != null && !unscheduledFailover) {
+        if (scheduledAt != null && !"".equals(scheduledAt)) {
             if (route == Kind.FAILOVER) {
                 throw Refusal.text(400, "Failover can't be scheduled");
             }

@@ -48,8 +48,8 @@ class FailoverTest {
                         + " schedule switchover in the past",
                 "/switchover; {'leader': 'n1', 'scheduled_at': 'soon'}; 422; Unable to parse scheduled"
                         + " timestamp. It should be in an unambiguous format, e.g. ISO 8601",
-                "/switchover; {'leader': 'n1', 'scheduled_at': ''}; 422; Unable to parse scheduled"
-                        + " timestamp. It should be in an unambiguous format, e.g. ISO 8601",
+                // only an immediate switchover checks the leader's name
+                "/switchover; {'leader': 'n2', 'scheduled_at': ''}; 412; leader name does not match",
                 "/switchover; {'leader': 'n1', 'scheduled_at': []}; 422; Unable to parse scheduled"
                         + " timestamp. It should be in an unambiguous format, e.g. ISO 8601",
                 "/switchover; {'leader': 'n1', 'scheduled_at': '2030-02-30T00:00Z'}; 422; Unable to"

@@ -143,10 +143,16 @@ public final class Callbacks implements AutoCloseable {
         }
     }
 
-    private static void run(String name, List<String> words, Cancellation mine) {
+    private void run(String name, List<String> words, Cancellation mine) {
         ProgramRun run =
                 Programs.run(
-                        ProgramCall.of(words).within(LIMIT).withGrace(GRACE).cancelledBy(mine));
+                        ProgramCall.of(words)
+                                .with(
+                                        "PGDATA",
+                                        config.get().files().dataDir().toAbsolutePath().toString())
+                                .within(LIMIT)
+                                .withGrace(GRACE)
+                                .cancelledBy(mine));
         if (mine.cancelled()) {
             LOG.atInfo()
                     .addKeyValue("action", name)

@@ -35,13 +35,16 @@ class CallbacksTest {
     }
 
     @Test
-    void passesNameRoleAndScope() throws IOException {
+    void passesNameRoleScopeAndDataDirectory() throws IOException {
         Path seen = directory.resolve("seen");
         try (Callbacks callbacks =
-                callbacks("echo \"$@\" > " + seen + ".new; mv " + seen + ".new " + seen)) {
+                callbacks("echo \"$@\" $PGDATA > " + seen + ".new; mv " + seen + ".new " + seen)) {
             callbacks.call("on_role_change", "promoted");
             await().untilAsserted(() ->
-                    assertThat(seen).hasContent("word on_role_change primary test-cluster"));
+                    assertThat(seen)
+                            .hasContent(
+                                    "word on_role_change primary test-cluster "
+                                            + directory.resolve("pg-1/data")));
         }
     }
 
