@@ -33,6 +33,9 @@ final class SimPostgres implements PostgresServer {
     private static final Duration STEP = Duration.ofMillis(20);
     private static final Duration RELOAD = Duration.ofMillis(5);
 
+    /** Only a stop that hangs takes this long here. */
+    private static final Duration WITHOUT_PROGRESS = Duration.ofSeconds(30);
+
     private final SimNode node;
     private final SimNode.Agent agent;
     private final SimServer server;
@@ -310,7 +313,7 @@ final class SimPostgres implements PostgresServer {
         // as ServerStopper does, it waits for this process, not for one that started later
         long started = server.startedAt();
         return until(
-                limit.map(Duration::toNanos).orElse(Long.MAX_VALUE / 4),
+                limit.orElse(WITHOUT_PROGRESS).toNanos(),
                 () ->
                         server.runs(Phase.STOPPED) || server.startedAt() != started
                                 ? done("stopped")

@@ -33,9 +33,9 @@ import org.slf4j.LoggerFactory;
  *   <li>The signal of the mode.
  *   <li>As soon as the control file says "shut down", the listener learns the last position: the
  *       postmaster may still wait for its WAL senders.
- *   <li>Past the limit: immediate shutdown for as long again; then kill with all descendants. A
- *       postmaster that doesn't react keeps its sessions committing, so an immediate shutdown that
- *       misses its limit goes straight to the kill.
+ *   <li>Past the limit, or without {@link StopProgress progress}: immediate shutdown for as long
+ *       again; then kill with all descendants. A postmaster that doesn't react keeps its sessions
+ *       committing, so an immediate shutdown that misses its limit goes straight to the kill.
  * </ol>
  *
  * A postmaster that died alone left its sessions committing: they are killed, and the server isn't
@@ -57,6 +57,12 @@ public final class ServerStopper {
 
     /** An immediate shutdown needs milliseconds; a second time-out this short only ends hangs. */
     private static final Duration IMMEDIATE_LIMIT = Duration.ofSeconds(10);
+
+    /** A checkpoint or a shutdown that does no work for this long hangs. */
+    private static final Duration WITHOUT_PROGRESS = Duration.ofSeconds(30);
+
+    /** A server that hangs rarely reacts to an immediate shutdown. */
+    private static final Duration AFTER_HANG = Duration.ofSeconds(2);
 
     private final Installation installation;
     private final ServerProcess process;
@@ -92,7 +98,7 @@ public final class ServerStopper {
         ProcessIdentity server = running.get();
         Deadline whole = Deadline.in(Duration.ofDays(365));
         if (mode == StopMode.FAST && process.accepting()) {
-            checkpoint(limit.orElse(Duration.ZERO));
+            awaitCheckpoint(server, limit.orElse(Duration.ZERO));
         }
         Deadline deadline = Deadline.in(limit.orElse(Duration.ofDays(365)));
         beforeStop(mode, deadline.left());
@@ -105,7 +111,8 @@ public final class ServerStopper {
                     "cannot signal the server (process " + server.pid() + "): not its owner?");
         }
         boolean told = mode == StopMode.IMMEDIATE;
-        while (server.alive() && !deadline.passed()) {
+        StopProgress progress = StopProgress.ofShutdown(server.pid(), WITHOUT_PROGRESS);
+        while (server.alive() && !deadline.passed() && !progress.hangs()) {
             told = told || tell(shutDown);
             deadline.pause(STEP);
         }
@@ -120,8 +127,11 @@ public final class ServerStopper {
         LOG.atWarn()
                 .addKeyValue("operation", "stop")
                 .addKeyValue("pid", server.pid())
-                .log("server did not stop within its limit; ending it at once");
-        Duration again = mode == StopMode.IMMEDIATE ? Duration.ZERO : limit.orElse(IMMEDIATE_LIMIT);
+                .log(
+                        deadline.passed()
+                                ? "server did not stop within its limit; ending it at once"
+                                : "the server's shutdown makes no progress; ending it at once");
+        Duration again = mode == StopMode.IMMEDIATE ? Duration.ZERO : limit.orElse(AFTER_HANG);
         return end(server, again)
                 ? withoutOrphans(new OperationResult.Done("stopped by force after its limit"))
                 : new OperationResult.Failed("process " + server.pid() + " cannot be killed");
@@ -180,6 +190,19 @@ public final class ServerStopper {
                     .addKeyValue("error", e.getMessage())
                     .log("control file can't be read during shutdown");
             return false;
+        }
+    }
+
+    /** The thread of a checkpoint that hangs ends with the server. */
+    private void awaitCheckpoint(ProcessIdentity server, Duration limit)
+            throws InterruptedException {
+        StopProgress progress = StopProgress.ofCheckpoint(server.pid(), WITHOUT_PROGRESS);
+        Thread checkpoint = Thread.startVirtualThread(() -> checkpoint(limit));
+        while (!checkpoint.join(STEP)) {
+            if (progress.hangs()) {
+                LOG.warn("checkpoint before stop makes no progress; stopping anyway");
+                return;
+            }
         }
     }
 
