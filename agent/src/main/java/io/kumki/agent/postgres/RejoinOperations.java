@@ -13,6 +13,7 @@ import io.kumki.agent.postgres.programs.Cancellation;
 import io.kumki.agent.postgres.programs.OperationResult;
 import io.kumki.agent.postgres.programs.PgPrograms;
 import io.kumki.agent.postgres.programs.ShellWords;
+import io.kumki.agent.postgres.rejoin.BacklogArchiver;
 import io.kumki.agent.postgres.rejoin.Clone;
 import io.kumki.agent.postgres.rejoin.CloneProgress;
 import io.kumki.agent.postgres.rejoin.DivergenceCheck;
@@ -41,6 +42,7 @@ final class RejoinOperations {
     private final DivergenceCheck check;
     private final Rewind rewind;
     private final SingleUserRecovery recovery;
+    private final BacklogArchiver backlog;
     private final AtomicBoolean canRewind = new AtomicBoolean();
     private final AtomicReference<Optional<String>> cluster =
             new AtomicReference<>(Optional.empty());
@@ -62,6 +64,11 @@ final class RejoinOperations {
                 new Rewind(
                         installation::config, programs, () -> stopped(StopMode.FAST_NO_CHECKPOINT));
         recovery = new SingleUserRecovery(installation::config, programs);
+        backlog = new BacklogArchiver(installation::config, programs);
+    }
+
+    BacklogArchiver backlog() {
+        return backlog;
     }
 
     /** The identifier of the cluster that this member belongs to. */
@@ -150,8 +157,16 @@ final class RejoinOperations {
 
     private OperationResult stopped(StopMode mode) {
         try {
-            return stopper.stop(
-                    mode, Optional.of(installation.config().pgCtlTimeout()), ShutdownListener.NONE);
+            OperationResult stopped =
+                    stopper.stop(
+                            mode,
+                            Optional.of(installation.config().pgCtlTimeout()),
+                            ShutdownListener.NONE);
+            backlog.putBack();
+            return stopped;
+        } catch (IOException e) {
+            return new OperationResult.Postponed(
+                    "unarchived WAL can't be returned to pg_wal: " + e);
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
             return new OperationResult.Cancelled();

@@ -153,6 +153,7 @@ final class ServerOperations {
                                     + " could never admit them again: restoring the original pg_hba.conf");
             configuration.admitClients();
         }
+        rejoin.backlog().look(seen);
         alsoObserved.accept(installation.dataDir());
         return seen;
     }
@@ -460,6 +461,7 @@ final class ServerOperations {
     }
 
     void close() {
+        rejoin.backlog().close(process.postmaster().isPresent());
         watch.close();
         callbacks.close();
         closeConnections();

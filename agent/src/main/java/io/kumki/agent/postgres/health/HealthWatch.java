@@ -2,6 +2,7 @@ package io.kumki.agent.postgres.health;
 
 import io.kumki.agent.ha.Health;
 import io.kumki.agent.ha.LocalServer;
+import io.kumki.agent.postgres.files.ArchiveBacklog;
 import io.kumki.agent.postgres.settings.Installation;
 import java.time.Duration;
 import java.time.InstantSource;
@@ -51,6 +52,10 @@ public final class HealthWatch {
     public LocalServer examined(LocalServer server) {
         if (server.primary()) {
             archiver.look(installation.walDirectory(), clock.getAsLong());
+        } else if (new ArchiveBacklog(installation.dataDir()).exists()) {
+            archiver.look(
+                    installation.walDirectory().resolve(ArchiveBacklog.DIRECTORY),
+                    clock.getAsLong());
         } else {
             archiver.reset();
         }

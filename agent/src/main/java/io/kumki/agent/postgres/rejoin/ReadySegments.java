@@ -1,6 +1,7 @@
 package io.kumki.agent.postgres.rejoin;
 
 import io.kumki.agent.ha.Durations;
+import io.kumki.agent.postgres.files.ArchiveBacklog;
 import io.kumki.agent.postgres.files.AtomicFiles;
 import io.kumki.agent.postgres.programs.Cancellation;
 import io.kumki.agent.postgres.programs.ProgramCall;
@@ -29,7 +30,7 @@ import org.slf4j.LoggerFactory;
 final class ReadySegments {
 
     /** An archive that needs longer for 16 MB counts as unreachable. */
-    private static final Duration ONE = Duration.ofMinutes(1);
+    static final Duration ONE = Duration.ofMinutes(1);
 
     /** The limit for all segments together, because the member is out of service meanwhile. */
     private static final Duration ALL = Duration.ofMinutes(10);
@@ -67,6 +68,7 @@ final class ReadySegments {
                 left.add(segment);
                 continue;
             }
+            Path file = dataDir.resolve("pg_wal").resolve(segment);
             ProgramRun run =
                     Programs.run(
                             WalCommand.archiving(archiveCommand, segment, dataDir)
@@ -74,7 +76,7 @@ final class ReadySegments {
                                     .cancelledBy(cancellation));
             if (run.succeeded()
                     || restoreCommand.isPresent()
-                            && isThere(dataDir, restoreCommand.get(), segment, cancellation)) {
+                            && isThere(dataDir, restoreCommand.get(), file, cancellation)) {
                 markDone(dataDir, segment);
             } else {
                 left.add(segment);
@@ -91,11 +93,12 @@ final class ReadySegments {
         return left.size();
     }
 
-    private static boolean isThere(
-            Path dataDir, String restoreCommand, String segment, Cancellation cancellation)
+    /** Whether the archive has this file with the same content. */
+    static boolean isThere(Path dataDir, String restoreCommand, Path own, Cancellation cancellation)
             throws IOException {
         Path fetched = dataDir.resolve("pg_wal").resolve(FETCHED);
-        String command = WalCommand.fill(restoreCommand, segment, "pg_wal/" + FETCHED);
+        String command =
+                WalCommand.fill(restoreCommand, ClusterLinks.name(own), "pg_wal/" + FETCHED);
         try {
             ProgramRun run =
                     Programs.run(
@@ -103,7 +106,7 @@ final class ReadySegments {
                                     .in(dataDir)
                                     .within(ONE)
                                     .cancelledBy(cancellation));
-            Path own = dataDir.resolve("pg_wal").resolve(segment);
+
             return run.succeeded()
                     && Files.exists(fetched)
                     && Files.exists(own)
@@ -131,16 +134,8 @@ final class ReadySegments {
     }
 
     static List<String> ready(Path dataDir) throws IOException {
-        try (Stream<Path> files = Files.list(status(dataDir))) {
-            return files.map(file -> String.valueOf(file.getFileName()))
-                    .filter(name -> name.endsWith(READY))
-                    .map(name -> name.substring(0, name.length() - READY.length()))
-                    .filter(name -> SEGMENT.matcher(name).matches())
-                    .sorted()
-                    .toList();
-        } catch (NoSuchFileException e) {
-            return List.of();
-        }
+        return new ArchiveBacklog(dataDir)
+                .ofServer().stream().filter(SEGMENT.asMatchPredicate()).toList();
     }
 
     private static void markDone(Path dataDir, String segment) throws IOException {

@@ -1,10 +1,12 @@
 package io.kumki.agent.postgres.settings;
 
 import io.kumki.agent.config.PostgresConfig;
+import io.kumki.agent.postgres.files.ArchiveBacklog;
 import io.kumki.agent.postgres.files.AtomicFiles;
 import io.kumki.agent.postgres.files.DataDirectories;
 import io.kumki.agent.postgres.files.ForeignText;
 import io.kumki.agent.postgres.files.GeneratedConf;
+import io.kumki.agent.postgres.files.StandbySignal;
 import io.kumki.agent.postgres.sql.PgPass;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -341,11 +343,14 @@ public final class ConfigFiles {
                 changed = Files.deleteIfExists(standby);
                 changed |= Files.deleteIfExists(dataDir.resolve("recovery.signal"));
             }
-            case Role.Standby(RecoverySettings _) -> {
-                changed = Files.deleteIfExists(dataDir.resolve("recovery.signal"));
-                if (!Files.exists(standby)) {
-                    changed |= AtomicFiles.replace(standby, "", access(standby));
+            case Role.Standby(RecoverySettings wanted) -> {
+                if (StandbySignal.isPrimaryData(dataDir)) {
+                    new ArchiveBacklog(dataDir).takeOver();
                 }
+                changed =
+                        StandbySignal.write(
+                                dataDir, wanted.values().containsKey(RecoverySettings.CONNINFO));
+                changed |= Files.deleteIfExists(dataDir.resolve("recovery.signal"));
             }
             case Role.Recovery(SortedMap<String, String> _) -> {
                 changed = Files.deleteIfExists(standby);
