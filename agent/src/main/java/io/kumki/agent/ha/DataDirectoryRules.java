@@ -147,7 +147,7 @@ final class DataDirectoryRules {
                                     remote, Optional.empty(), false, ClonePurpose.FILL)));
         }
         boolean untouched = s.server().data() instanceof DataDirectory.Empty;
-        boolean created = s.cluster().initialize().isPresent();
+        boolean created = s.cluster().initialize().isPresent() || anotherHasData(s);
         boolean creates =
                 !created && untouched && s.self().mayBootstrap() && !s.self().tags().nofailover();
         boolean clones =
@@ -173,6 +173,20 @@ final class DataDirectoryRules {
                                     Optional.empty(), Optional.empty(), false, ClonePurpose.FILL)));
         }
         return !created && untouched ? bootstrap(s) : waitForLeader(s, found);
+    }
+
+    /** Whether the cluster exists although etcd has lost it. */
+    private static boolean anotherHasData(Situation s) {
+        boolean lost = s.memory().storeTrust().doubt().isPresent();
+        return !s.followsRemote()
+                && (lost ? Candidates.everKnown(s, false) : s.cluster().members())
+                        .values().stream()
+                                .filter(member -> !member.name().equals(s.me()))
+                                .map(Member::status)
+                                .anyMatch(status ->
+                                        lost
+                                                ? !status.role().equals("uninitialized")
+                                                : status.role().equals("replica"));
     }
 
     /**
@@ -242,12 +256,15 @@ final class DataDirectoryRules {
         String why =
                 beingCreated(s)
                         ? "another member is creating the cluster (if none is, remove the key \"initialize\")"
-                        : "the cluster has no leader to copy from" + adviceWhenAlone(s);
+                        : "the cluster has no leader to copy from" + advice(s);
         return LongVacancy.explained(
                 s, Decision.of("data.waits-for-leader", found + "; " + why, s.memory()));
     }
 
-    private static String adviceWhenAlone(Situation s) {
+    private static String advice(Situation s) {
+        if (s.cluster().initialize().isEmpty() && anotherHasData(s)) {
+            return ". etcd has no cluster, but another member has its data. To create a new cluster instead, stop that member and restart this agent";
+        }
         return Candidates.everKnown(s, false).isEmpty()
                 ? ". Start a member that has the data, or mount this member's volume."
                         + " If the data is lost permanently, \"kumkictl remove "

@@ -63,6 +63,10 @@ public record Decision(
         return new Decision(rule, reason, actions, memory, new Next.After(delay), severity);
     }
 
+    Decision asWarning() {
+        return new Decision(rule, reason, actions, memory, next, Severity.WARNING);
+    }
+
     Decision needingOperator() {
         return new Decision(rule, reason, actions, memory, next, Severity.NEEDS_OPERATOR);
     }

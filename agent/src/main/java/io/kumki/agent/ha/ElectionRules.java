@@ -32,6 +32,7 @@ final class ElectionRules {
                     ElectionRules::isOnUnconfirmedTimeline,
                     ElectionRules::isOnUnpublishedTimeline,
                     ElectionRules::waitsAfterRollback,
+                    EmptyStoreElection::barsLeadership,
                     ElectionRules::cannotReadSyncKey,
                     ElectionRules::isNotSynchronous,
                     // an operator has chosen

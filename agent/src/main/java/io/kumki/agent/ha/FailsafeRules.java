@@ -112,7 +112,16 @@ final class FailsafeRules {
      * none is a primary.
      */
     static Optional<Decision> barsLeadership(Situation s) {
-        SortedMap<MemberName, String> map = s.cluster().failsafe().orElse(new TreeMap<>());
+        return barsLeadership(s, s.me());
+    }
+
+    /**
+     * @param listedAs the name that this member had when the key was written
+     */
+    static Optional<Decision> barsLeadership(Situation s, MemberName listedAs) {
+        SortedMap<MemberName, String> map =
+                new TreeMap<>(s.cluster().failsafe().orElse(new TreeMap<>()));
+        Optional.ofNullable(map.remove(listedAs)).ifPresent(url -> map.put(s.me(), url));
         boolean settled =
                 !s.settings().failsafeMode()
                         || map.isEmpty()

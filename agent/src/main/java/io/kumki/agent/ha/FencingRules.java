@@ -33,7 +33,7 @@ final class FencingRules {
     }
 
     static Optional<Decision> stopsWhenAnotherLeads(Situation s) {
-        if (s.paused() || !s.otherLeads() || !s.couldWrite() || fencing(s)) {
+        if (s.paused() || !s.otherLeads() || !(s.couldWrite() || delaysRejoin(s)) || fencing(s)) {
             return Optional.empty();
         }
         // an operator may start a primary during that work
@@ -48,6 +48,16 @@ final class FencingRules {
                                 s.memory(),
                                 new Action.Fence())
                         .atOnce());
+    }
+
+    /**
+     * After a switchover the old primary may archive for a few seconds, unless commits wait for it.
+     * The agent archives the rest beside the standby.
+     */
+    private static boolean delaysRejoin(Situation s) {
+        boolean commitsWait =
+                s.settings().synchronousModeStrict() && s.cluster().members().size() <= 2;
+        return s.finishesStop() && !s.endingAsked() && (commitsWait || s.yieldIsOver());
     }
 
     /** Stops a primary if another agent holds the leader key under this member's name. */

@@ -48,12 +48,16 @@ final class IdentityRules {
                                 new Action.Exit(reason, Action.ExitKind.FATAL)));
     }
 
-    /** If etcd has no cluster but the data directory has one, the primary's member registers it. */
+    /**
+     * If etcd has no cluster but the data directory has one, the last primary registers it. So does
+     * any member that saw etcd lose it.
+     */
     static Optional<Decision> recordsMissingIdentifier(Situation s) {
         if (s.cluster().systemIdentifier().isPresent()
                 || s.server().control().isEmpty()
                 || s.ongoing().isPresent()
                 || s.paused()
+                || s.endingAsked()
                 || !(s.memory().bootstrap() instanceof Memory.BootstrapStage.None)
                 || s.otherLeads()) {
             return Optional.empty();
@@ -67,12 +71,17 @@ final class IdentityRules {
         // a standby cluster has nothing but standbys
         boolean ofStandbyCluster = s.followsRemote() && s.cluster().initialize().isEmpty();
         if (wasStandby && !s.iHoldKey() && !ofStandbyCluster) {
-            return Optional.of(
-                    Decision.of(
-                            "identity.standby-waits-for-primary",
-                            "etcd has no cluster, and this data directory is a standby's: start the member with the"
-                                    + " primary first",
-                            s.memory()));
+            if (s.cluster().initialize().isPresent()) {
+                return Optional.of(
+                        Decision.of(
+                                "identity.standby-waits-for-primary",
+                                "a member is creating a cluster, and this data directory is a standby's. If no member is creating one, remove the key \"initialize\"",
+                                s.memory()));
+            }
+            // any other standby may be left over from a cluster that an operator removed
+            if (!control.demoted() && s.memory().storeTrust().doubt().isEmpty()) {
+                return Optional.empty();
+            }
         }
         if (s.cluster().initialize().isPresent()) {
             // started for an election it would be a standby, which waits for its primary

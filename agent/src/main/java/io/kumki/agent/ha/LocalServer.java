@@ -183,6 +183,8 @@ public record LocalServer(
      * @param restored a backup that was restored by hand ({@code recovery.signal} alone): it would
      *     recover from the archive and then take writes
      * @param earlierCopy it has the marker of an {@link EarlierCopy}
+     * @param demoted an agent started this primary's data as a standby, which has had no upstream
+     *     since
      * @param checkpointLsn latest checkpoint's location
      * @param minRecoveryEnd minimum recovery ending location, zero if none
      */
@@ -198,7 +200,8 @@ public record LocalServer(
             boolean backupLabel,
             boolean canRewind,
             boolean restored,
-            boolean earlierCopy) {
+            boolean earlierCopy,
+            boolean demoted) {
 
         /** Neither restored by hand nor marked. */
         public ControlData(
@@ -224,6 +227,7 @@ public record LocalServer(
                     backupLabel,
                     canRewind,
                     false,
+                    false,
                     false);
         }
 
@@ -241,7 +245,8 @@ public record LocalServer(
                     backupLabel,
                     canRewind,
                     true,
-                    earlierCopy);
+                    earlierCopy,
+                    demoted);
         }
 
         public ControlData asEarlierCopy() {
@@ -257,12 +262,35 @@ public record LocalServer(
                     backupLabel,
                     canRewind,
                     restored,
-                    true);
+                    true,
+                    demoted);
         }
 
         /** Whether a server on these data takes writes sooner or later, if nothing prevents it. */
         public boolean startsAsPrimary() {
             return !standbySignal || restored;
+        }
+
+        /** Whether a primary wrote this data last, and ended with a shutdown checkpoint. */
+        boolean isShutDownPrimary() {
+            return state == ClusterState.SHUT_DOWN && !standbySignal && !backupLabel && !restored;
+        }
+
+        public ControlData asDemoted() {
+            return new ControlData(
+                    systemIdentifier,
+                    state,
+                    timeline,
+                    checkpointLsn,
+                    minRecoveryEnd,
+                    minRecoveryEndTimeline,
+                    standbySignal,
+                    alone,
+                    backupLabel,
+                    canRewind,
+                    restored,
+                    earlierCopy,
+                    true);
         }
 
         /** The same without a recovery configuration. */
@@ -279,7 +307,8 @@ public record LocalServer(
                     backupLabel,
                     canRewind,
                     false,
-                    earlierCopy);
+                    earlierCopy,
+                    false);
         }
     }
 

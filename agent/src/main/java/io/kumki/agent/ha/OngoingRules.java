@@ -9,37 +9,7 @@ import java.util.Optional;
  */
 final class OngoingRules {
 
-    /** A checkpoint before a stop usually takes less. */
-    private static final Duration LONG_STOP = Duration.ofSeconds(60);
-
     private OngoingRules() {}
-
-    /**
-     * A clean stop of a leader may take as long as it needs, because a hard one could lose commits.
-     * When that is too long an operator decides.
-     */
-    static Optional<Decision> stopHangs(Situation s) {
-        Situation.Ongoing stop = s.ongoing().orElseThrow();
-        Duration takes = s.since(stop.startedNanos());
-        Duration limit = Durations.longer(LONG_STOP, s.settings().primaryStartTimeout());
-        boolean hangs =
-                s.iHoldKey()
-                        && stop.operation() instanceof Operation.StepDown
-                        && takes.compareTo(limit) > 0;
-        return hangs
-                ? Optional.of(
-                        Decision.of(
-                                        "switchover.stop-needs-person",
-                                        "the server takes no writes and has been stopping for "
-                                                + takes.toSeconds()
-                                                + " s. Its checkpoint may take long. If it hangs,"
-                                                + " stop it by force with: "
-                                                + LongVacancy.FAILOVER,
-                                        s.memory())
-                                .needingOperator()
-                                .after(Duration.ofSeconds(1)))
-                : Optional.empty();
-    }
 
     static Optional<Decision> decide(Situation s) {
         if (s.ongoing().isEmpty()) {
@@ -69,13 +39,8 @@ final class OngoingRules {
         }
         if (ongoing.operation() instanceof Operation.StepDown) {
             Optional<Decision> early = HandOverRules.releasesEarly(s);
-            // a server can also hang before a standby has received its last record
-            Optional<Decision> next =
-                    early.filter(step -> !step.actions().isEmpty())
-                            .or(() -> stopHangs(s))
-                            .or(() -> early);
-            if (next.isPresent()) {
-                return next;
+            if (early.isPresent()) {
+                return early;
             }
         }
         Decision underWay =
@@ -87,6 +52,7 @@ final class OngoingRules {
                                 + " s",
                         s.memory());
         boolean asked = s.iHoldKey() && s.cluster().failover().present();
-        return Optional.of(asked ? underWay.after(Duration.ofSeconds(1)) : underWay);
+        return Optional.of(
+                asked || s.finishesStop() ? underWay.after(Duration.ofSeconds(1)) : underWay);
     }
 }

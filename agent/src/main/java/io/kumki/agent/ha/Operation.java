@@ -100,11 +100,11 @@ public sealed interface Operation {
         }
     }
 
-    /** Start as the primary it was: crash recovery on the same timeline. */
+    /** Start as the primary it was, on the same timeline. */
     record StartPrimary(Duration limit) implements Operation {
         @Override
         public String title() {
-            return "start after crash";
+            return "start as primary";
         }
     }
 
@@ -157,7 +157,7 @@ public sealed interface Operation {
     /**
      * A clean stop for a planned hand-over; standbys get everything.
      *
-     * @param limit after it the server is stopped by force; empty for no limit
+     * @param limit after it the server is stopped by force; empty for as long as it makes progress
      */
     record StepDown(Optional<Duration> limit) implements Operation {
         @Override

@@ -134,6 +134,7 @@ final class PromotionRules {
     private static Decision promotes(Situation s) {
         FailoverRequest request = s.cluster().failover();
         List<Action> actions = new ArrayList<>(SyncTakeover.steps(s));
+        CleanRelease.removal(s).ifPresent(actions::addFirst);
         actions.add(new Action.Start(new Operation.Promote()));
         if (request.present()) {
             actions.add(new Action.ClearRequest(OptionalLong.of(request.modRevision())));

@@ -79,7 +79,12 @@ public final class Published {
                 if (s.memory().failedWork().equals(Optional.of(Memory.FailedWork.RESTART))) {
                     yield "restart failed";
                 }
-                yield s.memory().crashedSinceNanos().isPresent() ? "crashed" : "stopped";
+                boolean clean =
+                        s.server()
+                                .control()
+                                .filter(LocalServer.ControlData::isShutDownPrimary)
+                                .isPresent();
+                yield s.memory().crashedSinceNanos().isPresent() && !clean ? "crashed" : "stopped";
             }
         };
     }

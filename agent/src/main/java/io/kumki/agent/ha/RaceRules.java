@@ -11,7 +11,6 @@ import static io.kumki.agent.ha.Election.lacksVotes;
 import static io.kumki.agent.ha.Election.no;
 import static io.kumki.agent.ha.Election.position;
 import static io.kumki.agent.ha.Election.take;
-import static io.kumki.agent.ha.Election.withinFirstTtl;
 
 import io.kumki.dcs.cluster.Member;
 import io.kumki.dcs.cluster.MemberName;
@@ -27,6 +26,9 @@ final class RaceRules {
 
     /** How long a streaming standby watches its stream before it concludes that no WAL arrives. */
     private static final Duration LOOK_FOR_FLOWING_WAL = Duration.ofMillis(200);
+
+    /** A short {@code ttl} doesn't make the last leader's machine start any faster. */
+    private static final Duration SHORTEST_WAIT_FOR_LAST_LEADER = Duration.ofSeconds(30);
 
     /** A standby wins if none of these rules applies. */
     private static final List<Rules.Rule> ORDER =
@@ -46,25 +48,63 @@ final class RaceRules {
     private RaceRules() {}
 
     static Decision decide(Situation s) {
-        return Rules.first(ORDER, s)
-                .orElseGet(() ->
-                        take(
-                                s,
-                                "election.wins",
-                                "the leader key is free and no reachable member is better; local position "
-                                        + position(s)));
+        return Rules.first(ORDER, s).orElseGet(() -> wins(s));
+    }
+
+    private static Decision wins(Situation s) {
+        String reason =
+                "the leader key is free and no reachable member is better; local position "
+                        + position(s);
+        return awaitsLastRecord(s)
+                ? take(s, "election.wins", reason + ". Commits may be lost, because " + lacking(s))
+                        .asWarning()
+                : take(s, "election.wins", reason);
     }
 
     private static Optional<Decision> lacksLastRecord(Situation s) {
-        long lag = Candidates.lag(s.cluster(), position(s));
-        return askedToStepDown(s).isPresent() && !s.followsRemote() && lag > 0 && withinFirstTtl(s)
+        Duration ttl = s.settings().timing().ttl();
+        boolean losesCommits = CleanRelease.leader(s).isPresent() && !Candidates.syncActive(s);
+        Duration limit =
+                losesCommits
+                        ? Durations.longer(ttl.multipliedBy(2), SHORTEST_WAIT_FOR_LAST_LEADER)
+                        : ttl;
+        Duration left = limit.minus(Election.vacantFor(s));
+        return awaitsLastRecord(s) && left.isPositive()
                 ? defers(
                         s,
                         "election.lacks-last-record",
-                        "a switchover loses nothing: this member lacks "
-                                + lag
-                                + " bytes, so it waits for a member that has them")
+                        lacking(s)
+                                + ", so it waits up to "
+                                + left.toSeconds()
+                                + " s for a member that has them")
                 : Optional.empty();
+    }
+
+    /**
+     * After a planned stop, and when a whole cluster starts, a member with more WAL is probably on
+     * its way.
+     */
+    private static boolean awaitsLastRecord(Situation s) {
+        boolean clusterStarts =
+                s.memory().lastLocked().isEmpty()
+                        && !Candidates.syncActive(s)
+                        && !Candidates.isTooFarBehind(s, position(s));
+        boolean planned = askedToStepDown(s).isPresent() || CleanRelease.leader(s).isPresent();
+        return (planned || clusterStarts)
+                && !s.followsRemote()
+                && Candidates.lag(s.cluster(), position(s)) > 0;
+    }
+
+    private static String lacking(Situation s) {
+        return "this member lacks the last "
+                + Candidates.lag(s.cluster(), position(s))
+                + " bytes that "
+                + s.cluster()
+                        .status()
+                        .writer()
+                        .map(last -> last.name().value())
+                        .orElse("the last leader")
+                + " wrote";
     }
 
     private static Optional<Decision> lagsTooMuch(Situation s) {

@@ -37,7 +37,8 @@ final class RecoveryRules {
                                     s.memory())
                             .after(s.untilRetry()));
         }
-        return Optional.of(s.otherLeads() ? RejoinRules.startsAgain(s, control) : alone(s));
+        return Optional.of(
+                s.otherLeads() ? RejoinRules.startsAgain(s, control) : alone(s, control));
     }
 
     /** For a switchover or a rewind, whose last step is a start. */
@@ -159,7 +160,9 @@ final class RecoveryRules {
         return retried(
                 known,
                 "recovery.restarts-crashed-primary",
-                "the primary is down; this member still holds the leader key, so no other member was promoted",
+                control.isShutDownPrimary()
+                        ? "the primary was stopped cleanly, and this member holds the leader key"
+                        : "the primary is down; this member still holds the leader key, so no other member was promoted",
                 new Operation.StartPrimary(
                         left.compareTo(MINIMUM_START) > 0 ? left : MINIMUM_START));
     }
@@ -262,10 +265,8 @@ final class RecoveryRules {
         return new Decision(gives.rule(), gives.reason(), actions, gives.memory(), gives.next());
     }
 
-    /**
-     * Without a leader, the server starts as a standby so that it can take part in the election.
-     */
-    private static Decision alone(Situation s) {
+    /** Without a leader, the last primary resumes. Any other server starts as a standby. */
+    private static Decision alone(Situation s, ControlData control) {
         if (!s.yieldIsOver()) {
             Decision waits =
                     Decision.of(
@@ -275,6 +276,10 @@ final class RecoveryRules {
                             .after(Duration.ofMillis(100));
             return PromotionTries.unable(s).isPresent() ? LongVacancy.explained(s, waits) : waits;
         }
+        return ResumeRules.decide(s, control).orElseGet(() -> startsForElection(s));
+    }
+
+    private static Decision startsForElection(Situation s) {
         return Decision.of(
                 "recovery.starts-for-election",
                 (s.namesakeLeads() ? IdentityRules.NAMESAKE : "there is no leader")
@@ -302,9 +307,11 @@ final class RecoveryRules {
     }
 
     private static List<Action> starts(Situation s, Operation operation) {
-        return operation instanceof Operation.StartPrimary
-                        || operation instanceof Operation.RecoverBackup
-                ? StrictGate.start(s, operation)
-                : List.of(new Action.Start(operation));
+        if (!operation.makesPrimary()) {
+            return List.of(new Action.Start(operation));
+        }
+        List<Action> actions = new ArrayList<>(StrictGate.start(s, operation));
+        CleanRelease.removal(s).ifPresent(actions::addFirst);
+        return actions;
     }
 }

@@ -23,7 +23,22 @@ final class ShutdownRules {
             return whileWorking(s);
         }
         if (s.server().postmaster() != LocalServer.Postmaster.STOPPED) {
-            Optional<Decision> leaves = SyncLeave.first(s, "the agent was asked to end");
+            Optional<String> failure = s.memory().stepDown().flatMap(StepDown::failure);
+            if (failure.isPresent()) {
+                String why =
+                        "the server's stop "
+                                + failure.get()
+                                + ". The lease isn't renewed any more. Check the disk, or restart the machine";
+                return Optional.of(
+                        Decision.of(
+                                "shutdown.ends",
+                                why,
+                                s.memory(),
+                                new Action.Exit(why, Action.ExitKind.FATAL)));
+            }
+            Optional<Decision> leaves =
+                    SyncLeave.first(s, "the agent was asked to end")
+                            .or(() -> SyncLeave.ofLeader(s));
             if (leaves.isPresent()) {
                 return leaves;
             }
@@ -55,14 +70,13 @@ final class ShutdownRules {
                 || operation instanceof Operation.StopInTime
                 || operation instanceof Operation.FenceStop) {
             Optional<Decision> early = HandOverRules.releasesEarly(s);
-            return early.or(() -> OngoingRules.stopHangs(s))
-                    .or(() ->
-                            Optional.of(
-                                    Decision.of(
-                                                    "shutdown.waits-for-server",
-                                                    "the server is stopping",
-                                                    s.memory())
-                                            .after(SOON)));
+            return early.or(() ->
+                    Optional.of(
+                            Decision.of(
+                                            "shutdown.waits-for-server",
+                                            "the server is stopping",
+                                            s.memory())
+                                    .after(SOON)));
         }
         return Optional.of(
                 Decision.of(

@@ -212,7 +212,20 @@ public record Situation(
         if (server.answer().isPresent()) {
             return server.primary();
         }
-        return server.postmaster() != LocalServer.Postmaster.STOPPED && startsAsPrimary();
+        return server.postmaster() != LocalServer.Postmaster.STOPPED
+                && startsAsPrimary()
+                && !finishesStop();
+    }
+
+    /**
+     * Whether the server has written its shutdown checkpoint, and only archives or sends its last
+     * WAL.
+     */
+    boolean finishesStop() {
+        return server.postmaster() == LocalServer.Postmaster.STOPPING
+                && ongoing.filter(work -> work.operation() instanceof Operation.StepDown)
+                        .flatMap(Ongoing::shutdown)
+                        .isPresent();
     }
 
     /** Whether the operation ends with a primary, whatever the last observation showed. */

@@ -26,6 +26,9 @@ public record SyncLeave(long sinceNanos, OptionalLong freeNanos) {
      */
     static final Duration SERVER_FOLLOWS = Duration.ofSeconds(1);
 
+    /** A WAL receiver reconnects within 5 s, and {@code docker stop} waits for 10 s. */
+    private static final Duration SUCCESSOR_WAIT = Duration.ofSeconds(7);
+
     /**
      * Waits until the sync key doesn't name this member, and the leader's server doesn't either.
      *
@@ -68,6 +71,28 @@ public record SyncLeave(long sinceNanos, OptionalLong freeNanos) {
                         .after(SOON));
     }
 
+    /** A leader that ends first makes a standby synchronous, because no other one may take over. */
+    static Optional<Decision> ofLeader(Situation s) {
+        if (!s.iHoldKey()
+                || !(s.server().answer().orElse(null) instanceof LocalServer.Answer.Primary primary)
+                || !SyncTakeover.mayClaim(s)
+                || !SyncPlan.awaitsSuccessor(s, primary)) {
+            return Optional.empty();
+        }
+        SyncLeave leave =
+                s.memory().leavesSync().orElse(new SyncLeave(s.nowNanos(), OptionalLong.empty()));
+        return s.since(leave.sinceNanos).compareTo(SUCCESSOR_WAIT) >= 0
+                ? Optional.empty()
+                : Optional.of(
+                        Decision.of(
+                                        "sync.leaves-duty",
+                                        "the agent was asked to end, and waits up to "
+                                                + SUCCESSOR_WAIT.toSeconds()
+                                                + " s for a synchronous standby that can take over",
+                                        s.memory().withLeavesSync(Optional.of(leave)))
+                                .after(SOON));
+    }
+
     /**
      * Whether the sync key still lets this member take over. A copy of data that is older than what
      * was acknowledged mustn't be made under such a name.
@@ -86,7 +111,7 @@ public record SyncLeave(long sinceNanos, OptionalLong freeNanos) {
     /** The tags that this member publishes. */
     static Tags tags(Situation s) {
         Tags own = s.self().tags();
-        if (s.memory().leavesSync().isEmpty()) {
+        if (s.memory().leavesSync().isEmpty() || s.iHoldKey()) {
             return own;
         }
         TreeMap<String, Object> leaving = new TreeMap<>(own.values());

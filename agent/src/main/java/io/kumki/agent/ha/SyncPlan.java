@@ -2,6 +2,7 @@ package io.kumki.agent.ha;
 
 import io.kumki.agent.ha.LocalServer.Answer;
 import io.kumki.dcs.cluster.ClusterSettings.SynchronousMode;
+import io.kumki.dcs.cluster.Member;
 import io.kumki.dcs.cluster.MemberName;
 import io.kumki.dcs.cluster.SyncState;
 import java.time.Duration;
@@ -19,6 +20,11 @@ final class SyncPlan {
 
     /** The interval between checks during a change. WAL senders have reloaded by then. */
     private static final Duration AGAIN = Duration.ofMillis(200);
+
+    /**
+     * No event shows that a standby has begun to stream, so a leader without one looks this often.
+     */
+    private static final Duration UNTIL_STREAMING = Duration.ofSeconds(1);
 
     private SyncPlan() {}
 
@@ -86,8 +92,30 @@ final class SyncPlan {
                     new Next(
                             memory,
                             asWritten(primary, SyncStandbys.setting(s, wanted)),
-                            Optional.empty());
+                            Optional.of(UNTIL_STREAMING).filter(_ -> awaitsSuccessor(s, primary)));
         };
+    }
+
+    /** Whether the sync key names no streaming standby, although a member may soon become one. */
+    static boolean awaitsSuccessor(Situation s, Answer.Primary primary) {
+        if (s.synchronousMode() == SynchronousMode.OFF
+                || s.settings().synchronousNodeCount() <= 0) {
+            return false;
+        }
+        SyncState key = s.cluster().sync();
+        boolean chosen =
+                key.leader().equals(Optional.of(s.me()))
+                        && members(s, SyncStandbys.wanted(s, primary).names()).stream()
+                                .anyMatch(key::namesStandby);
+        return !chosen
+                && s.cluster().members().values().stream()
+                        .filter(member -> !member.name().equals(s.me()))
+                        .filter(member ->
+                                !s.endingAsked()
+                                        || List.of("running", "starting")
+                                                .contains(member.status().state()))
+                        .map(Member::tags)
+                        .anyMatch(tags -> !tags.nosync() && !tags.nostream() && !tags.nofailover());
     }
 
     /**

@@ -1,6 +1,7 @@
 package io.kumki.agent.node;
 
 import io.kumki.agent.ha.Action;
+import io.kumki.agent.ha.CleanRelease;
 import io.kumki.agent.ha.Histories;
 import io.kumki.agent.ha.Operation;
 import io.kumki.agent.ha.Situation;
@@ -57,6 +58,7 @@ final class ActionPerformer {
     private final Peers peers;
     private final FailsafePromise promise;
     private final NameWatch names;
+    private final EndingLimit ending;
     private final Knowledge knowledge;
     private boolean checkpointRuns;
     private boolean slotsAreChanging;
@@ -95,6 +97,7 @@ final class ActionPerformer {
         this.peers = parts.peers();
         this.lease = own.lease();
         this.names = own.names();
+        this.ending = own.ending();
         this.operations = own.operations();
         this.commands = own.commands();
         this.promise = own.promise();
@@ -188,7 +191,7 @@ final class ActionPerformer {
                 commands.refused(refusal);
                 yield done();
             }
-            case Action.RefreshLease() -> lease.refresh().map(DONE);
+            case Action.RefreshLease() -> ending.on(lease.refresh()).map(DONE);
             case Action.AskFailsafe ask -> askFailsafe(ask, s);
             case Action.PublishFailsafe(var members) -> written(store.putFailsafe(self, members));
             case Action.PublishMember(var member) ->
@@ -347,7 +350,7 @@ final class ActionPerformer {
         Future<WriteOutcome> position =
                 lsn == null
                         ? Future.succeededFuture(new WriteOutcome.Applied(0))
-                        : store.putStatus(self, s.cluster().status().withLeaderLsn(self, lsn));
+                        : store.putStatus(self, CleanRelease.lastStatus(s, lsn));
         return position.compose(_ -> written(store.releaseLeader(held)));
     }
 
@@ -450,8 +453,8 @@ final class ActionPerformer {
         return Future.succeededFuture(DONE);
     }
 
-    private static Future<Outcome> written(Future<WriteOutcome> write) {
-        return write.map(ActionPerformer::outcome);
+    private Future<Outcome> written(Future<WriteOutcome> write) {
+        return ending.on(write).map(ActionPerformer::outcome);
     }
 
     private static Outcome outcome(WriteOutcome outcome) {

@@ -3,6 +3,7 @@ package io.kumki.agent.node;
 import io.kumki.agent.lease.FailsafePromise;
 import io.kumki.agent.lease.LeaseKeeper;
 import io.kumki.agent.lease.NameWatch;
+import io.kumki.agent.time.LoopClock;
 import io.kumki.dcs.ClusterStore;
 import io.kumki.dcs.cluster.MemberName;
 
@@ -13,10 +14,12 @@ record Commitments(
         FailsafePromise promise,
         OperationRunner operations,
         CommandDesk commands,
-        RestartSchedule restarts) {
+        RestartSchedule restarts,
+        EndingLimit ending) {
 
     /** The commitments of an agent that has just started. */
-    static Commitments none(MemberName me, ClusterStore store, OperationRunner operations) {
+    static Commitments none(
+            MemberName me, ClusterStore store, OperationRunner operations, LoopClock clock) {
         LeaseKeeper lease = new LeaseKeeper(store, me);
         return new Commitments(
                 lease,
@@ -24,6 +27,7 @@ record Commitments(
                 new FailsafePromise(),
                 operations,
                 new CommandDesk(),
-                new RestartSchedule(me));
+                new RestartSchedule(me),
+                new EndingLimit(clock));
     }
 }

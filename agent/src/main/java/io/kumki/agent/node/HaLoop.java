@@ -106,7 +106,8 @@ public final class HaLoop {
                         me,
                         parts.store(),
                         new OperationRunner(
-                                parts.server(), parts.config(), clock, this::wake, events::add));
+                                parts.server(), parts.config(), clock, this::wake, events::add),
+                        clock);
         this.knowledge = new Knowledge(parts, own);
         this.etcd = new StoreExchange(me, parts, knowledge, own, meter);
         this.look = new ServerLook(parts, knowledge, own.operations(), this::tellGuards);
@@ -192,6 +193,7 @@ public final class HaLoop {
      */
     public void requestShutdown() {
         own.commands().shutdown();
+        own.ending().begin();
         wake();
     }
 

@@ -71,7 +71,7 @@ final class StoreExchange {
         return meter.timed(
                 "read",
                 Within.limit(
-                        store.read(),
+                        own.ending().on(store.read()),
                         limit.compareTo(atLeast) < 0 ? atLeast : limit,
                         clock,
                         () ->
@@ -162,7 +162,11 @@ final class StoreExchange {
         return meter.timed(
                         "renew",
                         Within.limit(
-                                mayBeReleased(held) ? lease.takeOver(held) : lease.renew(held),
+                                own.ending()
+                                        .on(
+                                                mayBeReleased(held)
+                                                        ? lease.takeOver(held)
+                                                        : lease.renew(held)),
                                 limit,
                                 clock,
                                 () -> new IllegalStateException("no answer to the renewal")))

@@ -134,14 +134,20 @@ final class BootstrapRows {
                 new DataDirectory.Unfinished(LocalServer.UnfinishedWork.BOOTSTRAP);
         DataDirectory halfCloned = new DataDirectory.Unfinished(LocalServer.UnfinishedWork.CLONE);
         return Stream.of(
-                row("no cluster", race().without(EMPTY).noCluster(), "bootstrap.races"),
+                row(
+                        "no cluster",
+                        race().without(EMPTY).without("n3").noCluster(),
+                        "bootstrap.races"),
                 row(
                         "no cluster, nofailover",
-                        race().without(EMPTY).noCluster().tagged(Map.of("nofailover", true)),
+                        race().without(EMPTY)
+                                .without("n3")
+                                .noCluster()
+                                .tagged(Map.of("nofailover", true)),
                         "data.waits-for-bootstrap"),
                 row(
                         "no cluster, no bootstrap section",
-                        race().without(EMPTY).noCluster().mayNotBootstrap(),
+                        race().without(EMPTY).without("n3").noCluster().mayNotBootstrap(),
                         "data.waits-for-bootstrap"),
                 row(
                         "half a clone is not bootstrapped over",
@@ -193,11 +199,15 @@ final class BootstrapRows {
                         "data.clones-without-leader"),
                 row(
                         "no cluster, a method needs none: creating it comes first",
-                        race().without(EMPTY).noCluster().clonesWithoutSource(),
+                        race().without(EMPTY).without("n3").noCluster().clonesWithoutSource(),
                         "bootstrap.races"),
                 row(
                         "no cluster, no bootstrap section, a method needs none",
-                        race().without(EMPTY).noCluster().mayNotBootstrap().clonesWithoutSource(),
+                        race().without(EMPTY)
+                                .without("n3")
+                                .noCluster()
+                                .mayNotBootstrap()
+                                .clonesWithoutSource(),
                         "data.clones-without-leader"),
                 row(
                         "the cluster is being created, a method needs none",

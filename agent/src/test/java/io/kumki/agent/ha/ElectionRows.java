@@ -246,7 +246,8 @@ final class ElectionRows {
                         "election.wins"),
                 row(
                         "lag tolerated",
-                        race().set("maximum_lag_on_failover", 100)
+                        race().ledBy("n1")
+                                .set("maximum_lag_on_failover", 100)
                                 .answers(standbyAnswer(900, false))
                                 .heardNobody(),
                         "election.wins"),
@@ -273,7 +274,9 @@ final class ElectionRows {
                         "election.wins"),
                 row(
                         "old timeline",
-                        race().set("check_timeline", true).history(clusterOnTimeline(3)),
+                        race().ledBy("n1")
+                                .set("check_timeline", true)
+                                .history(clusterOnTimeline(3)),
                         "election.old-timeline"),
                 row(
                         "a longer log that left the cluster's line isn't ahead",
@@ -300,7 +303,8 @@ final class ElectionRows {
                         "election.wins"),
                 row(
                         "the local log left the cluster's line: only the part before counts",
-                        race().history(clusterOnTimeline(3))
+                        race().ledBy("n1")
+                                .history(clusterOnTimeline(3))
                                 .heard("n3", peer(false, 901, 3, Tags.NONE)),
                         "election.other-is-ahead"),
                 row(

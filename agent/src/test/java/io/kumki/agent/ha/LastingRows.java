@@ -186,19 +186,6 @@ final class LastingRows {
                         leader().mute(Postmaster.STOPPING)
                                 .set("primary_start_timeout", 0)
                                 .doingFor(ofSeconds(60), new Operation.StepDown(Optional.empty())),
-                        "operation.under-way"),
-                row(
-                        "a leader's clean stop takes too long",
-                        leader().mute(Postmaster.STOPPING)
-                                .set("primary_start_timeout", 0)
-                                .doingFor(ofSeconds(61), new Operation.StepDown(Optional.empty())),
-                        "switchover.stop-needs-person"),
-                row(
-                        "its agent was asked to end",
-                        leader().mute(Postmaster.STOPPING)
-                                .set("primary_start_timeout", 0)
-                                .doingFor(ofSeconds(61), new Operation.StepDown(Optional.empty()))
-                                .command(new OperatorCommand.Shutdown()),
-                        "switchover.stop-needs-person"));
+                        "operation.under-way"));
     }
 }

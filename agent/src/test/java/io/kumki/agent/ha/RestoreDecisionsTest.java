@@ -401,7 +401,8 @@ class RestoreDecisionsTest {
                         "restore.waits"),
                 argumentSet(
                         "no empty cluster beside kept data",
-                        on(emptyStandby().vacant().noCluster()).data(EMPTY, "generation-0"),
+                        on(emptyStandby().without("n3").vacant().noCluster())
+                                .data(EMPTY, "generation-0"),
                         "restore.waits"),
                 argumentSet(
                         "undo: kept data instead of a clone",

@@ -78,8 +78,7 @@ class RulesTest {
                         "leader.needs-person",
                         "pause.crash-cancels-switchover",
                         "recovery.crash-loop-everywhere-stays-down",
-                        "recovery.storage-stays-down",
-                        "switchover.stop-needs-person");
+                        "recovery.storage-stays-down");
     }
 
     @Test
@@ -141,6 +140,7 @@ class RulesTest {
                         PauseRows.all(),
                         RollbackRows.all(),
                         AbsenceRows.all(),
+                        OrdinaryDayRows.all(),
                         TimelineRows.all(),
                         StandbyClusterRows.all())
                 .flatMap(rows -> rows);
@@ -239,7 +239,11 @@ class RulesTest {
         Action.Start stop = new Action.Start(new Operation.StepDown(expected));
 
         assertThat(Rules.decide(settings.apply(asked()).get()).actions()).contains(stop);
-        assertThat(Rules.decide(settings.apply(leader().command(END)).get()).actions())
+        assertThat(
+                        Rules.decide(
+                                        settings.apply(leader().sync(0, "n1", "n2").command(END))
+                                                .get())
+                                .actions())
                 .contains(stop);
     }
 

@@ -362,6 +362,21 @@ final class Situations {
         return this;
     }
 
+    /** etcd has no key that a leader wrote. */
+    Situations neverLed() {
+        config = Optional.empty();
+        history = TimelineHistory.UNKNOWN;
+        return status(ClusterStatus.NONE);
+    }
+
+    /** An agent started this primary's data as a standby. */
+    Situations demoted() {
+        data =
+                new DataDirectory.Initialized(
+                        ((DataDirectory.Initialized) data).control().asDemoted());
+        return this;
+    }
+
     Situations history(TimelineHistory other) {
         history = other;
         return this;

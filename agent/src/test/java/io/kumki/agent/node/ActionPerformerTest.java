@@ -87,7 +87,8 @@ public class ActionPerformerTest {
                 ME,
                 parts.store(),
                 new OperationRunner(
-                        parts.server(), parts.config(), parts.clock(), () -> {}, (_, _) -> {}));
+                        parts.server(), parts.config(), parts.clock(), () -> {}, (_, _) -> {}),
+                parts.clock());
     }
 
     record Now() implements LoopClock {

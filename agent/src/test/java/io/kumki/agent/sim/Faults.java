@@ -13,6 +13,7 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
+import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
 /** Lets things happen to the cluster for a while, and heals all of them at the end. */
@@ -68,13 +69,18 @@ final class Faults {
         /** A copy of the leader's machine starts, with the same name, addresses and data. */
         NAMESAKE,
         /** A member's disk is reverted to a snapshot: see {@link Snapshots}. */
-        REVERTED
+        REVERTED,
+        /** See {@link PlannedStops}. */
+        CLUSTER_STOPPED,
+        /** etcd is lost, and returns without any key. */
+        STORE_EMPTIED
     }
 
     private final Cluster cluster;
     private final SimWorld world;
     private final Chance chance;
     private final Snapshots snapshots;
+    private final PlannedStops stops;
     private final List<Runnable> cures = new ArrayList<>();
     private long endsAt;
     private long quietUntil;
@@ -89,7 +95,10 @@ final class Faults {
         this.world = cluster.world();
         this.chance = chance;
         this.snapshots = new Snapshots(cluster, chance);
-        this.remembers = cluster.scenario().weights().containsKey(Kind.STORE_RESTORED);
+        this.stops = new PlannedStops(cluster, chance);
+        this.remembers =
+                cluster.scenario().has(Kind.STORE_RESTORED)
+                        || cluster.scenario().has(Kind.STORE_EMPTIED);
     }
 
     void begin() {
@@ -274,7 +283,9 @@ final class Faults {
                 cluster.etcd().stop();
                 cure(300, 2_500, () -> cluster.etcd().resume(true));
             }
-            case STORE_RESTORED -> restoreStore();
+            case STORE_RESTORED -> restoreStore(cluster.etcd().backup());
+            case STORE_EMPTIED -> emptyStore();
+            case CLUSTER_STOPPED -> stops.stopAndStart(() -> {});
             case STORE_REVOKES_LEASES -> revoke();
             case NETWORK_DISTURBED -> {
                 cluster.network().disturb(chance.between(0.01, 0.3), chance.between(0.01, 0.3));
@@ -513,13 +524,26 @@ final class Faults {
      * One at a time, and lost while all goes well: who was cut off meanwhile can't know better than
      * the backup.
      */
-    private void restoreStore() {
+    private void restoreStore(SimEtcd.Backup backup) {
         if (restores) {
             return;
         }
         restores = true;
-        SimEtcd.Backup backup = cluster.etcd().backup();
+
         world.after(chance.millis(5_000, 40_000), () -> loseStore(backup));
+    }
+
+    /**
+     * With other faults the agents keep running, because a new one waits only one ttl for a member
+     * that is missing.
+     */
+    private void emptyStore() {
+        SimEtcd.Backup nothing = new SimEtcd.Backup(new TreeMap<>(), new TreeMap<>(), 1);
+        if (cluster.scenario().has(Kind.CLUSTER_STOPPED)) {
+            stops.stopAndStart(() -> cluster.etcd().restore(nothing));
+        } else {
+            restoreStore(nothing);
+        }
     }
 
     private void loseStore(SimEtcd.Backup backup) {

@@ -117,6 +117,10 @@ final class Invariants {
         if (keyless.isSecondPrimary(server) || cluster.scenario().unfenced() && !leads) {
             return;
         }
+        if (cluster.settings().synchronousMode() == SynchronousMode.OFF
+                && cluster.scenario().isOrdinaryDay()) {
+            relied.add(server.branch(), server.end());
+        }
         seen(server);
         lastCommit.put(server.name(), new Commit(server.branch(), server.end()));
         boolean revokedEarly =

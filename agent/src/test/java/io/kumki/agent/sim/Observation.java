@@ -85,7 +85,8 @@ final class Observation {
                         server.backupLabel(),
                         node.parts().scenario().canRewind(),
                         false,
-                        server.earlierCopy()));
+                        server.earlierCopy(),
+                        server.demoted()));
     }
 
     private static Answer answer(SimNode node, SimServer server) {

@@ -64,6 +64,8 @@ record Scenario(
                                 Faults.Kind.REINITIALIZE,
                                 Faults.Kind.NAMESAKE,
                                 Faults.Kind.REVERTED,
+                                Faults.Kind.CLUSTER_STOPPED,
+                                Faults.Kind.STORE_EMPTIED,
                                 Faults.Kind.COPY_PROMOTED))) {
             weights.put(kind, chance.happens(0.3) ? 0.0 : chance.between(0.1, 1.0));
         }
@@ -118,6 +120,31 @@ record Scenario(
         SortedMap<Faults.Kind, Double> weights = new TreeMap<>(more.weights);
         weights.put(Faults.Kind.FAILOVER, 0.0);
         return more.withWeights(weights);
+    }
+
+    /**
+     * An event of an operator's day in each mode of replication: with other faults, alone, or with
+     * stops of the whole cluster.
+     */
+    Scenario withOrdinary(Faults.Kind kind, long seed) {
+        Scenario base = seed % 2 == 0 ? this : withSync(seed / 6);
+        return switch (Math.floorMod(seed, 3)) {
+            case 0 -> base.withMore(kind);
+            case 1 -> base.withOnly(kind);
+            default ->
+                    base.withOnly(kind)
+                            .withMore(Faults.Kind.CLUSTER_STOPPED)
+                            .withMore(Faults.Kind.SWITCHOVER);
+        };
+    }
+
+    /** Whether no member fails. Then no commit may be lost in any mode, and no operator helps. */
+    boolean isOrdinaryDay() {
+        return EnumSet.of(
+                        Faults.Kind.CLUSTER_STOPPED,
+                        Faults.Kind.STORE_EMPTIED,
+                        Faults.Kind.SWITCHOVER)
+                .containsAll(weights.keySet());
     }
 
     boolean has(Faults.Kind kind) {

@@ -31,6 +31,7 @@ final class SimNode {
     private final SimWatchdog watchdog = new SimWatchdog(this);
     private @Nullable Agent agent;
     private long steadySince;
+    private boolean switchedOff;
     private OptionalLong clocksStoppedAt = OptionalLong.empty();
     private String lastRule = "";
     private Optional<String> asksPerson = Optional.empty();
@@ -269,7 +270,7 @@ final class SimNode {
     // ---- what can happen to it
 
     void startAgent() {
-        if (machine.down || agent != null && !agent.dead) {
+        if (machine.down || switchedOff || agent != null && !agent.dead) {
             return;
         }
         steadySince = world.now();
@@ -366,6 +367,17 @@ final class SimNode {
             agent.stopping = true;
             agent.loop.requestShutdown();
         }
+    }
+
+    /** Ends the agent cleanly, and no supervisor starts it again. */
+    void switchOff() {
+        switchedOff = true;
+        stopAgent();
+    }
+
+    void switchOn() {
+        switchedOff = false;
+        startAgent();
     }
 
     boolean stopping() {

@@ -48,6 +48,7 @@ final class SimServer {
     private boolean confirms = true;
     private boolean standbySignal;
     private boolean backupLabel;
+    private boolean demoted;
     private boolean earlierCopy;
     private boolean reverted;
     private @Nullable String upstream;
@@ -137,6 +138,10 @@ final class SimServer {
 
     boolean standbySignal() {
         return standbySignal;
+    }
+
+    boolean demoted() {
+        return demoted && standbySignal && !backupLabel;
     }
 
     boolean backupLabel() {
@@ -287,6 +292,7 @@ final class SimServer {
         }
         reverted = false;
         primary = asPrimary;
+        demoted = !asPrimary && upstream == null && !backupLabel && (demoted || !standbySignal);
         standbySignal = !asPrimary;
         syncNames = asPrimary ? syncNames : "";
         gate &= asPrimary;
@@ -473,6 +479,7 @@ final class SimServer {
 
     void follow(@Nullable String name) {
         upstream = name;
+        demoted &= name == null;
         confirms = true;
     }
 

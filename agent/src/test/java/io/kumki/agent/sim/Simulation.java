@@ -71,11 +71,17 @@ final class Simulation {
         /** Copies of the leader's machine start beside it. */
         NAMESAKE,
         /** The disk of a member that the key {@code sync} names is reverted to a snapshot. */
-        SNAPSHOT;
+        SNAPSHOT,
+        /** The whole cluster is stopped cleanly, and started again. */
+        STOPS,
+        /** etcd returns empty. */
+        EMPTIED;
 
         private Scenario of(Scenario drawn, long seed) {
             return switch (this) {
                 case PLAIN -> drawn;
+                case STOPS -> drawn.withOrdinary(Faults.Kind.CLUSTER_STOPPED, seed);
+                case EMPTIED -> drawn.withOrdinary(Faults.Kind.STORE_EMPTIED, seed);
                 case SYNC -> drawn.withSync(seed);
                 case RESTORED -> drawn.withRestoredStore(seed);
                 case REMOTE -> drawn.withRemote();
@@ -154,7 +160,7 @@ final class Simulation {
                                 ? faults.onlyLastingOnesAreLeft()::nobodyIsLeft
                                 : () -> false;
                 awaitWhole(cluster, scenario.recoveryBound(), "after the faults", hopeless);
-                if (mode == Mode.PAUSED || mode == Mode.UNFENCED) {
+                if (mode == Mode.PAUSED || mode == Mode.UNFENCED || scenario.isOrdinaryDay()) {
                     cluster.invariants().leaderKeepsWhatWasAcknowledged();
                 }
             }

@@ -39,7 +39,9 @@ class SimulationTest {
         "BULK, 10",
         "REINIT, 40",
         "NAMESAKE, 10",
-        "SNAPSHOT, 40"
+        "SNAPSHOT, 40",
+        "STOPS, 90",
+        "EMPTIED, 90"
     })
     @Timeout(value = 10, unit = TimeUnit.MINUTES)
     void invariantsHoldOverManySeeds(Mode mode, long seeds) throws Exception {

@@ -29,8 +29,23 @@ public record ClusterStatus(
         Optional<String> remote,
         Optional<Writer> writer) {
 
-    /** A member with its data. The data of a later cluster has another system identifier. */
-    public record Writer(MemberName name, String systemIdentifier, int timeline) {}
+    /**
+     * A member with its data. The data of a later cluster has another system identifier.
+     *
+     * @param shutdownLsn its shutdown checkpoint, if its agent ended cleanly. The next leader
+     *     removes it before its server takes writes
+     */
+    public record Writer(
+            MemberName name, String systemIdentifier, int timeline, Optional<Lsn> shutdownLsn) {
+        /** A primary that runs. */
+        public Writer(MemberName name, String systemIdentifier, int timeline) {
+            this(name, systemIdentifier, timeline, Optional.empty());
+        }
+
+        public Writer withoutShutdown() {
+            return new Writer(name, systemIdentifier, timeline);
+        }
+    }
 
     /** For an ordinary cluster without lost slots. */
     public ClusterStatus(

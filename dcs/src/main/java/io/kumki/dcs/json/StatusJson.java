@@ -22,6 +22,7 @@ public final class StatusJson {
     private static final String REMOTE = "standby_of";
 
     private static final String WRITER = "written_by";
+    private static final String SHUTDOWN = "shutdown_checkpoint";
 
     private StatusJson() {}
 
@@ -48,6 +49,7 @@ public final class StatusJson {
         fields.put("name", writer.name().value());
         fields.put("system_identifier", writer.systemIdentifier());
         fields.put("timeline", (long) writer.timeline());
+        writer.shutdownLsn().ifPresent(lsn -> fields.put(SHUTDOWN, lsn.bytes()));
         return fields;
     }
 
@@ -111,7 +113,8 @@ public final class StatusJson {
                         && timeline > 0
                         && timeline <= Integer.MAX_VALUE
                 ? Optional.of(
-                        new ClusterStatus.Writer(name.get(), identifier.get(), (int) timeline))
+                        new ClusterStatus.Writer(
+                                name.get(), identifier.get(), (int) timeline, fields.lsn(SHUTDOWN)))
                 : Optional.empty();
     }
 

@@ -173,6 +173,17 @@ class WireJsonTest {
     }
 
     @Test
+    void a_status_keeps_the_checkpoint_of_a_clean_shutdown() {
+        ClusterStatus status =
+                ClusterStatus.NONE.withWriter(
+                        Optional.of(
+                                new ClusterStatus.Writer(A, "7001", 3, Optional.of(new Lsn(40)))));
+
+        assertThat(StatusJson.write(status)).contains("\"shutdown_checkpoint\":40");
+        assertThat(StatusJson.read(StatusJson.write(status))).isEqualTo(Parsed.fine(status));
+    }
+
+    @Test
     void a_status_names_its_writer() {
         ClusterStatus status =
                 ClusterStatus.NONE.withWriter(Optional.of(new ClusterStatus.Writer(A, "7001", 3)));

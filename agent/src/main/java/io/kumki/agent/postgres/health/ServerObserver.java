@@ -14,6 +14,7 @@ import io.kumki.agent.postgres.files.EarlierCopyMarker;
 import io.kumki.agent.postgres.files.PostmasterPid;
 import io.kumki.agent.postgres.files.ProcessIdentity;
 import io.kumki.agent.postgres.files.PromotionMarker;
+import io.kumki.agent.postgres.files.StandbySignal;
 import io.kumki.agent.postgres.process.CoveredServer;
 import io.kumki.agent.postgres.process.Heartbeat;
 import io.kumki.agent.postgres.process.Orphans;
@@ -309,6 +310,9 @@ public final class ServerObserver {
             }
             if (EarlierCopyMarker.exists(dataDir)) {
                 control = control.asEarlierCopy();
+            }
+            if (control.alone() && StandbySignal.marksDemotion(dataDir)) {
+                control = control.asDemoted();
             }
             return new DataDirectory.Initialized(
                     DataDirectories.restoredByHand(dataDir) ? control.asRestored() : control);
