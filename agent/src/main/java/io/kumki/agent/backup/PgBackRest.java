@@ -17,11 +17,12 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
-import java.util.HashMap;
 import java.util.List;
 import java.util.Locale;
-import java.util.Map;
+import java.util.Optional;
 import java.util.OptionalInt;
+import java.util.SortedMap;
+import java.util.TreeMap;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
@@ -32,8 +33,8 @@ public record PgBackRest(
 
     private static final Duration QUERY_LIMIT = Duration.ofMinutes(5);
     private static final Duration BACKUP_LIMIT = Duration.ofDays(3);
-    private static final int KEEP_FULL = 2;
-    private static final int KEEP_DIFFERENTIAL = 6;
+    private static final Pattern CURRENT =
+            Pattern.compile("(?m)^current:(.*(?:\\n +repo\\d+:.*)*)");
     private static final Pattern PERCENT = Pattern.compile("running - (\\d{1,3})\\.\\d+% complete");
 
     /**
@@ -61,12 +62,15 @@ public record PgBackRest(
         run("stanza-create", call(server()).plus(List.of("stanza-create")));
     }
 
-    /** The backups of the stanza's current database: those from before an upgrade don't count. */
+    /**
+     * The backups in the first repository, which {@link #backup} writes to. Those from before an
+     * upgrade don't count.
+     */
     List<Stored> list() throws IOException {
         JsonNode stanza = info();
-        // backups go to the first repository, so a list without it is misleading
-        requireReadable(stanza.at("/repo/0"));
-        return parse(stanza);
+        JsonNode first = stanza.at("/repo/0");
+        requireReadable(first);
+        return parse(stanza, first.path("key").asInt());
     }
 
     /** The stanza's part of {@code pgbackrest info}. Fails if the repository can't be read. */
@@ -121,20 +125,20 @@ public record PgBackRest(
         }
     }
 
-    private static List<Stored> parse(JsonNode stanza) {
-        Map<Integer, Integer> current = new HashMap<>();
-        stanza.path("db")
-                .forEach(db ->
-                        current.merge(
-                                db.path("repo-key").asInt(), db.path("id").asInt(), Math::max));
-        List<Stored> backups = new ArrayList<>();
-        for (JsonNode backup : stanza.path("backup")) {
-            if (backup.at("/database/id").asInt()
-                    == current.getOrDefault(backup.at("/database/repo-key").asInt(), 0)) {
-                backups.add(stored(backup));
-            }
-        }
-        return backups;
+    private static List<Stored> parse(JsonNode stanza, int repository) {
+        int current =
+                stanza.path("db")
+                        .valueStream()
+                        .filter(db -> db.path("repo-key").asInt() == repository)
+                        .mapToInt(db -> db.path("id").asInt())
+                        .max()
+                        .orElse(0);
+        return stanza.path("backup")
+                .valueStream()
+                .filter(backup -> backup.at("/database/repo-key").asInt() == repository)
+                .filter(backup -> backup.at("/database/id").asInt() == current)
+                .map(PgBackRest::stored)
+                .toList();
     }
 
     private static Stored stored(JsonNode backup) {
@@ -167,10 +171,14 @@ public record PgBackRest(
 
     /** Expires nothing. */
     void backup(BackupType type, Source source) throws IOException {
+
+        Retention own = retention("backup");
+        boolean defaults = !own.isSet() && !retention("expire").isSet();
         run(
                 "backup",
                 on(source)
-                        .plus(retention())
+                        // pgBackRest warns if there is no retention
+                        .plus(own.with(settings, defaults).options())
                         .plus(
                                 List.of(
                                         "--start-fast",
@@ -182,35 +190,45 @@ public record PgBackRest(
 
     /** Deletes the backups and the WAL beyond the retention, unless {@code expire-auto} is off. */
     void expire() throws IOException {
-        if (current("expire-auto").noneMatch(line -> line.matches("current: (false|n)"))) {
-            run("expire", call(retention()).plus(List.of("expire")).within(BACKUP_LIMIT));
-        }
-    }
-
-    /** The defaults must never expire backups that pgBackRest's own settings keep. */
-    private List<String> retention() throws IOException {
-        boolean own = isSet("repo-retention-full") || isSet("repo-retention-diff");
-        List<String> options = new ArrayList<>();
-        if (!own || settings.full().keep().isPresent()) {
-            options.add("--repo1-retention-full-type=count");
-            options.add("--repo1-retention-full=" + settings.full().keep().orElse(KEEP_FULL));
-        }
-        if (!own || settings.differential().keep().isPresent()) {
-            options.add(
-                    "--repo1-retention-diff="
-                            + settings.differential().keep().orElse(KEEP_DIFFERENTIAL));
-        }
-        return options;
-    }
-
-    private boolean isSet(String option) throws IOException {
-        return current(option).findAny().isPresent();
-    }
-
-    private Stream<String> current(String option) throws IOException {
-        return run("help", call(List.of("help", "backup", option)))
+        if (help("backup", "expire-auto")
                 .lines()
-                .filter(line -> line.startsWith("current"));
+                .noneMatch(line -> line.matches("current: (false|n)"))) {
+            run("expire", call(expiryOptions()).plus(List.of("expire")).within(BACKUP_LIMIT));
+        }
+    }
+
+    /** For the first repository only. Older versions don't show the retention of the others. */
+    List<String> expiryOptions() throws IOException {
+
+        Retention own = retention("backup").and(retention("expire"));
+        return own.with(settings, !own.isSet()).options();
+    }
+
+    /** pgBackRest resolves its options for each command separately. */
+    private Retention retention(String command) throws IOException {
+        SortedMap<String, String> values = new TreeMap<>();
+        for (String name : Retention.NAMES) {
+            currentIn(help(command, "repo-retention-" + name))
+                    .ifPresent(value -> values.put(name, value));
+        }
+        return new Retention(values);
+    }
+
+    private String help(String command, String option) throws IOException {
+        return run("help", call(List.of("help", command, option)));
+    }
+
+    /** Older versions print the value of the first repository, newer ones a line for each. */
+    static Optional<String> currentIn(String help) {
+        Matcher found = CURRENT.matcher(help);
+        if (!found.find()) {
+            return Optional.empty();
+        }
+        return found.group(1)
+                .lines()
+                .map(line -> line.replace("repo1:", "").strip())
+                .filter(value -> !value.isEmpty() && !value.startsWith("repo"))
+                .findFirst();
     }
 
     private List<String> server() {
@@ -245,6 +263,10 @@ public record PgBackRest(
                     && "y".equals(call.environment().get("PGBACKREST_BACKUP_STANDBY"))) {
                 message +=
                         " On a standby, pgBackRest's configuration must list the other members as pg2-host, pg3-host and so on";
+            }
+            if (run.output().contains("must be run on the repository host")) {
+                message +=
+                        " The agent runs pgBackRest only on the database host. Set backup.enabled to false, and schedule the backups on the repository host";
             }
             throw run.output().contains(LOCK_HINT) ? new Locked(message) : new IOException(message);
         }
