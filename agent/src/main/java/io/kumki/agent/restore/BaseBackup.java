@@ -13,8 +13,9 @@ import java.util.Optional;
  *
  * @param usableFrom the first time that it can restore
  * @param bytes its size when restored
+ * @param damaged whether it has pages with wrong checksums
  */
-record BaseBackup(String label, int repository, Instant usableFrom, long bytes) {
+record BaseBackup(String label, int repository, Instant usableFrom, long bytes, boolean damaged) {
 
     /**
      * The backups from which WAL leads to {@code timeline}, oldest first. That excludes those of
@@ -44,7 +45,8 @@ record BaseBackup(String label, int repository, Instant usableFrom, long bytes) 
                                 backup.at("/database/repo-key").asInt(1),
                                 // pgBackRest drops the fraction of the second
                                 Instant.ofEpochSecond(backup.at("/timestamp/stop").asLong() + 1),
-                                backup.at("/info/size").asLong()))
+                                backup.at("/info/size").asLong(),
+                                backup.path("error").asBoolean()))
                 .sorted(Comparator.comparing(BaseBackup::usableFrom))
                 .toList();
     }
@@ -63,10 +65,18 @@ record BaseBackup(String label, int repository, Instant usableFrom, long bytes) 
                                 entry.timeline() == own && end.compareTo(entry.switchLsn()) <= 0);
     }
 
-    /** The newest of {@code usable} that ended before {@code target}. */
+    /**
+     * The newest sound one of {@code usable} that ended before {@code target}, or else the newest
+     * damaged one.
+     */
     static Optional<BaseBackup> before(Instant target, List<BaseBackup> usable) {
-        return usable.reversed().stream()
-                .filter(backup -> !backup.usableFrom.isAfter(target))
-                .findFirst();
+        List<BaseBackup> earlier =
+                usable.reversed().stream()
+                        .filter(backup -> !backup.usableFrom.isAfter(target))
+                        .toList();
+        return earlier.stream()
+                .filter(backup -> !backup.damaged)
+                .findFirst()
+                .or(() -> earlier.stream().findFirst());
     }
 }

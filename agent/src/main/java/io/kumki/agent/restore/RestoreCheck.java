@@ -72,6 +72,9 @@ record RestoreCheck(Situation s, PostgresConfig postgres, DataShelf shelf, PgBac
                 + " ("
                 + (backup.bytes() >> 20)
                 + " MB)\n"
+                + (backup.damaged()
+                        ? "warning: this backup has pages with wrong checksums, and there is no sound one before that time\n"
+                        : "")
                 + range
                 + "\n"
                 + keeps;

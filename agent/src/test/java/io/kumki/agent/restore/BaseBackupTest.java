@@ -64,4 +64,31 @@ class BaseBackupTest {
 
         assertThat(chosen.map(BaseBackup::label).orElse("none")).isEqualTo(expected);
     }
+
+    @ParameterizedTest
+    @CsvSource({"15, first, true", "35, sound, false"})
+    void choosesADamagedBackupOnlyIfThereIsNoOther(int target, String label, boolean damaged)
+            throws IOException {
+        String error = "\"error\": true, \"lsn\"";
+        List<String> backups =
+                List.of(
+                        backup("first", 1, 3, "0/600", 10).replace("\"lsn\"", error),
+                        backup("sound", 1, 3, "0/700", 20),
+                        backup("last", 1, 3, "0/800", 30).replace("\"lsn\"", error));
+        JsonNode stanza =
+                new ObjectMapper()
+                        .readTree(
+                                "{\"db\": [{\"id\": 1, \"repo-key\": 1, \"system-id\": 22}], \"backup\": "
+                                        + backups
+                                        + "}");
+
+        BaseBackup chosen =
+                BaseBackup.before(
+                                Instant.ofEpochSecond(target),
+                                BaseBackup.usable(stanza, "22", 3, HISTORY))
+                        .orElseThrow();
+
+        assertThat(chosen.label()).isEqualTo(label);
+        assertThat(chosen.damaged()).isEqualTo(damaged);
+    }
 }
