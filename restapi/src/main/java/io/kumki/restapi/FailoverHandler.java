@@ -4,6 +4,7 @@ import io.kumki.dcs.WriteOutcome;
 import io.kumki.dcs.cluster.ClusterSettings;
 import io.kumki.dcs.cluster.ClusterView;
 import io.kumki.dcs.cluster.FailoverRequest;
+import io.kumki.dcs.cluster.Member;
 import io.kumki.dcs.cluster.MemberName;
 import io.kumki.restapi.FailoverBody.Kind;
 import io.vertx.core.Future;
@@ -27,6 +28,9 @@ import org.slf4j.LoggerFactory;
  * checks them again when it acts, and only that check decides.
  */
 final class FailoverHandler {
+
+    /** How much longer a request waits while the new leader is being promoted. */
+    private static final Duration PROMOTION = Duration.ofSeconds(60);
 
     private static final Logger LOG = LoggerFactory.getLogger(FailoverHandler.class);
 
@@ -140,7 +144,7 @@ final class FailoverHandler {
                         view.nowNanos(),
                         Duration.ofSeconds(seconds).toNanos(),
                         Promise.promise());
-        poll(watch);
+        poll(watch, false);
         return watch.answer().future();
     }
 
@@ -155,13 +159,27 @@ final class FailoverHandler {
 
         /** Empty while the outcome is open. */
         Optional<Answer> outcome(ClusterView seen) {
-            Optional<MemberName> leader = seen.leader();
-            if (leader.isPresent() && !leader.equals(oldLeader)) {
-                return Optional.of(changed(leader.get()));
+            if (hasNewLeader(seen)) {
+                return isPromoted(seen) ? seen.leader().map(this::changed) : Optional.empty();
             }
             return seen.failover().present() || !arrived(seen)
                     ? Optional.empty()
                     : Optional.of(Answer.text(503, name() + " failed"));
+        }
+
+        boolean hasNewLeader(ClusterView seen) {
+            return seen.leader().isPresent() && !seen.leader().equals(oldLeader);
+        }
+
+        /** A member takes the leader key before its promotion, which may take long or fail. */
+        private static boolean isPromoted(ClusterView seen) {
+            return seen.leaderMember()
+                    .map(Member::status)
+                    .filter(status -> status.state().equals("running"))
+                    .filter(status ->
+                            status.role().equals("primary")
+                                    || status.role().equals("standby_leader"))
+                    .isPresent();
         }
 
         /**
@@ -201,9 +219,9 @@ final class FailoverHandler {
         }
     }
 
-    private void poll(Watch watch) {
+    private void poll(Watch watch, boolean promoting) {
         long spent = view.nowNanos() - watch.startedNanos();
-        if (spent > watch.limitNanos()) {
+        if (spent > watch.limitNanos() + (promoting ? PROMOTION.toNanos() : 0)) {
             watch.answer().complete(watch.unknown());
             return;
         }
@@ -212,11 +230,15 @@ final class FailoverHandler {
                 pauseMillis,
                 _ ->
                         control.readCluster()
-                                .map(watch::outcome)
-                                .otherwise(Optional.empty()) // the next poll tries again
-                                .onSuccess(answer ->
-                                        answer.ifPresentOrElse(
-                                                watch.answer()::complete, () -> poll(watch))));
+                                .onSuccess(seen ->
+                                        watch.outcome(seen)
+                                                .ifPresentOrElse(
+                                                        watch.answer()::complete,
+                                                        () ->
+                                                                poll(
+                                                                        watch,
+                                                                        watch.hasNewLeader(seen))))
+                                .onFailure(_ -> poll(watch, promoting)));
     }
 
     Future<Answer> deleteSwitchover(Endpoint.Call call) {

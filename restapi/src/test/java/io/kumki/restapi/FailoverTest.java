@@ -200,6 +200,13 @@ class FailoverTest {
     }
 
     @Test
+    void aNewLeaderThatStaysInRecoveryIsNoSuccess() {
+        api.node.nanosPerRead = 30_000_000_000L;
+        api.node.afterRequest = view -> Nodes.led(view, Optional.of(Nodes.N2));
+        assertAnswer(post("/switchover", N1_TO_N2), 503, "Switchover status unknown");
+    }
+
+    @Test
     void aWriteThatFailsIsSaid() {
         api.node.writeOutcome = new WriteOutcome.Rejected("revision");
         assertAnswer(post("/switchover", N1_TO_N2), 503, "failed to write failover key into DCS");

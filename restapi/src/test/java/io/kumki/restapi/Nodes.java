@@ -95,7 +95,13 @@ final class Nodes {
     }
 
     static UnaryOperator<ClusterView> leaderIs(MemberName name) {
-        return view -> led(view, Optional.of(name));
+        return view -> {
+            SortedMap<MemberName, Member> members = new TreeMap<>(view.members());
+            members.put(name, member(name, "primary", Optional.of(LEADER_LSN)));
+            return led(
+                    copy(view, members, view.config(), view.failover(), view.sync()),
+                    Optional.of(name));
+        };
     }
 
     static java.util.function.Function<ClusterView, ClusterView> with(FailoverRequest request) {
