@@ -1,14 +1,19 @@
 package io.kumki.agent.config;
 
+import io.kumki.agent.ha.SlotNames;
 import io.kumki.dcs.cluster.ControlledParameters;
+import io.kumki.dcs.cluster.MemberName;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import java.util.SortedMap;
 import java.util.TreeMap;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -16,6 +21,9 @@ import org.jspecify.annotations.Nullable;
  * base values. {@link ControlledParameters} come from the dynamic configuration only.
  */
 final class ParameterMerge {
+
+    /** Lists of SQL names. In other lists, a blank needs no quotes. */
+    private static final Set<String> OF_NAMES = Set.of("search_path", "temp_tablespaces");
 
     private final SortedMap<String, String> parameters = ControlledParameters.defaults();
     private final List<ConfigWarning> warnings = new ArrayList<>();
@@ -36,6 +44,17 @@ final class ParameterMerge {
                     }
                 });
         node.image().ifPresent(this::askedByVariables);
+        parameters.computeIfPresent(
+                "synchronized_standby_slots",
+                (_, slots) -> without(SlotNames.of(new MemberName(node.name())), slots));
+    }
+
+    /** A member has no slot of its own name, so as a primary it would wait for it indefinitely. */
+    private static String without(String own, String slots) {
+        return Stream.of(slots.split(",", -1))
+                .filter(slot -> !slot.strip().replace("\"", "").equalsIgnoreCase(own))
+                .collect(Collectors.joining(","))
+                .strip();
     }
 
     SortedMap<String, String> parameters() {
@@ -96,13 +115,29 @@ final class ParameterMerge {
         String text =
                 value instanceof List<?> list
                                 && list.stream().allMatch(item -> Section.scalar(item) != null)
-                        ? String.join(",", list.stream().map(Section::scalar).toList())
+                        ? String.join(
+                                ",",
+                                list.stream()
+                                        .map(item ->
+                                                listItem(
+                                                        name, String.valueOf(Section.scalar(item))))
+                                        .toList())
                         : Section.scalar(value);
         if (text == null || text.indexOf('\0') >= 0 || text.indexOf('\n') >= 0) {
             warn(name + " is ignored: its value must be one line of text, a number or on/off");
         } else {
             parameters.put(name, text);
         }
+    }
+
+    /** An item with quotes or commas is in PostgreSQL's syntax already. */
+    private static String listItem(String name, String item) {
+        boolean needsQuotes =
+                OF_NAMES.contains(name)
+                        && item.strip().contains(" ")
+                        && !item.contains("\"")
+                        && !item.contains(",");
+        return needsQuotes ? '"' + item + '"' : item;
     }
 
     private static Map<String, @Nullable Object> lowerCase(Section section) {

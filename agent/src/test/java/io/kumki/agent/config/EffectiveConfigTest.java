@@ -220,6 +220,25 @@ class EffectiveConfigTest {
     }
 
     @Test
+    void aNameWithABlankIsQuotedInAList() throws Exception {
+        String dynamic =
+                "postgresql: {parameters: {search_path: [$user, My Schema, '\"a b\"', 'c, d']}}";
+
+        assertThat(merge("", dynamic).postgres().parameters())
+                .containsEntry("search_path", "$user,\"My Schema\",\"a b\",c, d");
+    }
+
+    @Test
+    void aMemberDoesNotWaitForItsOwnSlot() throws Exception {
+        String own = merge("", "ttl: 30").postgres().memberName().replace('-', '_');
+        String dynamic =
+                "postgresql: {parameters: {synchronized_standby_slots: 'x, " + own + ", y'}}";
+
+        assertThat(merge("", dynamic).postgres().parameters())
+                .containsEntry("synchronized_standby_slots", "x, y");
+    }
+
+    @Test
     void theArchiveOfAStandbyClusterServesEveryMember() throws Exception {
         String own = "postgresql: {recovery_conf: {restore_command: own %f %p}}";
 

@@ -78,6 +78,9 @@ class ConfigurationIT {
         await(pg.server.applyConfiguration(pg.config(Map.of("huge_pages", "OFF"))));
         assertThat(pg.observe().pendingRestart())
                 .containsOnly(Map.entry("huge_pages", new ParameterChange("try", "off")));
+        await(pg.server.applyConfiguration(pg.config(Map.of("unix_socket_permissions", "700"))));
+        assertThat(pg.observe().pendingRestart())
+                .containsEntry("unix_socket_permissions", new ParameterChange("0777", "0700"));
     }
 
     @Test

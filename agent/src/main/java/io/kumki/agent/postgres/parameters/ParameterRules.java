@@ -10,6 +10,8 @@ import java.util.regex.Pattern;
 /** Makes parameters fit a server: what it can't take is clamped or left out, never fatal. */
 public final class ParameterRules {
 
+    private static final String SOCKET_MODE = "unix_socket_permissions";
+
     private static final Pattern NAME =
             Pattern.compile("[A-Za-z_][A-Za-z0-9_$]*(\\.[A-Za-z_][A-Za-z0-9_$]*)*");
 
@@ -26,6 +28,11 @@ public final class ParameterRules {
     }
 
     private ParameterRules() {}
+
+    /** Whether the parameter's value is a mode as for {@code chmod}. */
+    public static boolean isFileMode(String name) {
+        return name.equals("log_file_mode") || name.equals(SOCKET_MODE);
+    }
 
     /** Leaves out names that would be a syntax error in {@code postgresql.conf}. */
     public static Adapted writable(SortedMap<String, String> parameters) {
@@ -91,6 +98,8 @@ public final class ParameterRules {
             }
             String shown = "postgresql parameter " + name + " = " + old;
             switch (complaint) {
+                case Complaint.OutOfRange _ when isFileMode(name) ->
+                        warnings.add(shown + correctMode(kept, name, old));
                 case Complaint.OutOfRange(_, String said, String nearest)
                         when !nearest.equals(old) -> {
                     kept.put(name, nearest);
@@ -107,5 +116,23 @@ public final class ParameterRules {
             }
         }
         return new Adapted(kept, warnings);
+    }
+
+    /**
+     * The nearest allowed mode is the most open one, and so is the socket's default.
+     *
+     * @return the end of the warning
+     */
+    private static String correctMode(
+            SortedMap<String, String> parameters, String name, String value) {
+        boolean lacksZero = value.matches("[0-7]{3}");
+        String mode = lacksZero ? "0" + value : "0600";
+        String remedy = ": a mode is an octal number with a leading zero, such as " + mode;
+        if (lacksZero && name.equals(SOCKET_MODE)) {
+            parameters.put(name, mode);
+            return " becomes " + mode + remedy;
+        }
+        parameters.remove(name);
+        return " is left out" + remedy;
     }
 }

@@ -1,5 +1,6 @@
 package io.kumki.agent.postgres.settings;
 
+import io.kumki.agent.postgres.parameters.ParameterRules;
 import io.kumki.agent.postgres.sql.PgConnections;
 import io.kumki.dcs.cluster.ParameterChange;
 import java.sql.Connection;
@@ -66,6 +67,10 @@ public final class PendingRestart {
                 }
                 if (name.equals("wal_buffers") && target.equals("-1")) {
                     target = automaticWalBuffers(connection, next);
+                }
+                if (ParameterRules.isFileMode(name) && target.matches("\\d{1,3}")) {
+                    // postgres -C prints a decimal number, pg_settings an octal one
+                    target = "%04o".formatted(Integer.parseInt(target));
                 }
                 String unit = row.getString("unit");
                 String now = row.getString("setting");

@@ -120,4 +120,21 @@ class ParameterRulesTest {
         assertThat(adapted.parameters()).containsOnlyKeys("work_mem", "my.x");
         assertThat(adapted.warnings()).hasSize(3);
     }
+
+    @ParameterizedTest
+    @CsvSource({
+        "log_file_mode, 600, absent, 0600",
+        "log_file_mode, 9999, absent, 0600",
+        "unix_socket_permissions, 770, 0770, 0770"
+    })
+    void aModeOutOfRangeDoesNotBecomeTheMostOpenOne(
+            String name, String value, String used, String suggested) {
+        Adapted adapted =
+                ParameterRules.answer(
+                        new TreeMap<>(Map.of(name, value)),
+                        List.of(new OutOfRange(name, "too large", "511")));
+
+        assertThat(adapted.parameters().getOrDefault(name, "absent")).isEqualTo(used);
+        assertThat(adapted.warnings()).singleElement().asString().endsWith("such as " + suggested);
+    }
 }
