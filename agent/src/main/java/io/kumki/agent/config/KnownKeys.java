@@ -119,7 +119,7 @@ final class KnownKeys {
                 map,
                 "bootstrap.dcs.standby_cluster",
                 "host port primary_slot_name create_replica_methods restore_command"
-                        + " archive_cleanup_command recovery_min_apply_delay overwrite_from");
+                        + " archive_cleanup_command recovery_min_apply_delay overwrite_from application_name");
         String dynamic = DynamicKeys.POSTGRESQL;
         put(map, "bootstrap.dcs.postgresql", dynamic);
         put(

@@ -1,5 +1,6 @@
 package io.kumki.agent.ha;
 
+import io.kumki.dcs.cluster.ApplicationNames;
 import java.util.List;
 
 /**
@@ -35,8 +36,8 @@ public final class Inheritance {
     }
 
     private static boolean isOther(Situation s, String name) {
-        return !name.equals(s.me().value())
+        return !ApplicationNames.same(s.me(), name)
                 && s.cluster().members().keySet().stream()
-                        .anyMatch(member -> member.value().equals(name));
+                        .anyMatch(member -> ApplicationNames.same(member, name));
     }
 }

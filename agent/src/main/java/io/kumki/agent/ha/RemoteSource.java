@@ -59,7 +59,9 @@ public final class RemoteSource {
         return new StandbyTarget(
                 source,
                 upstream(self, remote),
-                Optional.of(archive(remote, remote.recoveryMinApplyDelay())));
+                Optional.of(archive(remote, remote.recoveryMinApplyDelay())),
+                // the remote would count each connection that has this name
+                remote.applicationName().filter(_ -> source == StandbyTarget.Source.REMOTE));
     }
 
     /** Every member uses the archive. Only a member that follows the remote delays its replay. */

@@ -9,8 +9,17 @@ import java.util.Optional;
  * @param source what kind of source it is
  * @param upstream the server to stream from, if there is one
  * @param archive WAL sources of a standby cluster, if it has any of its own
+ * @param applicationName the name at the remote, if the operator has chosen one
  */
-public record StandbyTarget(Source source, Optional<Upstream> upstream, Optional<Archive> archive) {
+public record StandbyTarget(
+        Source source,
+        Optional<Upstream> upstream,
+        Optional<Archive> archive,
+        Optional<String> applicationName) {
+
+    public StandbyTarget(Source source, Optional<Upstream> upstream, Optional<Archive> archive) {
+        this(source, upstream, archive, Optional.empty());
+    }
 
     /** Where the WAL comes from. */
     public enum Source {

@@ -1,6 +1,7 @@
 package io.kumki.agent.ha;
 
 import io.kumki.agent.ha.Memory.StepDown;
+import io.kumki.dcs.cluster.ApplicationNames;
 import io.kumki.dcs.cluster.FailoverRequest;
 import io.kumki.dcs.cluster.Member;
 import io.kumki.dcs.cluster.MemberName;
@@ -140,7 +141,8 @@ final class StepDownRules {
         return cascades
                 || s.server().answer().stream()
                         .flatMap(answer -> answer.info().senders().stream())
-                        .filter(sender -> sender.applicationName().equals(member.name().value()))
+                        .filter(sender ->
+                                ApplicationNames.same(member.name(), sender.applicationName()))
                         .anyMatch(sender -> sender.state().equals("streaming"));
     }
 

@@ -60,7 +60,7 @@ final class StrictGate {
         if (keyless && !ownsSyncKey(s)) {
             return admitted(s.memory()); // an operator runs it beside the cluster
         }
-        SyncDemand demand = SyncDemand.parse(primary.info().sync().inForce());
+        SyncDemand demand = SyncStandbys.inForce(s, primary);
         Memory memory = keyless || s.etcdSilent() ? looked(s, demand, primary) : s.memory();
         boolean settled = memory.sync().proof().filter(SyncProof::settled).isPresent();
         return settled && backed(s, demand)

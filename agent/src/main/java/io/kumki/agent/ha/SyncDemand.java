@@ -1,5 +1,6 @@
 package io.kumki.agent.ha;
 
+import io.kumki.dcs.cluster.ApplicationNames;
 import io.kumki.dcs.cluster.MemberName;
 import java.util.ArrayList;
 import java.util.Collection;
@@ -76,7 +77,7 @@ record SyncDemand(Kind kind, int count, SortedSet<String> names, boolean wildcar
         return wildcard || count > 0;
     }
 
-    /** The value of the parameter. */
+    /** In the parameter's syntax. The server gets {@link #textAmong}. */
     String text() {
         if (!active()) {
             return "";
@@ -95,12 +96,12 @@ record SyncDemand(Kind kind, int count, SortedSet<String> names, boolean wildcar
      * {@code pg_receivewal} matches {@code *}, and would confirm commits that no member has.
      */
     String textAmong(Collection<MemberName> members) {
-        if (!wildcard) {
-            return text();
+        List<String> listed = wildcard ? texts(members) : new ArrayList<>(names);
+        listed.replaceAll(ApplicationNames::of);
+        if (wildcard) {
+            listed.add(PLACEHOLDER);
         }
-        List<String> listed = texts(members);
-        listed.add(PLACEHOLDER);
-        return of(kind, 1, listed).text();
+        return of(kind, wildcard ? 1 : count, listed).text();
     }
 
     private static String quoted(String name) {

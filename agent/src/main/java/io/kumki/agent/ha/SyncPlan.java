@@ -39,7 +39,7 @@ final class SyncPlan {
         if (s.synchronousMode() == SynchronousMode.OFF) {
             return off(s);
         }
-        SyncDemand inForce = SyncDemand.parse(primary.info().sync().inForce());
+        SyncDemand inForce = SyncStandbys.inForce(s, primary);
         SyncProof proof = SyncProof.look(s.memory().sync().proof(), inForce, primary);
         SyncSilence silence = s.memory().sync().silence().look(primary, s.nowNanos());
         SyncState stored = s.cluster().sync();

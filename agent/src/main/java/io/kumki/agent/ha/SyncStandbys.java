@@ -2,6 +2,7 @@ package io.kumki.agent.ha;
 
 import io.kumki.agent.ha.LocalServer.Answer;
 import io.kumki.agent.ha.LocalServer.Sender;
+import io.kumki.dcs.cluster.ApplicationNames;
 import io.kumki.dcs.cluster.ClusterSettings.SynchronousMode;
 import io.kumki.dcs.cluster.Lsn;
 import io.kumki.dcs.cluster.Member;
@@ -18,7 +19,7 @@ import java.util.Optional;
  * a member counts only while exactly one connection has its name. That connection must use the
  * member's slot or, without slots, come from its address.
  */
-final class SyncStandbys {
+public final class SyncStandbys {
 
     private SyncStandbys() {}
 
@@ -50,7 +51,63 @@ final class SyncStandbys {
 
     /** The value of {@code synchronous_standby_names} for a demand. */
     static String setting(Situation s, SyncDemand demand) {
-        return demand.wildcard() ? demand.textAmong(otherMembers(s)) : demand.text();
+        return demand.textAmong(demand.wildcard() ? otherMembers(s) : List.of());
+    }
+
+    /**
+     * What the server demands, in the members' full names. A name that no connection can have is
+     * left out.
+     */
+    static SyncDemand inForce(Situation s, Answer.Primary primary) {
+        SyncDemand demand = SyncDemand.parse(primary.info().sync().inForce());
+        List<MemberName> known = new ArrayList<>(s.cluster().sync().standbys());
+        known.addAll(s.cluster().members().keySet());
+        List<String> names =
+                demand.names().stream()
+                        .filter(name -> ApplicationNames.of(name).equals(name))
+                        .map(name ->
+                                known.stream()
+                                        .filter(member -> same(member, name))
+                                        .map(MemberName::value)
+                                        .findFirst()
+                                        .orElse(name))
+                        .toList();
+        return demand.wildcard() ? demand : SyncDemand.of(demand.kind(), demand.count(), names);
+    }
+
+    /** For a primary's log: which names don't identify one member, and what to do. */
+    public static List<String> nameProblems(Situation s, Answer.Primary primary) {
+        List<String> problems = new ArrayList<>();
+        ApplicationNames.clashes(s.cluster().members().keySet())
+                .forEach(clash -> problems.add(clash + ". Rename all but one"));
+        if (s.synchronousMode() == SynchronousMode.OFF) {
+            return problems;
+        }
+        for (MemberName name : s.cluster().members().keySet()) {
+            for (Sender sender : doubtful(s, primary, name)) {
+                problems.add(
+                        "the connection from %s has the name of %s, but can't be identified as that member by its %s. The member can't be synchronous meanwhile. If it is another client, change its application_name"
+                                .formatted(
+                                        sender.clientAddr().orElse("a unix socket"),
+                                        name,
+                                        s.self().slots().used() ? "slot" : "address"));
+            }
+        }
+        return problems;
+    }
+
+    /**
+     * The connections that could confirm commits under a member's name without being that member.
+     */
+    private static List<Sender> doubtful(Situation s, Answer.Primary primary, MemberName name) {
+        Member member = s.cluster().members().getOrDefault(name, Member.nameOnly(name));
+        List<Sender> receiving =
+                named(primary, name).stream()
+                        .filter(sender -> List.of("streaming", "catchup").contains(sender.state()))
+                        .toList();
+        List<Sender> others =
+                receiving.stream().filter(sender -> !comesFrom(s, member, sender)).toList();
+        return receiving.size() - others.size() > 1 ? receiving : others;
     }
 
     private static List<MemberName> otherMembers(Situation s) {
@@ -59,6 +116,7 @@ final class SyncStandbys {
             primary.info()
                     .senders()
                     .forEach(sender -> knownStandby(s, primary, sender).ifPresent(names::add));
+            names.removeIf(name -> !doubtful(s, primary, name).isEmpty());
         }
         names.removeIf(name -> same(name, s.me().value()));
         return names;
@@ -150,7 +208,7 @@ final class SyncStandbys {
                 : Optional.empty();
     }
 
-    /** PostgreSQL ignores case where members don't. */
+    /** PostgreSQL ignores case and the end of a long name. */
     private static long namesakes(Situation s, Member member) {
         long count = 0;
         for (MemberName name : s.cluster().members().keySet()) {
@@ -160,7 +218,7 @@ final class SyncStandbys {
     }
 
     private static boolean same(MemberName name, String other) {
-        return name.value().equalsIgnoreCase(other);
+        return ApplicationNames.same(name, other);
     }
 
     private static Optional<Sender> sender(Situation s, Member member, Answer.Primary primary) {
@@ -240,6 +298,10 @@ final class SyncStandbys {
                 .allMatch(sender ->
                         sender.syncPriority() > 0
                                 == (demand.wildcard()
-                                        || demand.names().contains(sender.applicationName())));
+                                        || demand.names().stream()
+                                                .map(ApplicationNames::of)
+                                                .anyMatch(
+                                                        sender.applicationName()
+                                                                ::equalsIgnoreCase)));
     }
 }

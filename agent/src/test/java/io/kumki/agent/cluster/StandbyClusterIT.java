@@ -53,6 +53,8 @@ class StandbyClusterIT {
     private void createsItselfFromTheRemote(TestNode primary, TestNode first) throws Exception {
         first.start();
         leadsAndFollows(first, primary);
+        assertThat(primary.query("SELECT application_name FROM pg_stat_replication"))
+                .isEqualTo(first.query("SHOW cluster_name") + "/" + first.name);
         assertThat(
                         primary.query(
                                 "SELECT active FROM pg_replication_slots WHERE slot_name = '"

@@ -5,6 +5,7 @@ import io.kumki.ctl.members.Readiness;
 import io.kumki.ctl.members.Report;
 import io.kumki.ctl.output.Amounts;
 import io.kumki.ctl.session.Groups;
+import io.kumki.dcs.cluster.ApplicationNames;
 import io.kumki.dcs.cluster.ClusterSettings;
 import io.kumki.dcs.cluster.ClusterSettings.SynchronousMode;
 import io.kumki.dcs.cluster.ClusterView;
@@ -40,6 +41,9 @@ final class GroupChecks {
         checks.departed();
         checks.failover();
         checks.sync();
+        ApplicationNames.clashes(view.members().keySet())
+                .forEach(clash ->
+                        checks.findings.add(Check.members.warning(clash, "Rename all but one.")));
         checks.rehearsal.standbys().stream()
                 .filter(report -> report.running() && !report.primary())
                 .forEach(checks::standby);
@@ -131,6 +135,8 @@ final class GroupChecks {
                             "To prevent that: kumkictl edit-config -s synchronous_mode=true"));
             return;
         }
+        Report.ofLeader(view, reports)
+                .ifPresent(leader -> reports.forEach(report -> namesake(leader, report)));
         long streaming =
                 rehearsal.standbys().stream()
                         .filter(report ->
@@ -159,6 +165,31 @@ final class GroupChecks {
                     Check.sync.warning(
                             "with synchronous_mode_strict and two members, the loss of either blocks commits",
                             "Add a third member."));
+        }
+    }
+
+    /** Reports more connections with a member's name than that member has opened. */
+    private void namesake(Report leader, Report member) {
+        List<String> addresses =
+                leader.status()
+                        .path("replication")
+                        .valueStream()
+                        .filter(sender ->
+                                ApplicationNames.same(
+                                        member.member().name(),
+                                        sender.path("application_name").asText()))
+                        .filter(sender -> sender.path("state").asText().equals("streaming"))
+                        .map(sender -> sender.path("client_addr").asText("a unix socket"))
+                        .toList();
+        int own = member.failure().isPresent() || member.streams(reports) ? 1 : 0;
+        if (addresses.size() > own) {
+            findings.add(
+                    Check.sync.warning(
+                            member.name()
+                                    + " can't be synchronous, because another client uses its name (connections from "
+                                    + String.join(" and ", addresses)
+                                    + ")",
+                            "Change that client's application_name."));
         }
     }
 

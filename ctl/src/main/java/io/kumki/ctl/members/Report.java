@@ -8,6 +8,7 @@ import io.kumki.ctl.rest.ApiUnreachableException;
 import io.kumki.ctl.rest.MemberApi;
 import io.kumki.ctl.session.Parallel;
 import io.kumki.ctl.session.Session;
+import io.kumki.dcs.cluster.ApplicationNames;
 import io.kumki.dcs.cluster.ClusterView;
 import io.kumki.dcs.cluster.Member;
 import java.time.Clock;
@@ -124,7 +125,9 @@ public record Report(
                 && group.stream()
                         .flatMap(other -> other.status.path("replication").valueStream())
                         .anyMatch(sender ->
-                                sender.path("application_name").asText().equals(name())
+                                sender.path("application_name")
+                                                .asText()
+                                                .equals(ApplicationNames.of(name()))
                                         && sender.path("state").asText().equals("streaming"));
     }
 

@@ -2,7 +2,9 @@ package io.kumki.ctl.doctor;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import com.fasterxml.jackson.databind.ObjectMapper;
 import io.kumki.ctl.Views;
+import io.kumki.ctl.members.Report;
 import io.kumki.dcs.cluster.ClusterStatus;
 import io.kumki.dcs.cluster.ClusterView;
 import io.kumki.dcs.cluster.Member;
@@ -92,5 +94,41 @@ class ChecksTest {
         return findings.stream()
                 .map(finding -> finding.severity() + " " + finding.problem())
                 .collect(Collectors.joining("\n"));
+    }
+
+    private static Report report(String name, String status) throws Exception {
+        return new Report(
+                Member.nameOnly(new MemberName(name)),
+                new ObjectMapper().readTree(status),
+                Optional.empty(),
+                Duration.ZERO,
+                Optional.empty());
+    }
+
+    @ParameterizedTest
+    @CsvSource({"running, other, 0", "running, POSTGRESQL1, 1", "stopped, other, 1"})
+    void another_client_with_a_members_name_is_reported_with_its_address(
+            String state, String second, int expected) throws Exception {
+        Report leader =
+                report(
+                        "postgresql0",
+                        """
+                        {"state": "running", "role": "primary", "replication": [
+                          {"application_name": "postgresql1", "state": "streaming", "client_addr": "192.0.2.7"},
+                          {"application_name": "%s", "state": "streaming", "client_addr": null}]}
+                        """
+                                .formatted(second));
+        Report standby =
+                report(
+                        "postgresql1",
+                        "{\"state\": \"%s\", \"replication_state\": \"streaming\"}"
+                                .formatted(state));
+
+        assertThat(
+                        GroupChecks.of(
+                                Views.batman().config(Map.of("synchronous_mode", true)).build(),
+                                List.of(leader, standby)))
+                .filteredOn(finding -> finding.problem().contains("connections from 192.0.2.7"))
+                .hasSize(expected);
     }
 }

@@ -77,7 +77,8 @@ public record ClusterSettings(
             Optional<String> archiveCleanupCommand,
             Optional<String> recoveryMinApplyDelay,
             java.util.List<String> createReplicaMethods,
-            Optional<String> overwriteFrom) {
+            Optional<String> overwriteFrom,
+            Optional<String> applicationName) {
 
         /** {@code HOST:PORT}; empty if WAL comes only from an archive. */
         public Optional<String> address() {

@@ -27,6 +27,7 @@ public final class StandbySection {
                     "host",
                     "port",
                     "primary_slot_name",
+                    "application_name",
                     "create_replica_methods",
                     "restore_command",
                     "archive_cleanup_command",
@@ -67,7 +68,8 @@ public final class StandbySection {
                         map.get("create_replica_methods") instanceof List<?> methods
                                 ? methods.stream().map(String::valueOf).toList()
                                 : List.of(),
-                        text(map, "overwrite_from")));
+                        text(map, "overwrite_from"),
+                        text(map, "application_name")));
     }
 
     /**

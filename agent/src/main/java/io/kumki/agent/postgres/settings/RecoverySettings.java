@@ -6,6 +6,7 @@ import io.kumki.agent.ha.Upstream;
 import io.kumki.agent.postgres.health.MonitoringQuery;
 import io.kumki.agent.postgres.sql.ConnInfo;
 import io.kumki.agent.postgres.sql.PgPass;
+import io.kumki.dcs.cluster.ApplicationNames;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -100,7 +101,11 @@ public record RecoverySettings(SortedMap<String, String> values, List<String> pa
         target.archive().ifPresent(archive -> putArchive(values, archive));
         if (target.upstream().isPresent()) {
             Upstream upstream = target.upstream().get();
-            values.put(CONNINFO, conninfo(upstream, config, major).text());
+            values.put(
+                    CONNINFO,
+                    conninfo(upstream, config, major)
+                            .with("application_name", name(target, config))
+                            .text());
             upstream.slot().ifPresent(slot -> values.put(SLOT, slot));
             return new RecoverySettings(
                     values, PgPass.lines(upstream.host(), upstream.port(), config.replication()));
@@ -112,6 +117,17 @@ public record RecoverySettings(SortedMap<String, String> values, List<String> pa
             }
         }
         return new RecoverySettings(values, List.of());
+    }
+
+    private static String name(StandbyTarget target, PostgresConfig config) {
+        boolean remote =
+                target.remote() || target.source() == StandbyTarget.Source.REMOTE_MEANWHILE;
+        return target.applicationName()
+                .orElse(
+                        remote
+                                ? ApplicationNames.atRemote(
+                                        config.clusterName(), config.memberName())
+                                : ApplicationNames.of(config.memberName()));
     }
 
     /**
@@ -206,8 +222,7 @@ public record RecoverySettings(SortedMap<String, String> values, List<String> pa
                         .withDefault("sslmode", "prefer")
                         .withDefault("gssencmode", "prefer")
                         .withDefault("channel_binding", "prefer")
-                        .withDefault("sslnegotiation", "postgres")
-                        .with("application_name", config.memberName());
+                        .withDefault("sslnegotiation", "postgres");
         if (config.replication().password().isPresent()) {
             info = info.with("passfile", config.files().pgpass().toString());
         }
