@@ -10,9 +10,10 @@ import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
 
 /**
- * {@code --seeds N --from N} runs many seeds, {@code --seed N} one with its trace; {@code --mode M}
- * chooses a comma-separated list of {@link Simulation.Mode}, or {@code all}. Exits with 1 when one
- * fails, and prints the command that replays it.
+ * {@code --seeds N --from N} runs many seeds, {@code --seed N} one with its trace, {@code --digest
+ * N} prints a {@link Digest} of N seeds; {@code --mode M} chooses a comma-separated list of {@link
+ * Simulation.Mode}, or {@code all}. Exits with 1 when one fails, and prints the command that
+ * replays it.
  */
 public final class SimulationMain {
 
@@ -27,6 +28,7 @@ public final class SimulationMain {
         long seeds = 2_000;
         long from = 1;
         Long single = null;
+        long digested = 0;
         List<Simulation.Mode> modes = List.of(Simulation.Mode.PLAIN);
         for (int i = 0; i < args.length; i += 2) {
             if (i + 1 < args.length && args[i].equals("--mode")) {
@@ -45,9 +47,19 @@ public final class SimulationMain {
             switch (args[i]) {
                 case "--seeds" -> seeds = value;
                 case "--from" -> from = value;
+                case "--digest" -> digested = value;
                 case "--seed" -> single = value;
                 default -> usage("unknown option \"" + args[i] + "\"");
             }
+        }
+        if (digested > 0) {
+            for (Simulation.Mode mode : modes) {
+                System.out.println(
+                        Digest.of(from, digested, mode)
+                                + " "
+                                + mode.name().toLowerCase(Locale.ROOT));
+            }
+            return;
         }
         if (single != null && modes.size() > 1) {
             usage("--seed needs a single mode");
@@ -68,7 +80,7 @@ public final class SimulationMain {
     private static void usage(String problem) {
         System.err.println(
                 problem
-                        + "; known are --seeds N, --from N, --seed N, --mode all or a comma-separated list of "
+                        + "; known are --seeds N, --from N, --seed N, --digest N, --mode all or a comma-separated list of "
                         + Arrays.toString(Simulation.Mode.values()).toLowerCase(Locale.ROOT));
         System.exit(2);
     }

@@ -69,6 +69,13 @@ class SimulationTest {
         }
     }
 
+    @Test
+    void theDigestChangesOnlyWithTheDecisions() {
+        assertThat(Digest.of(1, 5, Mode.PLAIN))
+                .isEqualTo(Digest.of(1, 5, Mode.PLAIN))
+                .isNotEqualTo(Digest.of(1, 5, Mode.PLAIN, BrokenRules::promotesWithoutLease));
+    }
+
     static Stream<Arguments> brokenRules() {
         return Stream.of(
                 argumentSet(
