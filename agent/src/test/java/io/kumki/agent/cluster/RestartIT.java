@@ -208,7 +208,7 @@ class RestartIT {
         Await.until(
                 "the restore_command",
                 LIMIT,
-                () -> standby.query("SHOW restore_command").startsWith("sleep"),
+                () -> standby.query("SHOW restore_command").contains("sleep"),
                 cluster::describe);
 
         HttpResponse<String> answer = restart(standby, "\"timeout\":1");

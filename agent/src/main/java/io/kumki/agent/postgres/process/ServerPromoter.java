@@ -13,6 +13,7 @@ import io.kumki.agent.postgres.programs.ProgramRun;
 import io.kumki.agent.postgres.programs.Programs;
 import io.kumki.agent.postgres.programs.ShellWords;
 import io.kumki.agent.postgres.settings.Installation;
+import io.kumki.agent.postgres.settings.LimitedFetch;
 import io.kumki.agent.time.Deadline;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -22,6 +23,7 @@ import java.sql.ResultSet;
 import java.sql.SQLException;
 import java.sql.Statement;
 import java.time.Duration;
+import java.util.List;
 import java.util.Optional;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -40,6 +42,12 @@ public final class ServerPromoter {
 
     /** How often the replay position is read. Most promotions end before the first time. */
     private static final Duration REPLAY_CHECK = Duration.ofMillis(500);
+
+    /**
+     * A signal that arrives while the standby tries to connect doesn't end its next sleep, which
+     * lasts {@code wal_retrieve_retry_interval}.
+     */
+    private static final Duration SIGNAL_AGAIN = Duration.ofMillis(100);
 
     private final Installation installation;
     private final ServerProcess process;
@@ -91,14 +99,31 @@ public final class ServerPromoter {
             Files.deleteIfExists(request);
             return new OperationResult.Failed("cannot promote: the server can't be signalled");
         }
-        OperationResult result = await(server, limit, cancellation);
+        OperationResult result = await(server, request, limit, cancellation);
         if (result.done()) {
             PromotionMarker.remove(installation.dataDir());
+            finishFetching();
         } else {
             // an unread request would promote the standby unexpectedly later
             Files.deleteIfExists(request);
         }
         return result;
+    }
+
+    private void finishFetching() {
+        try {
+            List<String> skipped = LimitedFetch.finish(installation.dataDir());
+            if (!skipped.isEmpty()) {
+                LOG.atWarn()
+                        .addKeyValue("file", skipped.getFirst())
+                        .log(
+                                "promoted without the archive, because restore_command gave no answer in time. Fix the archive, check pg_stat_archiver and take a new backup");
+            }
+        } catch (IOException e) {
+            LOG.atWarn()
+                    .addKeyValue("error", e.toString())
+                    .log("can't remove the unused files pg_wal/KUMKI_FETCH.*; delete them by hand");
+        }
     }
 
     /** A full data volume must not prevent a failover. */
@@ -133,11 +158,13 @@ public final class ServerPromoter {
                 : Optional.empty();
     }
 
-    private OperationResult await(ProcessIdentity server, Duration limit, Cancellation cancellation)
+    private OperationResult await(
+            ProcessIdentity server, Path request, Duration limit, Cancellation cancellation)
             throws InterruptedException {
         Deadline begun = Deadline.in(limit);
         Deadline deadline = begun;
         Deadline nextCheck = Deadline.in(REPLAY_CHECK);
+        Deadline nextSignal = Deadline.in(SIGNAL_AGAIN);
         long replayed = 0;
         while (!deadline.passed()) {
             if (inProduction() && takesWrites(server)) {
@@ -146,6 +173,14 @@ public final class ServerPromoter {
             }
             if (!server.alive()) {
                 return new OperationResult.Failed("the server ended while being promoted");
+            }
+            if (nextSignal.passed()) {
+                if (Files.exists(request)
+                        && !cancellation.cancelled()
+                        && cancellation.lostGround().isEmpty()) {
+                    process.signal(server, Signal.USR1);
+                }
+                nextSignal = Deadline.in(SIGNAL_AGAIN);
             }
             if (nextCheck.passed() && !cancellation.cancelled()) {
                 long now = replayedBytes(server);

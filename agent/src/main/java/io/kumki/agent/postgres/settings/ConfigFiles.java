@@ -204,7 +204,8 @@ public final class ConfigFiles {
     /** The recovery settings in a standby's generated file; empty for other roles. */
     public SortedMap<String, String> recoverySettings() {
         return DataDirectories.standbySignal(installation.dataDir())
-                ? GeneratedConf.read(installation.confFile(), RecoverySettings.NAMES)
+                ? LimitedFetch.unwrap(
+                        GeneratedConf.read(installation.confFile(), RecoverySettings.NAMES))
                 : new TreeMap<>();
     }
 
@@ -238,12 +239,13 @@ public final class ConfigFiles {
         SortedMap<String, String> recovery =
                 switch (role) {
                     case Role.Primary() -> new TreeMap<>();
-                    case Role.Standby(RecoverySettings wanted) -> wanted.values();
+                    case Role.Standby(RecoverySettings wanted) ->
+                            LimitedFetch.install(wanted.values(), installation.dataDir());
                     case Role.Recovery(SortedMap<String, String> wanted) -> wanted;
                     case Role.Restored(SortedMap<String, String> wanted) -> wanted;
                     case Role.Unchanged()
                             when DataDirectories.standbySignal(installation.dataDir()) ->
-                            recoverySettings();
+                            LimitedFetch.install(recoverySettings(), installation.dataDir());
                     case Role.Unchanged() ->
                             generated
                                     ? RecoverySettings.afterPromotion(before, installation.major())
