@@ -96,4 +96,18 @@ class RemoteSourceTest {
     void nonsenseDelaysAreNone(String text) {
         assertThat(RemoteSource.delay(text)).isEmpty();
     }
+
+    @Test
+    void onlyTheLeaderUsesTheChosenName() {
+        Situation s =
+                Situations.leader()
+                        .set("standby_cluster", Map.of("host", "a", "application_name", "site_b"))
+                        .get();
+        assertThat(Following.target(s).applicationName()).contains("site_b");
+        assertThat(
+                        RemoteSource.meanwhile(
+                                        s.self(), s.settings().standbyCluster().orElseThrow())
+                                .applicationName())
+                .isEmpty();
+    }
 }
