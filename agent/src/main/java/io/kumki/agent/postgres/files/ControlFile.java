@@ -36,7 +36,7 @@ public record ControlFile(SortedMap<String, String> values) {
     }
 
     /** Runs pg_controldata. */
-    static ControlFile print(PgPrograms programs, Path dataDir) throws IOException {
+    public static ControlFile print(PgPrograms programs, Path dataDir) throws IOException {
         ProgramRun run = Programs.run(programs.call("pg_controldata", dataDir.toString()));
         if (!run.succeeded()) {
             throw new IOException("pg_controldata " + dataDir + ": " + run.summary());

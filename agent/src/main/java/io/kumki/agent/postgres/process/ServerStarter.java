@@ -4,13 +4,17 @@ import io.kumki.agent.ha.LocalServer.UnfinishedWork;
 import io.kumki.agent.postgres.files.ControlFile;
 import io.kumki.agent.postgres.files.CoveredServerMarker;
 import io.kumki.agent.postgres.files.DataDirectories;
+import io.kumki.agent.postgres.files.DataModes;
 import io.kumki.agent.postgres.files.DirectoryIdentity;
 import io.kumki.agent.postgres.files.PostmasterPid;
 import io.kumki.agent.postgres.files.ProcessIdentity;
+import io.kumki.agent.postgres.files.SocketLock;
 import io.kumki.agent.postgres.programs.Cancellation;
 import io.kumki.agent.postgres.programs.OperationResult;
 import io.kumki.agent.postgres.rejoin.ConfigBackups;
 import io.kumki.agent.postgres.rejoin.OutsidePlaces;
+import io.kumki.agent.postgres.rejoin.OwnFiles;
+import io.kumki.agent.postgres.rejoin.ServerSettings;
 import io.kumki.agent.postgres.rejoin.UnfinishedMarker;
 import io.kumki.agent.postgres.settings.BootstrapAccess;
 import io.kumki.agent.postgres.settings.ConfigFiles;
@@ -94,7 +98,11 @@ public final class ServerStarter {
         if (refusal.isPresent()) {
             return Started.of(new OperationResult.Failed(refusal.get()));
         }
+        DataModes.correctDirectory(installation.dataDir());
+        new OwnFiles(installation.config()).putBack();
         SortedMap<String, String> parameters = installation.parameters();
+        DataModes.correctKey(
+                installation.dataDir(), parameters.getOrDefault("ssl_key_file", "server.key"));
         boolean standby =
                 role instanceof Role.Standby
                         || (role instanceof Role.Unchanged
@@ -167,6 +175,7 @@ public final class ServerStarter {
         if (accessRules.isPresent()) {
             files.writeAccessRules(accessRules.get());
         }
+        removeStaleSocketLocks(parameters);
         if (cancellation.cancelled()) {
             return new OperationResult.Cancelled();
         }
@@ -211,6 +220,21 @@ public final class ServerStarter {
                 installation.config().files().pgpass().toAbsolutePath().getParent();
         if (passFileDirectory != null) {
             Files.createDirectories(passFileDirectory);
+        }
+    }
+
+    private void removeStaleSocketLocks(SortedMap<String, String> parameters) {
+        String setting = "unix_socket_directories";
+        String directories =
+                Optional.ofNullable(parameters.get(setting))
+                        .or(() ->
+                                ServerSettings.value(
+                                        installation.programs(), installation.config(), setting))
+                        .orElse("");
+        Path dataDir = installation.dataDir();
+        for (String name : directories.replace("\"", "").split(",", -1)) {
+            SocketLock.removeIfStale(
+                    dataDir.resolve(name.strip()), installation.config().listen().port(), dataDir);
         }
     }
 

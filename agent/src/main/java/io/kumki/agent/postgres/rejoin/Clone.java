@@ -265,6 +265,12 @@ public final class Clone {
                 .log("creating replica");
         boolean room = prepared.map(Prepared::beside).orElse(true);
         boolean mayGoFirst = prepared.map(known -> known.purpose().oldMayGoFirst()).orElse(true);
+        OwnFiles own = new OwnFiles(current);
+        keep(
+                own,
+                inPlace(name, current)
+                        ? OwnFiles.Logs.MOVED
+                        : room ? OwnFiles.Logs.LINKED : OwnFiles.Logs.DROPPED);
         ProgramRun run;
         try (CloneMeter.Running _ = measure(name, current, source)) {
             run =
@@ -273,6 +279,8 @@ public final class Clone {
                                     .run(old, !room, expected())
                             : new MethodCopy(current, programs, method, cancellation)
                                     .run(old, source, room, mayGoFirst, expected());
+        } finally {
+            own.putBack();
         }
         if (run.succeeded()) {
             Path dataDir = current.files().dataDir();
@@ -290,6 +298,18 @@ public final class Clone {
         return run.ending() == ProgramRun.Ending.CANCELLED
                 ? Optional.of(new OperationResult.Cancelled())
                 : Optional.empty();
+    }
+
+    /** A copy must stay possible on a full or damaged volume. */
+    private void keep(OwnFiles own, OwnFiles.Logs logs) {
+        try {
+            own.keep(programs, logs);
+        } catch (IOException e) {
+            LOG.atError()
+                    .addKeyValue("error", e.toString())
+                    .log(
+                            "this member's keys and logs can't be kept; install its keys again after the copy");
+        }
     }
 
     private Optional<String> expected() {

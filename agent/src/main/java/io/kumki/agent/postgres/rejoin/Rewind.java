@@ -6,6 +6,7 @@ import io.kumki.agent.ha.Upstream;
 import io.kumki.agent.postgres.files.AtomicFiles;
 import io.kumki.agent.postgres.files.ControlFile;
 import io.kumki.agent.postgres.files.CoveredServerMarker;
+import io.kumki.agent.postgres.files.DataModes;
 import io.kumki.agent.postgres.programs.Cancellation;
 import io.kumki.agent.postgres.programs.OperationResult;
 import io.kumki.agent.postgres.programs.PgPrograms;
@@ -137,6 +138,7 @@ public final class Rewind {
             Cancellation cancellation)
             throws IOException {
         Path dataDir = current.files().dataDir();
+        DataModes.correctDirectory(dataDir);
         int major = programs.binaryMajor();
         Optional<String> ofServer = ServerSettings.value(programs, current, "restore_command");
         List<String> arguments =
@@ -188,6 +190,21 @@ public final class Rewind {
                             + ": both servers have the same timeline number, so it sees no difference;"
                             + " nothing was changed");
         }
+        OwnFiles own = new OwnFiles(current);
+        try (ReadOnlyFiles readOnly = new ReadOnlyFiles()) {
+            readOnly.makeWritable(dataDir);
+            try {
+                own.keep(programs, OwnFiles.Logs.MOVED);
+                old.mustBeDispensable();
+                return overwrite(dataDir, call, leader);
+            } finally {
+                own.putBack();
+            }
+        }
+    }
+
+    private static OperationResult overwrite(Path dataDir, ProgramCall call, Upstream leader)
+            throws IOException {
         UnfinishedMarker.beginRewind(dataDir);
         ProgramRun run = Programs.run(call.within(RejoinStep.Limits.REWIND_COPY));
         if (!run.succeeded()) {

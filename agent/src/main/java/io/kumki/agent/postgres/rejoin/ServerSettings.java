@@ -13,14 +13,14 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /** What a stopped server's configuration files say ({@code postgres -C}). */
-final class ServerSettings {
+public final class ServerSettings {
 
     private static final Logger LOG = LoggerFactory.getLogger(ServerSettings.class);
 
     private ServerSettings() {}
 
     /** The value of a setting; empty if it is empty or can't be read. */
-    static Optional<String> value(PgPrograms programs, PostgresConfig config, String name) {
+    public static Optional<String> value(PgPrograms programs, PostgresConfig config, String name) {
         ProgramRun run =
                 Programs.run(
                         programs.call("postgres", "-C", name)

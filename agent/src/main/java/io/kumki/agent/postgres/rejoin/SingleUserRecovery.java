@@ -6,7 +6,9 @@ import io.kumki.agent.ha.RejoinStep;
 import io.kumki.agent.postgres.files.AtomicFiles;
 import io.kumki.agent.postgres.files.ControlFile;
 import io.kumki.agent.postgres.files.DataDirectories;
+import io.kumki.agent.postgres.files.DataModes;
 import io.kumki.agent.postgres.files.ForeignText;
+import io.kumki.agent.postgres.files.PostmasterPid;
 import io.kumki.agent.postgres.files.VolumeLock;
 import io.kumki.agent.postgres.programs.Cancellation;
 import io.kumki.agent.postgres.programs.OperationResult;
@@ -75,6 +77,7 @@ public final class SingleUserRecovery {
 
     private OperationResult recover(PostgresConfig current, Path dataDir, Cancellation cancellation)
             throws IOException {
+        DataModes.correctDirectory(dataDir);
         IdleData data = new IdleData(dataDir, cancellation);
         var archiveCommand = ServerSettings.archiveCommand(programs, current);
         if (archiveCommand.isPresent()) {
@@ -136,7 +139,15 @@ public final class SingleUserRecovery {
             arguments.add(option);
         }
         arguments.add("template1");
-        return VolumeLock.locked(programs.callInOwnLocale("postgres").plus(arguments), dataDir);
+        ProgramCall call = programs.callInOwnLocale("postgres").plus(arguments);
+        Optional<PostmasterPid> old =
+                PostmasterPid.read(dataDir)
+                        .filter(file -> file.pid() > 0 && file.postmaster(dataDir).isEmpty());
+        if (old.isPresent()) {
+            // another process may have this ID by now, and PostgreSQL must not take it for a server
+            call = call.with("PG_GRANDPARENT_PID", Long.toString(old.get().pid()));
+        }
+        return VolumeLock.locked(call, dataDir);
     }
 
     private static boolean missing(String option) {
@@ -144,7 +155,8 @@ public final class SingleUserRecovery {
                 && !Files.isReadable(Path.of(option.substring(CONFIG_FILE.length())));
     }
 
-    private static List<String> options(Path dataDir) throws IOException {
+    /** The settings on the command line of the last start, each {@code name=value}. */
+    public static List<String> options(Path dataDir) throws IOException {
         try {
             return options(ForeignText.read(dataDir.resolve("postmaster.opts")));
         } catch (NoSuchFileException e) {

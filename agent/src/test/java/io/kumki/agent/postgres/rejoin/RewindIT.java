@@ -156,6 +156,8 @@ class RewindIT {
                             OperationResult.Postponed.class,
                             wait -> assertThat(wait.reason()).contains("doesn't accept WAL"));
             Files.createDirectory(archive);
+            writeOwnFiles(b, "of b");
+            writeOwnFiles(c, "of c");
             assertThat(c.rewind().run(b.asUpstream(), NEVER))
                     .isInstanceOf(OperationResult.Done.class);
             assertThat(archive.resolve(segment)).exists();
@@ -167,6 +169,10 @@ class RewindIT {
                     "rows",
                     () -> c.ask("SELECT string_agg(n::text, ' ' ORDER BY n) FROM public.t"),
                     "1 3"::equals);
+            hasOwnFiles(c, "of c");
+            assertThat(Files.isWritable(c.dataDir.resolve("notes"))).isFalse();
+            c.stop("fast");
+            ownFilesOutlastCopies(c, b);
         }
     }
 
@@ -263,5 +269,42 @@ class RewindIT {
                 () -> !postmaster.isAlive() && children.stream().noneMatch(ProcessHandle::isAlive),
                 Boolean::booleanValue);
         Files.delete(server.dataDir.resolve("postmaster.pid")); // by which a test server is known
+    }
+
+    private static void ownFilesOutlastCopies(TestServer c, TestServer leader) throws Exception {
+        Path link = Files.createSymbolicLink(c.dataDir.resolve("server.crt"), Path.of("../c.crt"));
+        assertThat(c.cloning().run(Optional.of(leader.asUpstream()), false, NEVER))
+                .isInstanceOf(OperationResult.Done.class);
+        hasOwnFiles(c, "of c");
+        assertThat(link).isSymbolicLink();
+
+        // as an agent leaves it that is killed during a rewind
+        new OwnFiles(c.config()).keep(c.programs(), OwnFiles.Logs.MOVED);
+        UnfinishedMarker.beginRewind(c.dataDir);
+        Files.copy(
+                leader.dataDir.resolve("tls.key"),
+                c.dataDir.resolve("tls.key"),
+                StandardCopyOption.REPLACE_EXISTING);
+        assertThat(c.cloning().run(Optional.of(leader.asUpstream()), false, NEVER))
+                .isInstanceOf(OperationResult.Done.class);
+        hasOwnFiles(c, "of c");
+    }
+
+    private static void writeOwnFiles(TestServer server, String text) throws Exception {
+        server.append("ssl_key_file = 'tls.key'\n");
+        Files.writeString(
+                Files.createDirectory(server.dataDir.resolve("log")).resolve("Mon.log"), text);
+        for (String name : List.of("tls.key", "notes")) {
+            Files.setAttribute(
+                    Files.writeString(server.dataDir.resolve(name), text), "unix:mode", 0400);
+        }
+    }
+
+    private static void hasOwnFiles(TestServer server, String text) {
+        assertThat(server.dataDir.resolve("log/Mon.log")).hasContent(text);
+        assertThat(server.dataDir.resolve("tls.key"))
+                .hasContent(text)
+                .matches(key -> !Files.isWritable(key), "read-only");
+        assertThat(Path.of(server.dataDir + ".kumki-own")).doesNotExist();
     }
 }
