@@ -9,6 +9,7 @@ import io.kumki.agent.config.RefusedConfigException;
 import io.kumki.agent.ha.RemoteSource;
 import io.kumki.agent.ha.Self;
 import io.kumki.agent.node.ConfigurationSource;
+import io.kumki.agent.postgres.settings.AdoptedParameters;
 import io.kumki.dcs.cluster.ClusterSettings;
 import io.kumki.dcs.cluster.DynamicConfig;
 import io.kumki.dcs.cluster.Member;
@@ -54,7 +55,10 @@ final class AgentConfiguration implements ConfigurationSource {
         this.cache = new DynamicConfigCache(first.postgres().files().dataDir());
         Optional<Map<String, @Nullable Object>> cached = cached();
         this.startedFromCache = cached.isPresent();
-        this.dynamic = cached.isPresent() ? cached.get() : node.bootstrap().dcs();
+        this.dynamic =
+                cached.isPresent()
+                        ? cached.get()
+                        : AdoptedParameters.addTo(node.bootstrap().dcs(), first.postgres());
         this.effective = EffectiveConfig.merge(node, dynamic);
         warn(effective, List.of());
         warnOfBootstrap();

@@ -37,6 +37,7 @@ final class ServerChecks {
                                                     + failure,
                                             "If the login failed, set PGUSER and PGPASSWORD. --skip sql omits these checks.")));
             facts.slots().forEach(slot -> slot(view, member.name(), slot).ifPresent(findings::add));
+            facts.socketInData().ifPresent(directory -> findings.add(socket(member, directory)));
             Optional<String> stuck = member.volumes().archiverStuck();
             stuck.or(facts::archiverFailsOn)
                     .ifPresent(file ->
@@ -59,6 +60,15 @@ final class ServerChecks {
                 .sorted()
                 .forEach(parameter -> findings.addAll(parameter(view, parameter, servers)));
         return findings;
+    }
+
+    private static Finding socket(Member member, String directory) {
+        return Check.parameters.warning(
+                member.name()
+                        + " has a unix socket in its data directory ('"
+                        + directory
+                        + "'), so pg_rewind can't copy from it",
+                "Set unix_socket_directories to a directory outside, and restart that member.");
     }
 
     private static Optional<Finding> slot(

@@ -3,6 +3,7 @@ package io.kumki.ctl.doctor;
 import io.kumki.ctl.sql.Login;
 import io.kumki.ctl.sql.Sql;
 import io.kumki.dcs.cluster.Member;
+import java.nio.file.Path;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.util.List;
@@ -10,22 +11,30 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.SortedMap;
 import java.util.TreeMap;
+import java.util.stream.Stream;
 
 /**
  * What only PostgreSQL itself can report.
  *
  * @param parameters those that should be the same on all members
  * @param archiverFailsOn the file whose archiving failed last, if nothing was archived since
+ * @param socketInData a socket directory that is inside the data directory
  * @param failure why the server couldn't be asked
  */
 record ServerFacts(
         SortedMap<String, String> parameters,
         List<Slot> slots,
         Optional<String> archiverFailsOn,
+        Optional<String> socketInData,
         Optional<String> failure) {
 
     static final ServerFacts NONE =
-            new ServerFacts(new TreeMap<>(), List.of(), Optional.empty(), Optional.empty());
+            new ServerFacts(
+                    new TreeMap<>(),
+                    List.of(),
+                    Optional.empty(),
+                    Optional.empty(),
+                    Optional.empty());
 
     /** Without those that depend on machine, role or session, and those that may hold secrets. */
     private static final String PARAMETERS =
@@ -55,6 +64,13 @@ record ServerFacts(
             WHERE last_failed_time > greatest(last_archived_time, pg_postmaster_start_time())
             """;
 
+    /** No row for a role that may not read these settings. */
+    private static final String DIRECTORIES =
+            """
+            SELECT d.setting, s.setting FROM pg_settings d, pg_settings s
+            WHERE d.name = 'data_directory' AND s.name = 'unix_socket_directories'
+            """;
+
     record Slot(String name, boolean active, boolean lost, long heldBytes) {}
 
     static ServerFacts read(Login login, Member member) {
@@ -74,10 +90,30 @@ record ServerFacts(
                                             row.getLong(4)),
                             SLOTS),
                     Sql.value(connection, ARCHIVER),
+                    Sql.rows(
+                                    connection,
+                                    row -> socketInData(row.getString(1), row.getString(2)),
+                                    DIRECTORIES)
+                            .stream()
+                            .flatMap(Optional::stream)
+                            .findFirst(),
                     Optional.empty());
         } catch (SQLException e) {
             return new ServerFacts(
-                    new TreeMap<>(), List.of(), Optional.empty(), Optional.of(Sql.message(e)));
+                    new TreeMap<>(),
+                    List.of(),
+                    Optional.empty(),
+                    Optional.empty(),
+                    Optional.of(Sql.message(e)));
         }
+    }
+
+    static Optional<String> socketInData(String dataDir, String socketDirectories) {
+        return Stream.of(socketDirectories.replace("\"", "").split(",", -1))
+                .map(String::strip)
+                .filter(name ->
+                        !name.isEmpty() && !name.startsWith("@")) // an abstract socket has no file
+                .filter(name -> Path.of(dataDir).resolve(name).normalize().startsWith(dataDir))
+                .findFirst();
     }
 }

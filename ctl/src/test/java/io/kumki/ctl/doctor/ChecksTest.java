@@ -57,6 +57,7 @@ class ChecksTest {
                         new TreeMap<>(),
                         List.of(new ServerFacts.Slot("s", active, false, megabytes << 20)),
                         Optional.empty(),
+                        Optional.empty(),
                         Optional.empty());
         assertThat(
                         text(
@@ -72,6 +73,7 @@ class ChecksTest {
                 new ServerFacts(
                         new TreeMap<>(),
                         List.of(),
+                        Optional.empty(),
                         Optional.empty(),
                         Optional.of("too many clients"));
         assertThat(text(ServerChecks.of(view, Map.of(Member.nameOnly(new MemberName("a")), facts))))
@@ -130,5 +132,20 @@ class ChecksTest {
                                 List.of(leader, standby)))
                 .filteredOn(finding -> finding.problem().contains("connections from 192.0.2.7"))
                 .hasSize(expected);
+    }
+
+    @ParameterizedTest
+    @CsvSource({"., 1", "'/tmp, /pg/data/run', 1", "/pg/data2, 0", ".., 0", "@pg, 0", "'', 0"})
+    void a_socket_in_the_data_directory_is_reported(String directories, int expected) {
+        ServerFacts facts =
+                new ServerFacts(
+                        new TreeMap<>(),
+                        List.of(),
+                        Optional.empty(),
+                        ServerFacts.socketInData("/pg/data", directories),
+                        Optional.empty());
+        assertThat(ServerChecks.of(view, Map.of(Member.nameOnly(new MemberName("a")), facts)))
+                .hasSize(expected)
+                .allMatch(finding -> finding.problem().contains("pg_rewind"));
     }
 }

@@ -82,6 +82,23 @@ public final class ConfiguredRoles {
         }
     }
 
+    /**
+     * On a primary: grants a role the functions that pg_rewind calls.
+     *
+     * @return whether any was missing
+     */
+    public static boolean completeRewindGrants(PostgresConfig config, String role)
+            throws SQLException {
+        try (Connection connection = open(config)) {
+            if (RoleSql.mayRewind(connection, role)) {
+                return false;
+            }
+            RoleSql.silence(connection);
+            RoleSql.grantRewind(connection, role);
+            return true;
+        }
+    }
+
     public static boolean superuserHasPassword(PostgresConfig config) throws SQLException {
         try (Connection connection = open(config)) {
             return !PgConnections.rows(

@@ -82,6 +82,21 @@ public final class RoleSql {
         }
     }
 
+    /**
+     * @throws SQLException also if the role doesn't exist
+     */
+    static boolean mayRewind(Connection connection, String role) throws SQLException {
+        for (String function : REWIND_FUNCTIONS) {
+            String query =
+                    "SELECT 1 WHERE pg_catalog.has_function_privilege(%s, 'pg_catalog.%s', 'EXECUTE')"
+                            .formatted(literal(role), function);
+            if (PgConnections.rows(connection, query).isEmpty()) {
+                return false;
+            }
+        }
+        return true;
+    }
+
     private static boolean exists(Connection connection, String name) throws SQLException {
         try (PreparedStatement statement =
                 connection.prepareStatement("SELECT FROM pg_roles WHERE rolname = ?")) {
