@@ -100,7 +100,7 @@ final class Identity {
         for (Path other : usualPlaces(volume)) {
             if (holdsCluster(other)) {
                 draft.refuse(
-                        "PGDATA",
+                        draft.get(Variable.PGDATA).map(Sourced::origin).orElse("PGDATA"),
                         "%s holds no database, but %2$s does. Set PGDATA=%2$s to use it, or move it away to start empty"
                                 .formatted(used.get(), other));
             }

@@ -4,12 +4,18 @@ import io.kumki.agent.config.ImageSetup;
 import io.kumki.agent.config.ImageSetup.Sourced;
 import io.kumki.agent.config.LocalConfig;
 import io.kumki.agent.config.LocalConfigLoader;
+import io.kumki.agent.config.Problem;
+import io.kumki.agent.config.Section;
 import io.kumki.dcs.cluster.LenientValues;
 import io.kumki.dcs.environment.OwnVariables;
 import java.io.IOException;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.stream.Stream;
 
 /**
  * Translates the {@link Variable variables of other PostgreSQL images} into configuration. They
@@ -35,7 +41,64 @@ public final class ImageConventions implements LocalConfigLoader.Conventions {
         if (!environment.containsKey(OwnVariables.IMAGE)) {
             return written;
         }
-        Draft draft = new Draft(written, fixed, environment);
+        LocalConfig asked = translate(new Draft(written, fixed, environment));
+        return asked.problems().isEmpty() ? asked : withoutRefused(asked, written, fixed);
+    }
+
+    /** A variable that can safely be left out doesn't keep an existing database from starting. */
+    private LocalConfig withoutRefused(LocalConfig asked, LocalConfig written, Set<String> fixed) {
+        Map<String, String> remaining = new HashMap<>(environment);
+        List<String> warnings = new ArrayList<>();
+        for (Problem problem : asked.problems()) {
+            if (environment.containsKey(problem.path()) && dispensable(problem.path(), asked)) {
+                remaining.remove(problem.path());
+                warnings.add(
+                        problem.sentence()
+                                + ". The variable is ignored, because the volume already has a database");
+            }
+        }
+        Draft draft = new Draft(written, fixed, remaining);
+        warnings.forEach(draft::warn);
+        LocalConfig lenient = translate(draft);
+        return hasData(lenient) && lenient.problems().isEmpty() ? lenient : asked;
+    }
+
+    /**
+     * False if leaving it out could admit more clients, lose settings, or start a second primary.
+     */
+    private static boolean dispensable(String name, LocalConfig asked) {
+        return Stream.of(Variable.values())
+                .filter(variable -> variable.names.contains(name.replaceFirst("_FILE$", "")))
+                .anyMatch(variable ->
+                        switch (variable) {
+                            case POSTGRES_PASSWORD -> !name.startsWith(variable.name());
+                            // the other directory may be outdated, which only a cluster would
+                            // notice
+                            case PGDATA ->
+                                    !hasData(asked) && !asked.image().orElseThrow().standalone();
+                            // the default method is the strictest
+                            case EXTERNAL_ACCESS_METHOD -> true;
+                            case POSTGRES_UID,
+                                    POSTGRES_GID,
+                                    RESET_PASSWORD,
+                                    LOG_LEVEL,
+                                    TIMEOUT,
+                                    PG_TUNE_MEMORY,
+                                    PG_TUNE_CPUS,
+                                    BACKUP_ENABLED ->
+                                    true;
+                            default ->
+                                    variable.family == Variable.Family.REFUSED
+                                            || variable.family == Variable.Family.FIRST_START;
+                        });
+    }
+
+    private static boolean hasData(LocalConfig config) {
+        return Section.at(config.tree(), Identity.DATA_DIR) instanceof String directory
+                && Identity.holdsCluster(Path.of(directory));
+    }
+
+    private LocalConfig translate(Draft draft) {
         answerUnsupported(draft);
         Modes modes = new Modes(draft);
         Parameters parameters = new Parameters(draft, container);

@@ -143,7 +143,7 @@ enum Variable {
         MODES,
         /** Causes a warning; the meaning says what to do instead. */
         IGNORED,
-        /** Ends the start unless it is {@code false}; the meaning says what to do instead. */
+        /** Ends a first start unless it is {@code false}; the meaning says what to do instead. */
         REFUSED
     }
 
