@@ -102,7 +102,8 @@ ARG LOCALES=en_US
 ARG POSTGRES_UID=999
 ARG POSTGRES_GID=999
 # The user comes before the package, which would take the next free number. The package would also create a cluster.
-# A new volume gets owner and mode of the directory that it covers. The modes with the sticky bit allow "docker run --user".
+# A new volume gets owner and mode of the directory that it covers. The world-writable ones allow "docker run --user".
+# The volume has no sticky bit, so that the entry point can remove the empty data/ for such a user.
 RUN set -eux; \
     groupadd --system --gid "$POSTGRES_GID" postgres; \
     useradd --system --uid "$POSTGRES_UID" --gid postgres --home-dir /var/lib/postgresql --shell /bin/bash postgres; \
@@ -117,7 +118,8 @@ RUN set -eux; \
     rm -rf /var/lib/apt/lists/* /var/log/*.log /var/log/apt/* /var/cache/debconf/*-old; \
     rm -rf /usr/share/i18n/locales /usr/share/postgresql/*/man /usr/share/man/*/* /usr/share/doc/*/changelog*; \
     rm -rf /var/lib/postgresql; \
-    install -d -o postgres -g postgres -m 1777 /var/lib/postgresql /var/run/postgresql; \
+    install -d -o postgres -g postgres -m 1777 /var/run/postgresql; \
+    install -d -o postgres -g postgres -m 0777 /var/lib/postgresql; \
     install -d -o postgres -g postgres -m 0700 /var/lib/postgresql/data; \
     mkdir /docker-entrypoint-initdb.d
 COPY --from=build /opt/java-25 /opt/java-25

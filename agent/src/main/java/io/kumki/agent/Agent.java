@@ -21,6 +21,7 @@ import io.kumki.agent.host.RuntimeDirectory;
 import io.kumki.agent.host.ServiceManager;
 import io.kumki.agent.image.ImageDuties;
 import io.kumki.agent.image.ImageVolume;
+import io.kumki.agent.image.LastStop;
 import io.kumki.agent.lease.Guard;
 import io.kumki.agent.lease.Guards;
 import io.kumki.agent.lease.LeaseFile;
@@ -600,7 +601,12 @@ public final class Agent {
         if (lag != null) {
             lag.end();
         }
-        Future.join(store.close(), server.close(), peers.close())
+        // before the loop has begun, a running server may be another agent's
+        Future<Void> stopped =
+                node.image().isPresent() && rest != null
+                        ? LastStop.of(server, configuration.postgres().pgCtlTimeout())
+                        : Future.succeededFuture();
+        Future.join(store.close(), stopped.compose(_ -> server.close()), peers.close())
                 .onComplete(_ -> exit.accept(code));
     }
 }

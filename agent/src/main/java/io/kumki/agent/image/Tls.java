@@ -10,12 +10,17 @@ import io.kumki.dcs.environment.ImageFiles;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.nio.file.attribute.PosixFilePermissions;
 import java.util.List;
 import java.util.Locale;
 import java.util.Optional;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /** The server's certificate: the user's, or a self-signed one. */
 final class Tls {
+
+    private static final Logger LOG = LoggerFactory.getLogger(Tls.class);
 
     private static final String CERTIFICATE = "server.crt";
     private static final String KEY = "server.key";
@@ -71,7 +76,9 @@ final class Tls {
                     "ssl_cert_file",
                     new Sourced(directory.resolve(CERTIFICATE).toString(), origin));
             parameters.set("ssl_key_file", new Sourced(directory.resolve(KEY).toString(), origin));
-            checkKey(directory.resolve(KEY), "SSL_DIR");
+            if (!correctable(directory.resolve(KEY))) {
+                checkKey(directory.resolve(KEY), origin);
+            }
         }
     }
 
@@ -88,13 +95,20 @@ final class Tls {
         return path;
     }
 
+    /** Whether {@link #ensureCertificate} can change its mode. */
+    private boolean correctable(Path key) throws IOException {
+        return Files.isWritable(key)
+                && String.valueOf(Files.getAttribute(key, "unix:uid")).equals(container.id("uid"));
+    }
+
     /** PostgreSQL's rule: mode 0600, or 0640 if root owns the file. */
-    private void checkKey(Path key, String origin) throws IOException {
-        if (!Files.exists(key)) {
-            return;
-        }
+    private static boolean tooOpen(Path key) throws IOException {
         int forbidden = Files.getAttribute(key, "unix:uid").equals(0) ? 0037 : 0077;
-        if (((Integer) Files.getAttribute(key, "unix:mode") & forbidden) != 0) {
+        return ((Integer) Files.getAttribute(key, "unix:mode") & forbidden) != 0;
+    }
+
+    private void checkKey(Path key, String origin) throws IOException {
+        if (Files.exists(key) && tooOpen(key)) {
             draft.refuse(
                     new Sourced(key.toString(), origin),
                     "PostgreSQL refuses a key that other users can read; run chown "
@@ -141,6 +155,14 @@ final class Tls {
             throw new IOException(
                     directory
                             + " has only one of server.crt and server.key; add the other, or remove it");
+        }
+        // with fsGroup, Kubernetes makes all files group-writable for each new pod
+        if (tooOpen(key)) {
+            Files.setPosixFilePermissions(key, PosixFilePermissions.fromString("rw-------"));
+            LOG.atInfo()
+                    .addKeyValue("file", key)
+                    .log(
+                            "changed the key's mode to 0600, because PostgreSQL refuses a key that other users can read");
         }
     }
 

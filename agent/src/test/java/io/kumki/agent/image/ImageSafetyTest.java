@@ -8,7 +8,9 @@ import io.kumki.agent.config.EffectiveConfig;
 import io.kumki.agent.config.RestSettings;
 import io.kumki.agent.config.StrictValidator;
 import java.io.IOException;
+import java.nio.file.Files;
 import java.nio.file.Path;
+import java.nio.file.attribute.PosixFilePermissions;
 import java.util.Map;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -24,6 +26,59 @@ class ImageSafetyTest {
     @BeforeEach
     void create(@TempDir Path root) throws IOException {
         container = FakeContainer.in(root);
+    }
+
+    @ParameterizedTest
+    @ValueSource(
+            strings = {
+                "PGPASSWORD=secret3",
+                "SLAVEPASSWORD=secret3",
+                "RECREATE_DATADIR=true",
+                "POSTGRES_HOST_AUTH_METHOD=trust",
+                "POSTGRES_UID=54321",
+                "POSTGRES_INITDB_WALDIR=~/wal",
+                "PGDATA=~/elsewhere",
+                "DATADIR=~/elsewhere"
+            })
+    void aRefusedVariableIsOnlyAWarningForAnExistingDatabase(String variable) throws Exception {
+        assertThat(container.load(MEMBER + variable).problems()).isNotEmpty();
+        container.write("var/lib/postgresql/data/PG_VERSION", "17");
+
+        assertThat(container.postgres(MEMBER + variable)).isEqualTo(container.postgres(MEMBER));
+        assertThat(container.load(MEMBER + variable).warnings().toString())
+                .contains(variable.replaceFirst("=.*", ""), "The variable is ignored")
+                .doesNotContain("secret");
+    }
+
+    @ParameterizedTest
+    @ValueSource(
+            strings = {
+                "ALLOW_IP_RANGE=10.0.0.0/33",
+                "FORCE_SSL=ture",
+                "PATRONI_ENABLE=true",
+                "POSTGRES_PASSWORD_FILE=~/missing",
+                "PGDATA=~/var/lib/postgresql/other"
+            })
+    void aVariableThatProtectsAnExistingDatabaseIsNeverIgnored(String variable) throws Exception {
+        container.write("var/lib/postgresql/data/PG_VERSION", "17");
+
+        assertThatThrownBy(() -> container.node(variable))
+                .hasMessageContaining(variable.replaceFirst("=.*", ""));
+    }
+
+    @Test
+    void aKeyThatWasMadeGroupWritableIsCorrected() throws Exception {
+        String directory = "var/lib/postgresql/.kumki/tls";
+        container.write(directory + "/server.crt", "certificate");
+        Path key = container.write(directory + "/server.key", "key");
+        Files.setAttribute(key, "unix:mode", 0660);
+
+        assertThat(container.load("FORCE_SSL=true").problems()).isEmpty();
+        Tls.ensureCertificate(container.root().resolve(directory), "db");
+
+        assertThat(PosixFilePermissions.toString(Files.getPosixFilePermissions(key)))
+                .isEqualTo("rw-------");
+        assertThat(key).hasContent("key");
     }
 
     @Test
