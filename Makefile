@@ -2,9 +2,9 @@
 # missing packages with tools/install-deps, so a bare Debian with a JDK 25 is enough.
 SHELL := /bin/bash
 .DEFAULT_GOAL := help
-.PHONY: help build packages package-check test demo bench sim chaos containers backup-check citus-check watchdog-vm systemd-check lint format clean
+.PHONY: help build packages package-check test demo bench sim chaos containers day backup-check citus-check watchdog-vm systemd-check lint format clean
 
-ifneq ($(filter build packages package-check test demo bench sim chaos containers backup-check citus-check watchdog-vm systemd-check lint format clean,$(MAKECMDGOALS)),)
+ifneq ($(filter build packages package-check test demo bench sim chaos containers day backup-check citus-check watchdog-vm systemd-check lint format clean,$(MAKECMDGOALS)),)
 export JAVA_HOME := $(shell . packaging/lib/find-java && find_java jdk)
 ifeq ($(JAVA_HOME),)
 $(error no JDK 25, see above)
@@ -71,6 +71,11 @@ containers: ## image and compose clusters under faults, with a Docker engine tha
 	tools/install-deps build containers
 	tools/make-distribution
 	KUMKI_TEST_SLOW=yes tools/run-containers $(TEST)
+
+day: ## stops, restarts, a lost etcd and a lost backup repository under a writer; LAYOUT=single, async, sync or quorum; KEEP=yes keeps the logs
+	tools/install-deps test
+	$(MVN) -q -Dquick -pl agent -am verify -Dtest=None -Dit.test=OperatorsDayIT -Dkumki.day=$(or $(LAYOUT),all) \
+	    $(if $(filter yes,$(KEEP)),-Dkumki.it.keep=true) -Dsurefire.failIfNoSpecifiedTests=false -Dfailsafe.failIfNoSpecifiedTests=false
 
 backup-check: ## backups and restores with pgBackRest, under failovers and other faults
 	tools/install-deps test

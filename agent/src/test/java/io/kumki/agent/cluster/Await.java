@@ -16,6 +16,22 @@ final class Await {
         boolean reached() throws Exception;
     }
 
+    /** Repeats a check until its assertions hold. */
+    static void untilAsserted(String what, Duration limit, Runnable check, Supplier<String> seen) {
+        until(
+                what,
+                limit,
+                () -> {
+                    try {
+                        check.run();
+                        return true;
+                    } catch (AssertionError e) {
+                        throw new IllegalStateException(e);
+                    }
+                },
+                seen);
+    }
+
     static void until(String what, Duration limit, Condition condition, Supplier<String> seen) {
         long start = System.nanoTime();
         Exception last = null;

@@ -1,7 +1,6 @@
 package io.kumki.agent.cluster;
 
 import java.io.IOException;
-import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.time.Instant;
@@ -54,27 +53,9 @@ final class RestoreCluster implements AutoCloseable {
     }
 
     private void start(TestNode node) throws IOException {
-        Path config =
-                Files.writeString(
-                        node.dir.resolve("pgbackrest.conf"),
-                        """
-                        [global]
-                        repo1-path=%1$s/repo
-                        repo1-bundle=y
-                        log-path=%2$s
-                        lock-path=%2$s/lock
-                        compress-type=lz4
-                        """
-                                .formatted(cluster.home(), node.dir));
         node.writeConfig(
-                UserSettings.applied(layout, cluster.yaml(node), node.dir)
-                                .replace(
-                                        "unix_socket_directories: ''",
-                                        "unix_socket_directories: " + cluster.home())
-                                .replace("  pg_hba:\n", "  pg_hba:\n    - local all all trust\n")
-                        + "\nbackup: {enabled: true, config: "
-                        + config
-                        + "}\n");
+                TestRepository.withBackups(
+                        UserSettings.applied(layout, cluster.yaml(node), node.dir), node));
         node.start();
     }
 

@@ -265,6 +265,12 @@ public final class EtcdProcess implements AutoCloseable {
         return file;
     }
 
+    /** Starts a killed single etcd without its data; returns when it answers. */
+    public void restartEmpty() {
+        delete(directory.resolve("m0"));
+        restart(0);
+    }
+
     /** Starts a killed single etcd from a backup; returns when it answers. */
     public void restore(Path backup) {
         Path data = directory.resolve("m0");
