@@ -604,7 +604,7 @@ public final class Agent {
         // before the loop has begun, a running server may be another agent's
         Future<Void> stopped =
                 node.image().isPresent() && rest != null
-                        ? LastStop.of(server, configuration.postgres().pgCtlTimeout())
+                        ? LastStop.of(server)
                         : Future.succeededFuture();
         Future.join(store.close(), stopped.compose(_ -> server.close()), peers.close())
                 .onComplete(_ -> exit.accept(code));

@@ -6,7 +6,6 @@ import io.kumki.agent.postgres.PostgresServer.StopMode;
 import io.kumki.agent.postgres.process.ServerStopper;
 import io.kumki.agent.postgres.programs.OperationResult;
 import io.vertx.core.Future;
-import java.time.Duration;
 import java.util.Optional;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -22,9 +21,9 @@ public final class LastStop {
     private LastStop() {}
 
     /** Never fails; a failed stop is logged. */
-    public static Future<Void> of(PostgresServer server, Duration limit) {
+    public static Future<Void> of(PostgresServer server) {
         // the lease is no longer renewed, so writes must not continue during a checkpoint
-        return server.stop(StopMode.FAST_NO_CHECKPOINT, Optional.of(limit), ShutdownListener.NONE)
+        return server.stop(StopMode.FAST_NO_CHECKPOINT, Optional.empty(), ShutdownListener.NONE)
                 .otherwise(failure -> new OperationResult.Failed(failure.toString()))
                 .andThen(stop -> report(stop.result()))
                 .mapEmpty();
