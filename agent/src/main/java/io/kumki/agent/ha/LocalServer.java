@@ -509,8 +509,7 @@ public record LocalServer(
             String slotName) {}
 
     /**
-     * A replication slot; neither temporary ones nor those that PostgreSQL synchronises itself are
-     * listed.
+     * A replication slot. A temporary one is listed only while PostgreSQL synchronises it.
      *
      * @param database of a logical slot, else empty
      * @param plugin of a logical slot, else empty
@@ -518,8 +517,6 @@ public record LocalServer(
      * @param xmin whether a physical slot holds back vacuum
      * @param walStatus as PostgreSQL reports it, empty if unknown; {@code lost} means that the slot
      *     is useless
-     * @param leftover an unsynchronized logical slot on a standby where PostgreSQL synchronizes
-     *     slots. It blocks that if the primary has a {@code failover} slot with the same name
      */
     public record Slot(
             String name,
@@ -531,13 +528,24 @@ public record LocalServer(
             Lsn confirmedFlushLsn,
             boolean xmin,
             String walStatus,
-            boolean leftover) {
+            Sync sync) {
+
+        /** The slot's part in PostgreSQL's own synchronisation of slots, since version 17. */
+        public enum Sync {
+            NONE,
+            /** It has the {@code failover} option, on a server that doesn't synchronise slots. */
+            FAILOVER,
+            /** PostgreSQL's copy on a standby. */
+            SYNCED,
+            /** Any other logical slot on a standby that synchronises slots. */
+            UNSYNCED
+        }
 
         /** A physical slot. */
         public static Slot physical(
                 String name, boolean active, Lsn restartLsn, boolean xmin, String walStatus) {
             return new Slot(
-                    name, false, "", "", active, restartLsn, Lsn.ZERO, xmin, walStatus, false);
+                    name, false, "", "", active, restartLsn, Lsn.ZERO, xmin, walStatus, Sync.NONE);
         }
     }
 

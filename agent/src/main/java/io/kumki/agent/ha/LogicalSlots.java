@@ -28,7 +28,10 @@ final class LogicalSlots {
             Map<String, LocalServer.Slot> present) {
         LocalServer.Slot slot = present.get(name);
         if (s.server().answer().orElse(null) instanceof LocalServer.Answer.Standby standby) {
-            return slot != null && wanted.matches(slot) && !SlotPlan.lost(slot)
+            return slot != null
+                            && wanted.matches(slot)
+                            && !SlotPlan.lost(slot)
+                            && slot.sync() != LocalServer.Slot.Sync.SYNCED
                     ? onStandby(s, slot, standby)
                     : List.of();
         }

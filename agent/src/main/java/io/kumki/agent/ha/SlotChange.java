@@ -16,6 +16,12 @@ public sealed interface SlotChange {
     /** Only an inactive slot is dropped, of either kind. */
     record Drop(String name) implements SlotChange {}
 
+    /**
+     * Drops a standby's slot if the primary has a {@code failover} slot of that name. PostgreSQL
+     * synchronises no slot until it is gone.
+     */
+    record DropIfBlocking(String name, Upstream primary) implements SlotChange {}
+
     /** A physical slot. */
     record Advance(String name, Lsn to) implements SlotChange {}
 

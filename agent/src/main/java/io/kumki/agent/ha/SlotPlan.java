@@ -45,6 +45,10 @@ final class SlotPlan {
             if (mustGo(s, slot, wanted, logical)) {
                 dropped.add(slot.name());
                 changes.add(new SlotChange.Drop(slot.name()));
+            } else if (slot.sync() == LocalServer.Slot.Sync.UNSYNCED && !untouchable(s, slot)) {
+                Following.leader(s.self(), s.cluster())
+                        .ifPresent(primary ->
+                                changes.add(new SlotChange.DropIfBlocking(slot.name(), primary)));
             } else if (idleForLong(s, slot)) {
                 changes.add(
                         new SlotChange.Report(
@@ -130,12 +134,8 @@ final class SlotPlan {
             LocalServer.Slot slot,
             SortedSet<String> wanted,
             SortedMap<String, PermanentSlot.Logical> logical) {
-        if (SlotUse.inUse(s, slot) || s.paused() || ignored(s, slot)) {
+        if (untouchable(s, slot) || slot.sync() == LocalServer.Slot.Sync.FAILOVER && !lost(slot)) {
             return false;
-        }
-        // the leader publishes its own logical slots, not those that PostgreSQL synchronises
-        if (slot.leftover() && !s.cluster().status().slots().containsKey(slot.name())) {
-            return s.otherLeads();
         }
         PermanentSlot.Logical definition = logical.get(slot.name());
         if (definition == null && !wanted.contains(slot.name())) {
@@ -150,13 +150,20 @@ final class SlotPlan {
         return definition != null || lost(slot) || harms && usedElsewhere(s, slot);
     }
 
+    private static boolean untouchable(Situation s, LocalServer.Slot slot) {
+        return SlotUse.inUse(s, slot)
+                || s.paused()
+                || ignored(s, slot)
+                || slot.sync() == LocalServer.Slot.Sync.SYNCED;
+    }
+
     private static boolean ownerless(Situation s, LocalServer.Slot slot) {
         boolean hadOwner = s.memory().slotUse().owned().contains(slot.name());
         return hadOwner || idle(s, slot) && !(slot.logical() && leads(s));
     }
 
     private static boolean idleForLong(Situation s, LocalServer.Slot slot) {
-        return slot.logical() && !s.paused() && !ignored(s, slot) && idle(s, slot);
+        return slot.logical() && !untouchable(s, slot) && idle(s, slot);
     }
 
     private static boolean idle(Situation s, LocalServer.Slot slot) {
@@ -255,7 +262,7 @@ final class SlotPlan {
             SortedSet<String> wanted = ofMembers ? wanted(s) : PermanentSlots.physical(s);
             SortedMap<String, PermanentSlot.Logical> logical = PermanentSlots.configuredLogical(s);
             for (LocalServer.Slot slot : slots(s)) {
-                if (lost(slot) || slot.leftover() || slot.restartLsn().isZero()) {
+                if (lost(slot) || slot.restartLsn().isZero()) {
                     continue;
                 }
                 PermanentSlot.Logical definition = logical.get(slot.name());

@@ -215,7 +215,7 @@ class PermanentSlotsTest {
                 new Lsn(940),
                 false,
                 "lost",
-                false);
+                Slot.Sync.NONE);
     }
 
     @Test
@@ -228,27 +228,48 @@ class PermanentSlotsTest {
     }
 
     @Test
-    void whatKeepsPostgresFromSynchronisingGoesOnceAnotherLeads() {
-        Slot left =
-                new Slot(
-                        "feed",
-                        true,
-                        "app",
-                        "pgoutput",
-                        false,
-                        new Lsn(900),
-                        new Lsn(900),
-                        false,
-                        "reserved",
-                        true);
-        assertThat(onStandby(standby(), N1, N3, left)).containsExactly(new SlotChange.Drop("feed"));
+    void aSlotOnASynchronisingStandbyGoesOnlyIfItBlocks() {
+        Slot own = feed(Slot.Sync.UNSYNCED);
 
-        // a copy of ours, made before the primary's slot was given that class
-        Situations wanted = standby().permanent("feed", APP);
-        assertThat(onStandby(wanted, N1, N3, left)).contains(new SlotChange.Drop("feed"));
-        TreeMap<String, Lsn> ours = new TreeMap<>(Map.of("feed", new Lsn(900)));
-        Situations published = wanted.status(new ClusterStatus(Optional.empty(), ours, List.of()));
-        assertThat(onStandby(published, N1, N3, left)).doesNotContain(new SlotChange.Drop("feed"));
+        assertThat(onStandby(standby(), N1, N3, own))
+                .singleElement()
+                .isInstanceOf(SlotChange.DropIfBlocking.class);
+        assertThat(onStandby(standby().paused(), N1, N3, own)).isEmpty();
+    }
+
+    @Test
+    void aSlotWithTheFailoverOptionIsNeitherLostNorChanged() {
+        assertThat(
+                        onPrimary(
+                                leader().permanent("feed", APP).status(at(950)),
+                                N2,
+                                N3,
+                                feed(Slot.Sync.FAILOVER)))
+                .isEmpty();
+        assertThat(
+                        onStandby(
+                                standby().permanent("feed", APP).status(at(950)),
+                                N1,
+                                N3,
+                                feed(Slot.Sync.SYNCED)))
+                .isEmpty();
+        assertThat(onPrimary(wasOurs(leader(), "feed"), N2, N3, feed(Slot.Sync.FAILOVER)))
+                .isEmpty();
+        assertThat(onStandby(wasOurs(standby(), "feed"), N1, N3, feed(Slot.Sync.SYNCED))).isEmpty();
+    }
+
+    private static Slot feed(Slot.Sync sync) {
+        return new Slot(
+                "feed",
+                true,
+                "app",
+                "pgoutput",
+                false,
+                new Lsn(900),
+                new Lsn(900),
+                false,
+                "reserved",
+                sync);
     }
 
     @Test
@@ -331,6 +352,6 @@ class PermanentSlotsTest {
                 new Lsn(confirmed),
                 false,
                 "reserved",
-                false);
+                Slot.Sync.NONE);
     }
 }

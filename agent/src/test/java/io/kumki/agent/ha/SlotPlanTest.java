@@ -300,7 +300,7 @@ class SlotPlanTest {
                 new Lsn(900),
                 false,
                 "reserved",
-                false);
+                Slot.Sync.NONE);
     }
 
     private static ClusterStatus positions(long n3) {

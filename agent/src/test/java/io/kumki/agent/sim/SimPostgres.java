@@ -592,6 +592,7 @@ final class SimPostgres implements PostgresServer {
                                     case SlotChange.CreateLogical _,
                                             SlotChange.AdvanceLogical _,
                                             SlotChange.Verify _,
+                                            SlotChange.DropIfBlocking _,
                                             SlotChange.Lost _,
                                             SlotChange.Report _,
                                             SlotChange.Skip _ ->

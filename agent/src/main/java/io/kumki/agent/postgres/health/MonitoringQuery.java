@@ -51,6 +51,15 @@ public final class MonitoringQuery {
             WHERE lower(split_part(item, '=', 1)) = 'synchronous_commit'
             """;
 
+    /** The names are those of {@link Slot.Sync}. */
+    private static final String SLOT_SYNC =
+            """
+            , 'sync', CASE WHEN r.recovery AND synced THEN 'SYNCED'
+              WHEN r.recovery AND slot_type = 'logical'
+                AND current_setting('sync_replication_slots')::boolean THEN 'UNSYNCED'
+              WHEN failover THEN 'FAILOVER' ELSE 'NONE' END
+            """;
+
     private final String sql;
 
     /**
@@ -59,18 +68,8 @@ public final class MonitoringQuery {
     MonitoringQuery(int major) {
         String written = major >= 13 ? "written_lsn" : "received_lsn";
         String wal = major >= 13 ? ", 'wal_status', wal_status" : "";
-        // ignore slots that PostgreSQL synchronises itself, except those that block its
-        // synchronisation
-        String failover =
-                major >= 17
-                        ? " AND (NOT failover OR r.recovery AND NOT synced"
-                                + " AND current_setting('sync_replication_slots')::boolean)"
-                        : "";
-        String leftover =
-                major >= 17
-                        ? ", 'leftover', r.recovery AND slot_type = 'logical' AND NOT synced"
-                                + " AND current_setting('sync_replication_slots')::boolean"
-                        : "";
+        String synced = major >= 17 ? " OR r.recovery AND synced" : "";
+        String sync = major >= 17 ? SLOT_SYNC : "";
         this.sql =
                 """
                 SELECT r.recovery,
@@ -117,7 +116,7 @@ public final class MonitoringQuery {
                 FROM (SELECT pg_is_in_recovery() AS recovery) r
                   LEFT JOIN pg_stat_get_wal_receiver() w ON w.pid IS NOT NULL
                 """
-                        .formatted(TIME, written, wal + leftover, failover, SYNC_COMMIT);
+                        .formatted(TIME, written, wal + sync, synced, SYNC_COMMIT);
     }
 
     /**
@@ -246,7 +245,7 @@ public final class MonitoringQuery {
                                 new Lsn(slot.path("confirmed").asLong(0)),
                                 slot.path("xmin").asBoolean(),
                                 slot.path("wal_status").asText(""),
-                                slot.path("leftover").asBoolean()));
+                                Slot.Sync.valueOf(slot.path("sync").asText("NONE"))));
     }
 
     private static List<Sender> senders(@Nullable String json) throws SQLException {

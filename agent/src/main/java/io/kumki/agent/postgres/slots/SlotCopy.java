@@ -59,7 +59,11 @@ public final class SlotCopy {
             return failed("slots can't be read from " + primary + ": " + message(e));
         }
         if (copies.isEmpty()) {
-            return failed(primary + " has none of " + wanted.keySet());
+            return failed(
+                    primary
+                            + " has none of "
+                            + wanted.keySet()
+                            + " to copy. Only PostgreSQL copies a slot with the failover option, if sync_replication_slots is on");
         }
         segment =
                 ControlFile.read(installation.programs(), dataDir).number("Bytes per WAL segment");

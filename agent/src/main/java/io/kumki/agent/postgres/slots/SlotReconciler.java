@@ -50,6 +50,11 @@ public final class SlotReconciler {
                     + " WHERE slot_name = ? AND NOT active AND confirmed_flush_lsn < ?::pg_lsn"
                     + " AND pg_is_in_recovery()";
 
+    private static final String WITH_FAILOVER =
+            "SELECT slot_name FROM pg_replication_slots WHERE failover AND NOT temporary";
+
+    private static final Duration PRIMARY_LIMIT = Duration.ofSeconds(2);
+
     /** WAL that the slot needs is gone, or the slot was invalidated. */
     private static final Set<String> USELESS = Set.of("58P01", "55000");
 
@@ -69,6 +74,7 @@ public final class SlotReconciler {
     private final Set<String> skipped = new TreeSet<>();
     private SortedSet<String> withoutPlace = new TreeSet<>();
     private boolean comparisonFails;
+    private boolean blockingUnknown;
     private long fullUntilNanos = System.nanoTime();
 
     public SlotReconciler(Installation installation, ServerProcess process, Heartbeat connection) {
@@ -119,6 +125,40 @@ public final class SlotReconciler {
                         .filter(SlotChange.Verify.class::isInstance)
                         .map(SlotChange.Verify.class::cast)
                         .toList());
+        dropBlocking(
+                server.get(),
+                changes.stream()
+                        .filter(SlotChange.DropIfBlocking.class::isInstance)
+                        .map(SlotChange.DropIfBlocking.class::cast)
+                        .toList());
+    }
+
+    private void dropBlocking(ProcessIdentity server, List<SlotChange.DropIfBlocking> slots) {
+        if (slots.isEmpty()) {
+            return;
+        }
+        try (Connection primary =
+                PgConnections.open(
+                        SlotCopier.target(installation, slots.getFirst().primary()),
+                        PRIMARY_LIMIT)) {
+            var synchronised = PgConnections.rows(primary, WITH_FAILOVER);
+            for (SlotChange.DropIfBlocking slot : slots) {
+                if (synchronised.contains(List.of(Optional.of(slot.name())))) {
+                    LOG.atInfo()
+                            .addKeyValue("slot", slot.name())
+                            .log(
+                                    "dropping this standby's slot, so that PostgreSQL can synchronise the primary's failover slot of that name");
+                    connection.ask(server, STATEMENT_LIMIT, jdbc -> run(jdbc, DROP, slot.name()));
+                }
+            }
+            blockingUnknown = false;
+        } catch (SQLException e) {
+            LOG.atLevel(blockingUnknown ? Level.DEBUG : Level.WARN)
+                    .addKeyValue("error", e.getMessage())
+                    .log(
+                            "can't check whether a slot blocks PostgreSQL's slot synchronisation; trying again in each loop iteration");
+            blockingUnknown = true;
+        }
     }
 
     private static boolean creates(SlotChange change) {
@@ -181,7 +221,8 @@ public final class SlotReconciler {
                     run(jdbc, ADVANCE, to.toString(), name, to.toString());
             case SlotChange.CreateLogical logical -> createLogical(logical);
             case SlotChange.AdvanceLogical _ -> true; // runs beside
-            case SlotChange.Verify _ -> true; // all at once, afterwards
+            case SlotChange.Verify _, SlotChange.DropIfBlocking _ ->
+                    true; // all at once, afterwards
             case SlotChange.Lost(String name, var confirmed, var now) -> {
                 if (skipped.add(name + confirmed)) {
                     LOG.atError()

@@ -74,26 +74,32 @@ class SlotSyncIT {
             stop(one);
             expectDone(two.server.promote(LIMIT, new Cancellation()));
             two.observeUntil(seen -> seen.primary());
-            assertThat(slots(two)).as("not ours, so never dropped").isEmpty();
+            assertThat(slots(two)).extracting(Slot::sync).containsExactly(Slot.Sync.FAILOVER);
             await(two.server.reconcileSlots(List.of(new SlotChange.Create("one"))));
             follow(one, two);
             assertThat(slots(one))
                     .as("the demoted primary's own, which may stop the synchronisation")
-                    .allMatch(Slot::leftover)
+                    .allMatch(slot -> slot.sync() == Slot.Sync.UNSYNCED)
                     .extracting(Slot::name)
                     .containsExactlyInAnyOrder("served", "ours");
             assertThat(one.query(SYNCED)).isEqualTo("0");
             await(
                     one.server.reconcileSlots(
-                            List.of(new SlotChange.Drop("served"), new SlotChange.Drop("ours"))));
+                            List.of(
+                                    new SlotChange.DropIfBlocking(
+                                            "served", two.upstream(Optional.empty())),
+                                    new SlotChange.DropIfBlocking(
+                                            "ours", two.upstream(Optional.empty())))));
             awaitSynced(one, two);
-            assertThat(slots(one)).isEmpty();
+            assertThat(slots(one))
+                    .extracting(Slot::name)
+                    .containsExactlyInAnyOrder("served", "ours");
         }
     }
 
     /** Neither seen as ours nor copied; nothing is stopped for it. */
     private static void ourCopyKeepsOff(ServerFixture standby, ServerFixture primary) {
-        assertThat(slots(standby)).isEmpty();
+        assertThat(slots(standby)).extracting(Slot::sync).containsExactly(Slot.Sync.SYNCED);
         String started = standby.query("SELECT pg_postmaster_start_time()");
         TreeMap<String, PermanentSlot.Logical> wanted = new TreeMap<>();
         wanted.put("served", new PermanentSlot.Logical("postgres", "pgoutput"));
