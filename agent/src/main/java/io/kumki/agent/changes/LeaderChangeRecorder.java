@@ -55,8 +55,8 @@ public final class LeaderChangeRecorder {
     private void observe(Situation s, Decision decision) {
         followTerm(s);
         // the last step of a handover only says that a successor is ready; the first one says why
-        if (s.memory().stepDown().isEmpty()) {
-            stopReason = decision.memory().stepDown().map(_ -> decision.reason());
+        if (s.memory().leader().stepDown().isEmpty()) {
+            stopReason = decision.memory().leader().stepDown().map(_ -> decision.reason());
         }
         for (Action action : decision.actions()) {
             if (action instanceof Action.AcquireLeadership) {

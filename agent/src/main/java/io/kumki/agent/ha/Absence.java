@@ -34,7 +34,7 @@ public record Absence(long term, long leaseEndNanos, OptionalLong doubtUntilNano
     /** What this turn shows. */
     static Absence refresh(Situation s) {
         if (s.etcdSilent()) {
-            return s.memory().absence();
+            return s.memory().leader().absence();
         }
         if (!s.iHoldKey() || !(s.cluster().leadership() instanceof Leadership.Held held)) {
             return NONE;
@@ -44,16 +44,16 @@ public record Absence(long term, long leaseEndNanos, OptionalLong doubtUntilNano
     }
 
     private static OptionalLong doubt(Situation s, long term) {
-        Absence before = s.memory().absence();
+        Absence before = s.memory().leader().absence();
         if (s.server().primary() && s.ongoing().isEmpty()) {
             return OptionalLong.empty();
         }
         if (term != before.term) {
             // RecoveryRules asks for a new agent's stopped primary
             boolean inherited =
-                    s.memory().lastLocked().isEmpty()
-                            && s.memory().vacancy().isEmpty()
-                            && s.memory().leadLapsed()
+                    s.memory().election().lastLocked().isEmpty()
+                            && s.memory().election().vacancy().isEmpty()
+                            && s.memory().leader().leadLapsed()
                             && s.server()
                                     .control()
                                     .filter(LocalServer.ControlData::standbySignal)
@@ -68,13 +68,13 @@ public record Absence(long term, long leaseEndNanos, OptionalLong doubtUntilNano
 
     /** Whether {@link #barsPrimary} must be consulted before the server becomes a primary. */
     static boolean happened(Situation s) {
-        return s.memory().absence().doubtUntilNanos.isPresent();
+        return s.memory().leader().absence().doubtUntilNanos.isPresent();
     }
 
     /** How long another member may still lead with a lost lease; zero or negative if none can. */
     static Duration doubtLeft(Situation s) {
         return Duration.ofNanos(
-                s.memory().absence().doubtUntilNanos.orElse(s.nowNanos()) - s.nowNanos());
+                s.memory().leader().absence().doubtUntilNanos.orElse(s.nowNanos()) - s.nowNanos());
     }
 
     /** Empty if the server may become a primary. */
@@ -93,7 +93,7 @@ public record Absence(long term, long leaseEndNanos, OptionalLong doubtUntilNano
         }
         SortedMap<MemberName, String> led = new TreeMap<>();
         SortedMap<MemberName, String> mayLead = new TreeMap<>();
-        int newest = Math.max(s.timeline(), s.memory().timelines().newest());
+        int newest = Math.max(s.timeline(), s.memory().history().timelines().newest());
         Election.answers(s)
                 .forEach((name, answer) -> {
                     showsLaterLeader(answer, newest).ifPresent(why -> led.put(name, why));
@@ -153,7 +153,10 @@ public record Absence(long term, long leaseEndNanos, OptionalLong doubtUntilNano
                         "leader.replaced-gives-up-lead",
                         "etcd has this member's leader key, but another member has led since: "
                                 + Candidates.describe(why),
-                        s.memory().withYieldUntil(s.memory().absence().doubtUntilNanos),
+                        s.memory()
+                                .inElection(it ->
+                                        it.withYieldUntilNanos(
+                                                s.memory().leader().absence().doubtUntilNanos)),
                         new Action.ReleaseLeadership(Optional.empty()))
                 .atOnce();
     }

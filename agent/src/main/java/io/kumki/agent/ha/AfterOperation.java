@@ -1,8 +1,8 @@
 package io.kumki.agent.ha;
 
-import io.kumki.agent.ha.Memory.BootstrapStage;
-import io.kumki.agent.ha.Memory.FailedWork;
-import io.kumki.agent.ha.Memory.StepDown;
+import io.kumki.agent.ha.LeaderMemory.StepDown;
+import io.kumki.agent.ha.LifecycleMemory.BootstrapStage;
+import io.kumki.agent.ha.LifecycleMemory.FailedWork;
 import java.time.Duration;
 import java.util.Optional;
 import java.util.OptionalLong;
@@ -40,8 +40,18 @@ public final class AfterOperation {
             OperationOutcome outcome,
             Duration ttl,
             long nowNanos) {
-        return after(withShutdown(memory, ended, nowNanos), ended, outcome, ttl, nowNanos)
-                .withFailedWork(failedWork(memory.failedWork(), ended.operation(), outcome));
+        return after(
+                        memory.inLeader(it -> it.withShutdown(ended.shutdown(), nowNanos)),
+                        ended,
+                        outcome,
+                        ttl,
+                        nowNanos)
+                .inLifecycle(it ->
+                        it.withFailedWork(
+                                failedWork(
+                                        memory.lifecycle().failedWork(),
+                                        ended.operation(),
+                                        outcome)));
     }
 
     private static Optional<FailedWork> failedWork(
@@ -68,28 +78,34 @@ public final class AfterOperation {
         Rejoin rejoin = memory.rejoin();
         return switch (ended.operation()) {
             case Operation.Bootstrap() ->
-                    memory.withBootstrap(
-                            done
-                                    ? new BootstrapStage.Created()
-                                    : new BootstrapStage.Failed(outcome.text()));
+                    memory.inLifecycle(it ->
+                            it.withBootstrap(
+                                    done
+                                            ? new BootstrapStage.Created()
+                                            : new BootstrapStage.Failed(outcome.text())));
             case Operation.CloneRemote _ ->
-                    memory.withBootstrap(
-                            done || outcome instanceof OperationOutcome.StillStarting
-                                    ? new BootstrapStage.Ready()
-                                    : new BootstrapStage.Failed(outcome.text()));
+                    memory.inLifecycle(it ->
+                            it.withBootstrap(
+                                    done || outcome instanceof OperationOutcome.StillStarting
+                                            ? new BootstrapStage.Ready()
+                                            : new BootstrapStage.Failed(outcome.text())));
             case Operation.FinishBootstrap() ->
-                    memory.withBootstrap(
-                            done
-                                    ? new BootstrapStage.Ready()
-                                    : new BootstrapStage.Failed(outcome.text()));
+                    memory.inLifecycle(it ->
+                            it.withBootstrap(
+                                    done
+                                            ? new BootstrapStage.Ready()
+                                            : new BootstrapStage.Failed(outcome.text())));
             case Operation.DiscardBootstrap() ->
                     // the remains of an earlier agent's bootstrap are no reason to exit
-                    memory.bootstrap() instanceof BootstrapStage.Failed(var reason)
-                            ? memory.withBootstrap(
-                                    new BootstrapStage.Discarded(
-                                            done ? reason : reason + "; " + outcome.text()))
+                    memory.lifecycle().bootstrap() instanceof BootstrapStage.Failed(var reason)
+                            ? memory.inLifecycle(it ->
+                                    it.withBootstrap(
+                                            new BootstrapStage.Discarded(
+                                                    done
+                                                            ? reason
+                                                            : reason + "; " + outcome.text())))
                             : memory.withRejoin(
-                                    rejoin.withRetryAt(
+                                    rejoin.withRetryAtNanos(
                                             done
                                                     ? OptionalLong.empty()
                                                     : OptionalLong.of(
@@ -98,17 +114,20 @@ public final class AfterOperation {
                 int failures = done ? 0 : rejoin.cloneFailures() + 1;
                 Memory known =
                         memory.withRejoin(rejoin.withClone(failures, retry(failures, nowNanos)));
-                yield done ? known : known.withLineage(Optional.empty());
+                yield done ? known : known.inHistory(it -> it.withLineage(Optional.empty()));
             }
             case Operation.StartPrimary _, Operation.RecoverBackup(), Operation.StartStandby _ ->
                     memory.withRejoin(started(rejoin, outcome, nowNanos));
             case Operation.Promote() ->
                     done
-                            ? memory.withYieldUntil(OptionalLong.empty())
+                            ? memory.inElection(it -> it.withYieldUntilNanos(OptionalLong.empty()))
                             : promotionFailed(memory, outcome, ttl, nowNanos);
             case Operation.StepDown _ ->
-                    memory.withStepDown(
-                            memory.stepDown().map(stepDown -> steppedDown(stepDown, outcome)));
+                    memory.inLeader(it ->
+                            it.withStepDown(
+                                    memory.leader()
+                                            .stepDown()
+                                            .map(stepDown -> steppedDown(stepDown, outcome))));
             case Operation.Assess assess ->
                     outcome instanceof OperationOutcome.Assessed(Divergence divergence)
                             ? memory.withRejoin(assessed(rejoin, assess, divergence, nowNanos))
@@ -120,38 +139,48 @@ public final class AfterOperation {
                                             nowNanos));
             case Operation.Rewind _ -> {
                 Memory known = memory.withRejoin(rewound(rejoin, outcome, nowNanos));
-                yield done ? known : known.withLineage(Optional.empty());
+                yield done ? known : known.inHistory(it -> it.withLineage(Optional.empty()));
             }
             case Operation.SingleUserRecovery() ->
                     memory.withRejoin(recovered(rejoin, done, nowNanos));
             // PostgreSQL may take long to reconnect, and isn't reloaded in every turn meanwhile
             case Operation.Follow(StandbyTarget target)
                     when target.equals(StandbyTarget.WITHOUT_CONFIRMING) ->
-                    memory.withVoteRetryAt(OptionalLong.of(nowNanos + RELOAD_AGAIN.toNanos()));
+                    memory.inElection(it ->
+                            it.withVoteRetryAtNanos(
+                                    OptionalLong.of(nowNanos + RELOAD_AGAIN.toNanos())));
             case Operation.Follow _ ->
-                    memory.withRejoin(rejoin.withRetryAt(retry(done ? 0 : 1, nowNanos)));
+                    memory.withRejoin(rejoin.withRetryAtNanos(retry(done ? 0 : 1, nowNanos)));
             case Operation.Restart(Duration limit) ->
                     outcome instanceof OperationOutcome.StillStarting
-                            ? memory.withCrashedSince(OptionalLong.of(nowNanos - limit.toNanos()))
-                                    .withStartLimit(limit)
+                            ? memory.inLeader(it ->
+                                            it.withCrashedSince(
+                                                    OptionalLong.of(nowNanos - limit.toNanos())))
+                                    .inLeader(it -> it.withStartLimit(Optional.of(limit)))
                             : memory;
             case Operation.DemoteCluster(), Operation.StopInTime _, Operation.FenceStop() -> memory;
             case Operation.KeepTimeline _ ->
                     outcome instanceof OperationOutcome.Failed
                             ? promotionFailed(memory, outcome, ttl, nowNanos)
-                            : memory.withArchiveChecked(done);
+                            : memory.inLeader(it -> it.withArchiveChecked(done));
             case Operation.CopySlots _ ->
-                    memory.withSlotsCopied(
-                            OptionalLong.of(nowNanos + slotsAgain(outcome, done).toNanos()));
+                    memory.inSlots(it ->
+                            it.withCopyAgainNanos(
+                                    OptionalLong.of(
+                                            nowNanos + slotsAgain(outcome, done).toNanos())));
         };
     }
 
     /** One that was cancelled, or came too late for its lease, says nothing about the server. */
     private static Memory promotionFailed(
             Memory memory, OperationOutcome outcome, Duration ttl, long nowNanos) {
-        Memory yielding = memory.withYieldUntil(OptionalLong.of(nowNanos + ttl.toNanos()));
+        Memory yielding =
+                memory.inElection(
+                        it -> it.withYieldUntilNanos(OptionalLong.of(nowNanos + ttl.toNanos())));
         return outcome instanceof OperationOutcome.Failed(String reason)
-                ? yielding.withPromotions(memory.promotions().failedOnce(reason, nowNanos))
+                ? yielding.inLeader(it ->
+                        it.withPromotions(
+                                memory.leader().promotions().failedOnce(reason, nowNanos)))
                 : yielding;
     }
 
@@ -162,30 +191,10 @@ public final class AfterOperation {
         return done ? NEXT_SLOTS : SLOTS_AGAIN;
     }
 
-    /** Records the end of the WAL for a hand-over, as soon as an operation has reported it. */
-    static Memory withShutdown(Memory memory, Situation.Ongoing operation, long nowNanos) {
-        Optional<StepDown.Shutdown> reported =
-                operation.shutdown().map(end -> new StepDown.Shutdown(end, nowNanos));
-        return memory.withStepDown(
-                memory.stepDown()
-                        .map(stepDown ->
-                                new StepDown(
-                                        stepDown.requestRevision(),
-                                        stepDown.candidate(),
-                                        stepDown.startedNanos(),
-                                        stepDown.shutdown().or(() -> reported),
-                                        stepDown.failure())));
-    }
-
     private static StepDown steppedDown(StepDown stepDown, OperationOutcome outcome) {
         return outcome instanceof OperationOutcome.Done
                 ? stepDown
-                : new StepDown(
-                        stepDown.requestRevision(),
-                        stepDown.candidate(),
-                        stepDown.startedNanos(),
-                        stepDown.shutdown(),
-                        Optional.of(outcome.text()));
+                : stepDown.withFailure(Optional.of(outcome.text()));
     }
 
     private static Rejoin started(Rejoin rejoin, OperationOutcome outcome, long nowNanos) {
@@ -194,7 +203,8 @@ public final class AfterOperation {
         }
         int failures = outcome instanceof OperationOutcome.Done ? 0 : rejoin.failedStarts() + 1;
         return rejoin.withStart(failures, retry(failures, nowNanos))
-                .withFailedAt(failures == 0 ? OptionalLong.empty() : OptionalLong.of(nowNanos));
+                .withFailedAtNanos(
+                        failures == 0 ? OptionalLong.empty() : OptionalLong.of(nowNanos));
     }
 
     /**
@@ -207,7 +217,7 @@ public final class AfterOperation {
                 outcome instanceof OperationOutcome.Postponed
                         || outcome instanceof OperationOutcome.Cancelled;
         if (untried) {
-            return rejoin.withRetryAt(retry(1, nowNanos));
+            return rejoin.withRetryAtNanos(retry(1, nowNanos));
         }
         // one that "succeeded" counts until the server streams: it may have changed nothing
         int failures = rejoin.rewindFailures() + (done ? 1 : RejoinRules.REWIND_TRIES);
@@ -240,10 +250,10 @@ public final class AfterOperation {
         boolean remote = assess.leader().member().isEmpty();
         if (Comparison.isMatch(counted) || remote && !(counted instanceof Divergence.Diverged)) {
             // compare again later: WAL may be removed or archived, and a remote may fail over
-            return known.withCompareAt(OptionalLong.of(nowNanos + LONGEST_PAUSE.toNanos()));
+            return known.withCompareAtNanos(OptionalLong.of(nowNanos + LONGEST_PAUSE.toNanos()));
         }
         return counted instanceof Divergence.Unknown(String _, int times, _)
-                ? known.withRetryAt(retry(times, nowNanos))
+                ? known.withRetryAtNanos(retry(times, nowNanos))
                 : known;
     }
 

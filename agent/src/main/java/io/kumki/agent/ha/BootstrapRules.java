@@ -1,6 +1,6 @@
 package io.kumki.agent.ha;
 
-import io.kumki.agent.ha.Memory.BootstrapStage;
+import io.kumki.agent.ha.LifecycleMemory.BootstrapStage;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -13,12 +13,12 @@ final class BootstrapRules {
 
     static Optional<Decision> decide(Situation s) {
         boolean undone =
-                s.memory().bootstrap() instanceof BootstrapStage.Won
-                        || s.memory().bootstrap() instanceof BootstrapStage.Created;
+                s.memory().lifecycle().bootstrap() instanceof BootstrapStage.Won
+                        || s.memory().lifecycle().bootstrap() instanceof BootstrapStage.Created;
         if (undone && s.endingAsked()) {
             return Optional.of(ends(s));
         }
-        return switch (s.memory().bootstrap()) {
+        return switch (s.memory().lifecycle().bootstrap()) {
             case BootstrapStage.None() -> Optional.empty();
             case BootstrapStage.Won() -> Optional.of(create(s));
             case BootstrapStage.Created() -> Optional.of(finish(s));
@@ -52,7 +52,9 @@ final class BootstrapRules {
                 : Decision.of(
                                 "bootstrap.is-not-gone-on-with",
                                 why,
-                                s.memory().withBootstrap(new BootstrapStage.Failed(why)))
+                                s.memory()
+                                        .inLifecycle(it ->
+                                                it.withBootstrap(new BootstrapStage.Failed(why))))
                         .atOnce();
     }
 
@@ -102,7 +104,9 @@ final class BootstrapRules {
             return Decision.of(
                             "bootstrap.lost-its-server",
                             why,
-                            s.memory().withBootstrap(new BootstrapStage.Failed(why)))
+                            s.memory()
+                                    .inLifecycle(
+                                            it -> it.withBootstrap(new BootstrapStage.Failed(why))))
                     .atOnce();
         }
         boolean standbyCluster = s.followsRemote();
@@ -129,7 +133,7 @@ final class BootstrapRules {
                 "bootstrap.takes-lead",
                 "the new cluster is complete",
                 steps,
-                s.memory().withBootstrap(new BootstrapStage.None()),
+                s.memory().inLifecycle(it -> it.withBootstrap(new BootstrapStage.None())),
                 new Decision.Next.AtOnce());
     }
 

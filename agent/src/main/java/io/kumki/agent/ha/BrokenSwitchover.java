@@ -24,7 +24,8 @@ final class BrokenSwitchover {
         }
         // HandOverRules has its own answer to a stop that was cut short
         boolean handsOver =
-                s.memory().stepDown().isPresent() || s.memory().yieldUntilNanos().isPresent();
+                s.memory().leader().stepDown().isPresent()
+                        || s.memory().election().yieldUntilNanos().isPresent();
         boolean planned =
                 s.server()
                         .control()

@@ -24,7 +24,7 @@ public final class Candidates {
      */
     static SortedMap<MemberName, Member> everKnown(Situation s, boolean byFailsafeKey) {
         SortedMap<MemberName, Member> members = new TreeMap<>();
-        s.memory().lastLocked().ifPresent(last -> members.putAll(last.members()));
+        s.memory().election().lastLocked().ifPresent(last -> members.putAll(last.members()));
         if (byFailsafeKey) {
             s.cluster()
                     .failsafe()

@@ -81,7 +81,7 @@ final class Comparison {
         boolean former =
                 compared.isPresent() && !s.etcdSilent() && !compared.equals(s.cluster().leader());
         return failed && former
-                ? rejoin.withoutVerdict().withRetryAt(OptionalLong.empty())
+                ? rejoin.withoutVerdict().withRetryAtNanos(OptionalLong.empty())
                 : rejoin;
     }
 

@@ -33,18 +33,23 @@ final class CopyAnnouncement {
 
     /** Keeps the announcement up for another turn; empty once its time is over. */
     static Optional<Decision> waits(Situation s, String rule, String reason) {
-        long since = s.memory().announcedSinceNanos().orElse(s.nowNanos());
+        long since = s.memory().standby().announcedSinceNanos().orElse(s.nowNanos());
         if (s.since(since).compareTo(LIMIT) >= 0) {
             return Optional.empty();
         }
         return Optional.of(
-                Decision.of(rule, reason, s.memory().withAnnouncedSince(OptionalLong.of(since)))
+                Decision.of(
+                                rule,
+                                reason,
+                                s.memory()
+                                        .inStandby(it ->
+                                                it.withAnnouncedSinceNanos(OptionalLong.of(since))))
                         .after(Duration.ofMillis(50)));
     }
 
     /** Any other decision ends the announcement: the copy has begun, or is no longer due. */
     static Decision endedUnlessRepeated(Decision decision) {
-        if (decision.memory().announcedSinceNanos().isEmpty()
+        if (decision.memory().standby().announcedSinceNanos().isEmpty()
                 || decision.rule().equals(ON_REQUEST)
                 || decision.rule().equals(AUTOMATIC)) {
             return decision;
@@ -53,7 +58,7 @@ final class CopyAnnouncement {
                 decision.rule(),
                 decision.reason(),
                 decision.actions(),
-                decision.memory().withAnnouncedSince(OptionalLong.empty()),
+                decision.memory().inStandby(it -> it.withAnnouncedSinceNanos(OptionalLong.empty())),
                 decision.next(),
                 decision.severity());
     }

@@ -1,7 +1,7 @@
 package io.kumki.agent.ha;
 
 import io.kumki.agent.ha.Health.Cause;
-import io.kumki.agent.ha.Memory.StepDown;
+import io.kumki.agent.ha.LeaderMemory.StepDown;
 import io.kumki.dcs.cluster.Member;
 import io.kumki.dcs.cluster.MemberName;
 import java.time.Duration;
@@ -52,7 +52,7 @@ final class CrashRules {
      * crashes. A clean hand-over is tried once after each crash.
      */
     static Optional<Decision> handsOverWhileUp(Situation s) {
-        Crashes crashes = s.memory().crashes();
+        Crashes crashes = s.memory().leader().crashes();
         Optional<String> loop = Crashes.loop(s);
         List<Member> asked = loop.isEmpty() ? List.of() : Candidates.toAsk(s, Optional.empty());
         if (s.paused() || crashes.handOverTried() || asked.isEmpty()) {
@@ -79,8 +79,10 @@ final class CrashRules {
                         "crashes.stops-primary",
                         loop.get() + ", and another member can take over",
                         s.memory()
-                                .withCrashes(crashes.withHandOverTried())
-                                .withStepDown(Optional.of(StepDown.unasked(s.nowNanos()))),
+                                .inLeader(it -> it.withCrashes(crashes.withHandOverTried()))
+                                .inLeader(it ->
+                                        it.withStepDown(
+                                                Optional.of(StepDown.unasked(s.nowNanos())))),
                         new Action.Start(new Operation.StepDown(s.stopLimit()))));
     }
 
@@ -172,16 +174,16 @@ final class CrashRules {
     }
 
     private static Duration sinceTrouble(Situation s) {
-        List<Long> crashes = s.memory().crashes().atNanos();
+        List<Long> crashes = s.memory().leader().crashes().atNanos();
         Duration sinceCrash = crashes.isEmpty() ? LONG_PAUSE : s.since(crashes.getLast());
-        return s.memory().crashedSinceNanos().isPresent()
+        return s.memory().leader().crashedSinceNanos().isPresent()
                 ? Durations.shorter(sinceCrash, s.since(lastStart(s)))
                 : sinceCrash;
     }
 
     /** When the last start failed, or the server was first seen down. */
     private static long lastStart(Situation s) {
-        long down = s.memory().crashedSinceNanos().orElseThrow();
+        long down = s.memory().leader().crashedSinceNanos().orElseThrow();
         long failed = s.memory().rejoin().failedAtNanos().orElse(down);
         return failed - down > 0 ? failed : down;
     }

@@ -34,7 +34,7 @@ public record Crashes(List<Long> atNanos, Optional<Life> up, boolean handOverTri
 
     /** What this turn shows. */
     static Crashes refresh(Situation s) {
-        Crashes known = s.memory().crashes();
+        Crashes known = s.memory().leader().crashes();
         if (!counts(s)) {
             return known.with(Optional.empty());
         }
@@ -66,7 +66,7 @@ public record Crashes(List<Long> atNanos, Optional<Life> up, boolean handOverTri
                 && !s.paused()
                 && !s.endingAsked()
                 && s.ongoing().isEmpty()
-                && s.memory().stepDown().isEmpty();
+                && s.memory().leader().stepDown().isEmpty();
     }
 
     private Crashes another(long nowNanos) {
@@ -87,7 +87,7 @@ public record Crashes(List<Long> atNanos, Optional<Life> up, boolean handOverTri
     public static int recent(Situation s) {
         Duration window = s.settings().crashLoop().window();
         int recent = 0;
-        for (long at : s.memory().crashes().atNanos()) {
+        for (long at : s.memory().leader().crashes().atNanos()) {
             recent += s.since(at).compareTo(window) < 0 ? 1 : 0;
         }
         return recent;

@@ -177,7 +177,7 @@ final class DataDirectoryRules {
 
     /** Whether the cluster exists although etcd has lost it. */
     private static boolean anotherHasData(Situation s) {
-        boolean lost = s.memory().storeTrust().doubt().isPresent();
+        boolean lost = s.memory().history().storeTrust().doubt().isPresent();
         return !s.followsRemote()
                 && (lost ? Candidates.everKnown(s, false) : s.cluster().members())
                         .values().stream()
@@ -247,7 +247,9 @@ final class DataDirectoryRules {
         return Decision.of(
                         "bootstrap.races",
                         "no cluster exists: trying to win the right to create it",
-                        s.memory().withBootstrap(new Memory.BootstrapStage.Won()),
+                        s.memory()
+                                .inLifecycle(it ->
+                                        it.withBootstrap(new LifecycleMemory.BootstrapStage.Won())),
                         new Action.BeginBootstrap())
                 .atOnce();
     }

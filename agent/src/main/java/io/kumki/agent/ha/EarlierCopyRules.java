@@ -29,7 +29,7 @@ final class EarlierCopyRules {
                         : Decision.of(
                                         "fence.earlier-copy",
                                         why,
-                                        s.memory().withStepDown(Optional.empty()),
+                                        s.memory().withoutStepDown(),
                                         new Action.Fence())
                                 .atOnce());
     }
@@ -38,7 +38,7 @@ final class EarlierCopyRules {
     static Optional<Decision> leader(Situation s) {
         // a standby that was restarted for its promotion has been checked, and may still be
         // replaying
-        if (!s.iHoldKey() || s.ongoing().isPresent() || s.memory().archiveChecked()) {
+        if (!s.iHoldKey() || s.ongoing().isPresent() || s.memory().leader().archiveChecked()) {
             return Optional.empty();
         }
         Optional<String> why = EarlierCopy.why(s);

@@ -23,7 +23,7 @@ final class Election {
     private Election() {}
 
     static Duration vacantFor(Situation s) {
-        return s.since(s.memory().vacancy().orElseThrow().sinceNanos());
+        return s.since(s.memory().election().vacancy().orElseThrow().sinceNanos());
     }
 
     static boolean withinFirstTtl(Situation s) {
@@ -75,7 +75,7 @@ final class Election {
     }
 
     static Optional<MemberName> formerLeader(Situation s) {
-        return s.memory().lastLocked().map(Memory.LastLocked::leader);
+        return s.memory().election().lastLocked().map(ElectionMemory.LastLocked::leader);
     }
 
     static SortedMap<MemberName, PeerAnswer> answers(Situation s) {
@@ -89,8 +89,10 @@ final class Election {
     static Decision take(Situation s, String rule, String reason) {
         Memory memory =
                 s.memory()
-                        .withElectedOn(OptionalLong.of(s.cluster().sync().modRevision()))
-                        .withPromotions(s.memory().promotions().electedBy(s));
+                        .inElection(it ->
+                                it.withElectedOn(OptionalLong.of(s.cluster().sync().modRevision())))
+                        .inLeader(it ->
+                                it.withPromotions(s.memory().leader().promotions().electedBy(s)));
         return Decision.of(
                         rule,
                         reason,

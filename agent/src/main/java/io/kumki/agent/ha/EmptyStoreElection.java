@@ -55,7 +55,7 @@ final class EmptyStoreElection {
                 s.cluster().config().isEmpty()
                         && s.cluster().status().leaderLsn().isEmpty()
                         && !s.cluster().sync().active()
-                        && s.memory().storeTrust().doubt().isEmpty();
+                        && s.memory().history().storeTrust().doubt().isEmpty();
         return (neverLed || s.cluster().systemIdentifier().isEmpty())
                 && !s.followsRemote()
                 && !SyncTakeover.askedForByHand(s);

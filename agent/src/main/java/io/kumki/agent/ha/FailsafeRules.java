@@ -67,7 +67,7 @@ final class FailsafeRules {
         return s.settings().failsafeMode()
                 && s.onlyStoreSilent()
                 && s.server().primary()
-                && s.memory().stepDown().isEmpty()
+                && s.memory().leader().stepDown().isEmpty()
                 && s.cluster().failsafe().filter(map -> map.containsKey(s.me())).isPresent();
     }
 
@@ -138,7 +138,7 @@ final class FailsafeRules {
                                     s.memory())
                             .after(RETRY));
         }
-        Duration runs = s.since(s.memory().begunNanos().orElse(s.nowNanos()));
+        Duration runs = s.since(s.memory().lifecycle().begunNanos().orElse(s.nowNanos()));
         Duration ttl = s.settings().timing().ttl();
         if (runs.compareTo(ttl) >= 0) {
             return Optional.empty();

@@ -27,7 +27,7 @@ final class FencingRules {
                                                 + s.since(s.lease().endNanos().getAsLong())
                                                         .toMillis()
                                                 + " ms ago: another member may lead",
-                                s.memory().withStepDown(Optional.empty()),
+                                s.memory().withoutStepDown(),
                                 new Action.Fence())
                         .atOnce());
     }
@@ -70,7 +70,7 @@ final class FencingRules {
                                 "fence.namesake-leads",
                                 IdentityRules.NAMESAKE
                                         + ", and no standby streams from this server",
-                                s.memory().withStepDown(Optional.empty()),
+                                s.memory().withoutStepDown(),
                                 new Action.Fence())
                         .atOnce());
     }

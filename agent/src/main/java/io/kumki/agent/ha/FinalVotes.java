@@ -101,7 +101,7 @@ public final class FinalVotes {
         if (!confirmsCommits(s)
                 || s.paused()
                 || s.ongoing().isPresent()
-                || !s.reached(s.memory().voteRetryAtNanos())) {
+                || !s.reached(s.memory().election().voteRetryAtNanos())) {
             return Optional.empty();
         }
         return Optional.of(

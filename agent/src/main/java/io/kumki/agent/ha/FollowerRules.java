@@ -117,7 +117,7 @@ final class FollowerRules {
         if (primary.isEmpty()
                 || s.paused()
                 || s.cluster().failover().present()
-                || !s.reached(s.memory().slotsCopied())) {
+                || !s.reached(s.memory().slots().copyAgainNanos())) {
             return Optional.empty();
         }
         return Optional.of(
@@ -149,10 +149,12 @@ final class FollowerRules {
         }
         Memory memory =
                 s.memory()
-                        .withAvoided(
-                                new Memory.Avoided(
-                                        upstream.get().member().orElseThrow(),
-                                        s.nowNanos() + CASCADE_AVOIDED.toNanos()))
+                        .inStandby(it ->
+                                it.withAvoided(
+                                        Optional.of(
+                                                new StandbyMemory.Avoided(
+                                                        upstream.get().member().orElseThrow(),
+                                                        s.nowNanos() + CASCADE_AVOIDED.toNanos()))))
                         .withRejoin(rejoin.withStalledSince(OptionalLong.of(s.nowNanos())));
         return Optional.of(
                 Decision.of(

@@ -52,6 +52,7 @@ public final class Following {
         return s.vacant()
                 && !s.paused()
                 && s.memory()
+                        .election()
                         .vacancy()
                         .map(vacancy -> s.since(vacancy.sinceNanos()))
                         .filter(vacant -> vacant.compareTo(s.settings().timing().loopWait()) > 0)
@@ -109,6 +110,7 @@ public final class Following {
 
     private static boolean avoided(Situation s, MemberName name) {
         return s.memory()
+                .standby()
                 .avoided()
                 .filter(avoided -> avoided.member().equals(name))
                 .filter(avoided -> avoided.untilNanos() - s.nowNanos() > 0)

@@ -69,7 +69,7 @@ final class ForcedFailoverRules {
         return Optional.of(
                 stopped(s)
                         ? HandOverRules.givesAway(
-                                s.withMemory(s.memory().withStepDown(Optional.empty())),
+                                s.withMemory(s.memory().withoutStepDown()),
                                 "failover.hands-over",
                                 "a failover to "
                                         + candidate
@@ -78,7 +78,7 @@ final class ForcedFailoverRules {
                         : Decision.of(
                                         "failover.stops-silent-server",
                                         asksFor + ": stopping it by force",
-                                        s.memory().withCrashedSince(since),
+                                        s.memory().inLeader(it -> it.withCrashedSince(since)),
                                         new Action.Fence())
                                 .atOnce());
     }
@@ -90,7 +90,7 @@ final class ForcedFailoverRules {
                 s.peers()
                         .map(answers -> answers.get(candidate))
                         .orElse(new PeerAnswer.Unreachable("it has no REST address"));
-        Duration waited = s.since(s.memory().request().orElseThrow().sinceNanos());
+        Duration waited = s.since(s.memory().election().request().orElseThrow().sinceNanos());
         boolean asksAgain =
                 !(answer instanceof PeerAnswer.Reached)
                         && stopped(s)
@@ -124,7 +124,7 @@ final class ForcedFailoverRules {
         return Decision.of(
                         "failover.ends-promotion",
                         why + ": stopping it by force",
-                        s.memory().withYieldUntil(OptionalLong.of(until)),
+                        s.memory().inElection(it -> it.withYieldUntilNanos(OptionalLong.of(until))),
                         new Action.Fence())
                 .atOnce();
     }
@@ -150,6 +150,7 @@ final class ForcedFailoverRules {
                 && !StoreTrust.isOld(s, request)
                 && !StepDownRules.waitsForItsTime(s, request)
                 && s.memory()
+                        .leader()
                         .stepDown()
                         .filter(work -> work.requestRevision() == request.modRevision())
                         .isEmpty()
@@ -167,8 +168,8 @@ final class ForcedFailoverRules {
     }
 
     private static OptionalLong downSince(Situation s) {
-        return s.memory().crashedSinceNanos().isPresent()
-                ? s.memory().crashedSinceNanos()
+        return s.memory().leader().crashedSinceNanos().isPresent()
+                ? s.memory().leader().crashedSinceNanos()
                 : s.ongoing()
                         .map(work -> OptionalLong.of(work.startedNanos()))
                         .orElse(OptionalLong.empty());

@@ -1,6 +1,6 @@
 package io.kumki.agent.ha;
 
-import io.kumki.agent.ha.Memory.StepDown;
+import io.kumki.agent.ha.LeaderMemory.StepDown;
 import io.kumki.dcs.cluster.FailoverRequest;
 import io.kumki.dcs.cluster.Lsn;
 import io.kumki.dcs.cluster.Member;
@@ -35,6 +35,7 @@ final class HandOverRules {
      */
     static Optional<Decision> releasesEarly(Situation s) {
         return s.memory()
+                .leader()
                 .stepDown()
                 .filter(stepDown -> s.iHoldKey() && stepDown.shutdown().isPresent())
                 .filter(stepDown -> !ranAgain(s, stepDown))
@@ -49,16 +50,16 @@ final class HandOverRules {
 
     /** The server is stopped for a planned hand-over. */
     static Optional<Decision> handsOver(Situation s) {
-        if (!s.iHoldKey() || s.memory().stepDown().isEmpty() || s.ongoing().isPresent()) {
+        if (!s.iHoldKey() || s.memory().leader().stepDown().isEmpty() || s.ongoing().isPresent()) {
             return Optional.empty();
         }
-        StepDown stepDown = s.memory().stepDown().get();
+        StepDown stepDown = s.memory().leader().stepDown().get();
         if (s.followsRemote()) {
             return Optional.of(
                     Decision.of(
                                     "standby-leader.drops-hand-over",
                                     "standby_cluster was configured meanwhile, so this server doesn't become the primary again",
-                                    s.memory().withStepDown(Optional.empty()),
+                                    s.memory().withoutStepDown(),
                                     clearOwn(stepDown))
                             .atOnce());
         }
@@ -68,7 +69,7 @@ final class HandOverRules {
                     Decision.of(
                                     "switchover.stop-failed",
                                     stepDown.failure().orElse("the server was started again"),
-                                    s.memory().withStepDown(Optional.empty()),
+                                    s.memory().withoutStepDown(),
                                     clearOwn(stepDown))
                             .atOnce());
         }
@@ -123,7 +124,7 @@ final class HandOverRules {
         }
         Decision gives =
                 givesAway(
-                        s.withMemory(s.memory().withStepDown(Optional.empty())),
+                        s.withMemory(s.memory().withoutStepDown()),
                         "switchover.hands-over-unclean",
                         why + ", and synchronous standbys have every acknowledged commit",
                         Optional.empty());
@@ -153,7 +154,7 @@ final class HandOverRules {
         if (refusals.size() < asked.size()) {
             return Optional.of(
                     givesAway(
-                            s.withMemory(s.memory().withStepDown(Optional.empty())),
+                            s.withMemory(s.memory().withoutStepDown()),
                             "switchover.hands-over",
                             "a member has everything up to " + last,
                             Optional.of(last)));
@@ -200,7 +201,7 @@ final class HandOverRules {
                 "switchover.takes-lead-back",
                 why,
                 actions,
-                s.memory().withStepDown(Optional.empty()),
+                s.memory().withoutStepDown(),
                 starts ? new Decision.Next.LoopWait() : new Decision.Next.AtOnce());
     }
 
@@ -218,7 +219,7 @@ final class HandOverRules {
         return Decision.of(
                         rule,
                         why,
-                        s.memory().withYieldUntil(until),
+                        s.memory().inElection(it -> it.withYieldUntilNanos(until)),
                         new Action.ReleaseLeadership(last))
                 .atOnce();
     }

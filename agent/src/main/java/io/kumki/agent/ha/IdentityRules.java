@@ -58,7 +58,8 @@ final class IdentityRules {
                 || s.ongoing().isPresent()
                 || s.paused()
                 || s.endingAsked()
-                || !(s.memory().bootstrap() instanceof Memory.BootstrapStage.None)
+                || !(s.memory().lifecycle().bootstrap()
+                        instanceof LifecycleMemory.BootstrapStage.None)
                 || s.otherLeads()) {
             return Optional.empty();
         }
@@ -79,7 +80,7 @@ final class IdentityRules {
                                 s.memory()));
             }
             // any other standby may be left over from a cluster that an operator removed
-            if (!control.demoted() && s.memory().storeTrust().doubt().isEmpty()) {
+            if (!control.demoted() && s.memory().history().storeTrust().doubt().isEmpty()) {
                 return Optional.empty();
             }
         }
@@ -151,7 +152,7 @@ final class IdentityRules {
                         : Decision.of(
                                         "identity.name-taken-stops",
                                         reason,
-                                        s.memory().withStepDown(Optional.empty()),
+                                        s.memory().withoutStepDown(),
                                         new Action.Fence())
                                 .atOnce());
     }

@@ -31,7 +31,9 @@ public final class Interlocks {
 
     /** The memory without anything that was learned about the local data. */
     public static Memory forOtherData(Memory memory) {
-        return Memory.FRESH.withBegun(memory.begunNanos()).withStoreTrust(memory.storeTrust());
+        return Memory.FRESH
+                .inLifecycle(it -> it.withBegunNanos(memory.lifecycle().begunNanos()))
+                .inHistory(it -> it.withStoreTrust(memory.history().storeTrust()));
     }
 
     /** The members whose answers {@link #barsLeadership} needs. */

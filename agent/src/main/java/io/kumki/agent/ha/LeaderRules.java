@@ -34,7 +34,7 @@ final class LeaderRules {
             return Decision.of(
                             "leader.unguarded-stops",
                             s.self().unguarded().get(),
-                            s.memory().withStepDown(Optional.empty()),
+                            s.memory().withoutStepDown(),
                             new Action.Fence())
                     .atOnce();
         }
@@ -71,7 +71,7 @@ final class LeaderRules {
                 : Decision.of(
                                 "leader.not-synchronous-stops",
                                 SyncTakeover.whyItMayLack(s),
-                                s.memory().withStepDown(Optional.empty()),
+                                s.memory().withoutStepDown(),
                                 new Action.Fence())
                         .atOnce();
     }

@@ -21,7 +21,7 @@ public record Lineage(MemberName leader, int timeline) {
 
     /** The lineage after this turn's observation. */
     static Optional<Lineage> refresh(Situation s) {
-        Optional<Lineage> known = s.memory().lineage();
+        Optional<Lineage> known = s.memory().history().lineage();
         if (s.server().primary()) {
             return Optional.of(new Lineage(s.me(), s.timeline()));
         }
@@ -88,10 +88,12 @@ public record Lineage(MemberName leader, int timeline) {
     /** Records the source before a clone or rewind. */
     static Memory copies(Situation s, Memory memory, Optional<Upstream> source) {
         int timeline = Comparison.leaderTimeline(s);
-        return memory.withLineage(
-                source.flatMap(Upstream::member)
-                        .filter(member -> s.cluster().leadership().heldBy(member) && timeline > 0)
-                        .map(leader -> new Lineage(leader, timeline)));
+        return memory.inHistory(it ->
+                it.withLineage(
+                        source.flatMap(Upstream::member)
+                                .filter(member ->
+                                        s.cluster().leadership().heldBy(member) && timeline > 0)
+                                .map(leader -> new Lineage(leader, timeline))));
     }
 
     /**
@@ -166,6 +168,6 @@ public record Lineage(MemberName leader, int timeline) {
     }
 
     private static Optional<Lineage> known(Situation s, int own) {
-        return s.memory().lineage().filter(line -> line.timeline == own);
+        return s.memory().history().lineage().filter(line -> line.timeline == own);
     }
 }

@@ -2,6 +2,7 @@ package io.kumki.agent.ha;
 
 import io.kumki.dcs.cluster.Lsn;
 import io.kumki.dcs.cluster.ParameterChange;
+import io.soabase.recordbuilder.core.RecordBuilder;
 import java.util.Collections;
 import java.util.List;
 import java.util.Optional;
@@ -26,6 +27,7 @@ import java.util.TreeMap;
  * @param promotionAsked whether an agent has asked this standby for a promotion. The request can't
  *     be withdrawn, and may take effect minutes later
  */
+@RecordBuilder
 public record LocalServer(
         DataDirectory data,
         Postmaster postmaster,
@@ -35,7 +37,8 @@ public record LocalServer(
         Health health,
         boolean clientsHeldOff,
         boolean refuses,
-        boolean promotionAsked) {
+        boolean promotionAsked)
+        implements LocalServerBuilder.With {
 
     public LocalServer {
         pendingRestart = Collections.unmodifiableSortedMap(new TreeMap<>(pendingRestart));
@@ -60,77 +63,14 @@ public record LocalServer(
                 false);
     }
 
-    /** The same with this health. */
-    public LocalServer withHealth(Health other) {
-        return new LocalServer(
-                data,
-                postmaster,
-                answer,
-                pendingRestart,
-                slotsReady,
-                other,
-                clientsHeldOff,
-                refuses,
-                promotionAsked);
-    }
-
     /** The same, which answered with an error. */
     public LocalServer refusing() {
-        return new LocalServer(
-                data,
-                postmaster,
-                answer,
-                pendingRestart,
-                slotsReady,
-                health,
-                clientsHeldOff,
-                true,
-                promotionAsked);
+        return withRefuses(true);
     }
 
     /** The same, which was asked for a promotion. */
     public LocalServer askedForPromotion() {
-        return new LocalServer(
-                data,
-                postmaster,
-                answer,
-                pendingRestart,
-                slotsReady,
-                health,
-                clientsHeldOff,
-                refuses,
-                true);
-    }
-
-    /** The same, with the answer whether clients are held off. */
-    public LocalServer withClientsHeldOff(boolean heldOff) {
-        return new LocalServer(
-                data,
-                postmaster,
-                answer,
-                pendingRestart,
-                slotsReady,
-                health,
-                heldOff,
-                refuses,
-                promotionAsked);
-    }
-
-    /** The same with these logical slots. */
-    public LocalServer withSlotsReady(SortedMap<String, Boolean> ready) {
-        if (ready.isEmpty() && slotsReady.isEmpty()) {
-            return this;
-        }
-        return new LocalServer(
-                data,
-                postmaster,
-                answer,
-                pendingRestart,
-                ready,
-                health,
-                clientsHeldOff,
-                refuses,
-                promotionAsked);
+        return withPromotionAsked(true);
     }
 
     /** The state of the postmaster. */
@@ -188,6 +128,7 @@ public record LocalServer(
      * @param checkpointLsn latest checkpoint's location
      * @param minRecoveryEnd minimum recovery ending location, zero if none
      */
+    @RecordBuilder
     public record ControlData(
             String systemIdentifier,
             ClusterState state,
@@ -201,7 +142,8 @@ public record LocalServer(
             boolean canRewind,
             boolean restored,
             boolean earlierCopy,
-            boolean demoted) {
+            boolean demoted)
+            implements LocalServerControlDataBuilder.With {
 
         /** Neither restored by hand nor marked. */
         public ControlData(
@@ -233,37 +175,11 @@ public record LocalServer(
 
         /** The same, a backup that was restored by hand. */
         public ControlData asRestored() {
-            return new ControlData(
-                    systemIdentifier,
-                    state,
-                    timeline,
-                    checkpointLsn,
-                    minRecoveryEnd,
-                    minRecoveryEndTimeline,
-                    standbySignal,
-                    alone,
-                    backupLabel,
-                    canRewind,
-                    true,
-                    earlierCopy,
-                    demoted);
+            return withRestored(true);
         }
 
         public ControlData asEarlierCopy() {
-            return new ControlData(
-                    systemIdentifier,
-                    state,
-                    timeline,
-                    checkpointLsn,
-                    minRecoveryEnd,
-                    minRecoveryEndTimeline,
-                    standbySignal,
-                    alone,
-                    backupLabel,
-                    canRewind,
-                    restored,
-                    true,
-                    demoted);
+            return withEarlierCopy(true);
         }
 
         /** Whether a server on these data takes writes sooner or later, if nothing prevents it. */
@@ -277,38 +193,12 @@ public record LocalServer(
         }
 
         public ControlData asDemoted() {
-            return new ControlData(
-                    systemIdentifier,
-                    state,
-                    timeline,
-                    checkpointLsn,
-                    minRecoveryEnd,
-                    minRecoveryEndTimeline,
-                    standbySignal,
-                    alone,
-                    backupLabel,
-                    canRewind,
-                    restored,
-                    earlierCopy,
-                    true);
+            return withDemoted(true);
         }
 
         /** The same without a recovery configuration. */
         ControlData asPrimary() {
-            return new ControlData(
-                    systemIdentifier,
-                    state,
-                    timeline,
-                    checkpointLsn,
-                    minRecoveryEnd,
-                    minRecoveryEndTimeline,
-                    false,
-                    false,
-                    backupLabel,
-                    canRewind,
-                    false,
-                    earlierCopy,
-                    false);
+            return withStandbySignal(false).withAlone(false).withRestored(false).withDemoted(false);
         }
     }
 
@@ -356,6 +246,7 @@ public record LocalServer(
          * @param confirms whether it is connected, or may connect, under a name that commits can
          *     wait for
          */
+        @RecordBuilder
         record Standby(
                 ServerInfo info,
                 int timeline,
@@ -368,7 +259,7 @@ public record LocalServer(
                 boolean delayed,
                 List<Slot> slots,
                 boolean confirms)
-                implements Answer {
+                implements Answer, LocalServerAnswerStandbyBuilder.With {
             public Standby {
                 slots = List.copyOf(slots);
             }
@@ -397,22 +288,6 @@ public record LocalServer(
                         delayed,
                         slots,
                         true);
-            }
-
-            /** The same on another timeline. */
-            public Standby withTimeline(int other) {
-                return new Standby(
-                        info,
-                        other,
-                        receivedLsn,
-                        replayedLsn,
-                        replayedTimestamp,
-                        replayPaused,
-                        receiver,
-                        restoreCommand,
-                        delayed,
-                        slots,
-                        confirms);
             }
 
             /** The end of this standby's WAL. */

@@ -28,7 +28,7 @@ final class LongVacancy {
      */
     static OptionalLong since(Situation s) {
         if (s.etcdSilent()) {
-            return s.memory().leaderlessSinceNanos();
+            return s.memory().election().leaderlessSinceNanos();
         }
         boolean led =
                 s.iHoldKey()
@@ -41,8 +41,8 @@ final class LongVacancy {
         if (led) {
             return OptionalLong.empty();
         }
-        return s.memory().leaderlessSinceNanos().isPresent()
-                ? s.memory().leaderlessSinceNanos()
+        return s.memory().election().leaderlessSinceNanos().isPresent()
+                ? s.memory().election().leaderlessSinceNanos()
                 : OptionalLong.of(s.nowNanos());
     }
 
@@ -52,7 +52,7 @@ final class LongVacancy {
 
     /** The same decision, or one that says what an operator must do. */
     static Decision explained(Situation s, Decision waits) {
-        OptionalLong since = s.memory().leaderlessSinceNanos();
+        OptionalLong since = s.memory().election().leaderlessSinceNanos();
         Duration limit = Durations.longer(SHORTEST, s.settings().timing().ttl().multipliedBy(2));
         boolean tells =
                 waits.actions().isEmpty()

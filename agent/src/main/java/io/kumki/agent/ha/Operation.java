@@ -11,7 +11,35 @@ import java.util.TreeMap;
 public sealed interface Operation {
 
     /** What it is called in {@code WHAT already in progress}, logs and metrics. */
-    String title();
+    default String title() {
+        return switch (this) {
+            case Bootstrap _ -> "bootstrap";
+            case FinishBootstrap _ -> "post_bootstrap";
+            case DiscardBootstrap _ -> "discard failed bootstrap";
+            case Clone clone ->
+                    clone.asked()
+                            ? "reinitialize"
+                            : clone.source().isPresent()
+                                    ? "bootstrap from leader"
+                                    : "bootstrap without leader";
+            case CloneRemote _ -> "bootstrap standby leader";
+            case StartPrimary _ -> "start as primary";
+            case RecoverBackup _ -> "recover restored backup";
+            case StartStandby _ -> "start as standby";
+            case Restart _ -> "restart";
+            case KeepTimeline _ -> "timeline check";
+            case Promote _ -> "promote";
+            case StepDown _ -> "demote";
+            case DemoteCluster _ -> "demote cluster";
+            case StopInTime _ -> "demote (store silent)";
+            case FenceStop _ -> "demote immediate";
+            case Follow _ -> "follow";
+            case CopySlots _ -> "copy logical slots";
+            case Assess _ -> "divergence check";
+            case Rewind _ -> "pg_rewind";
+            case SingleUserRecovery _ -> "single-user crash recovery";
+        };
+    }
 
     /** Whether the server may take writes while this runs, and after it, however it ends. */
     default boolean makesPrimary() {
@@ -44,28 +72,13 @@ public sealed interface Operation {
     }
 
     /** Create a new cluster here. */
-    record Bootstrap() implements Operation {
-        @Override
-        public String title() {
-            return "bootstrap";
-        }
-    }
+    record Bootstrap() implements Operation {}
 
     /** Users and scripts after the first start. */
-    record FinishBootstrap() implements Operation {
-        @Override
-        public String title() {
-            return "post_bootstrap";
-        }
-    }
+    record FinishBootstrap() implements Operation {}
 
     /** Stop and set aside what a failed bootstrap left. */
-    record DiscardBootstrap() implements Operation {
-        @Override
-        public String title() {
-            return "discard failed bootstrap";
-        }
-    }
+    record DiscardBootstrap() implements Operation {}
 
     /**
      * Copy the data directory again.
@@ -83,38 +96,16 @@ public sealed interface Operation {
         public boolean asked() {
             return purpose.requested();
         }
-
-        @Override
-        public String title() {
-            return asked()
-                    ? "reinitialize"
-                    : source.isPresent() ? "bootstrap from leader" : "bootstrap without leader";
-        }
     }
 
     /** Create a standby cluster here: copy the remote, and start as a standby that follows it. */
-    record CloneRemote(StandbyTarget target) implements Operation {
-        @Override
-        public String title() {
-            return "bootstrap standby leader";
-        }
-    }
+    record CloneRemote(StandbyTarget target) implements Operation {}
 
     /** Start as the primary it was, on the same timeline. */
-    record StartPrimary(Duration limit) implements Operation {
-        @Override
-        public String title() {
-            return "start as primary";
-        }
-    }
+    record StartPrimary(Duration limit) implements Operation {}
 
     /** A backup that was restored by hand recovers as it is meant to, and becomes the primary. */
-    record RecoverBackup() implements Operation {
-        @Override
-        public String title() {
-            return "recover restored backup";
-        }
-    }
+    record RecoverBackup() implements Operation {}
 
     /**
      * @param lastTimeline recovery ignores later timelines, so that a stray history file in the
@@ -125,84 +116,39 @@ public sealed interface Operation {
         public StartStandby(StandbyTarget target) {
             this(target, OptionalInt.empty());
         }
-
-        @Override
-        public String title() {
-            return "start as standby";
-        }
     }
 
-    record Restart(Duration limit) implements Operation {
-        @Override
-        public String title() {
-            return "restart";
-        }
-    }
+    record Restart(Duration limit) implements Operation {}
 
     /** Restarts the standby on this timeline if the archive has a later one. */
-    record KeepTimeline(int timeline) implements Operation {
-        @Override
-        public String title() {
-            return "timeline check";
-        }
-    }
+    record KeepTimeline(int timeline) implements Operation {}
 
-    record Promote() implements Operation {
-        @Override
-        public String title() {
-            return "promote";
-        }
-    }
+    record Promote() implements Operation {}
 
     /**
      * A clean stop for a planned hand-over; standbys get everything.
      *
      * @param limit after it the server is stopped by force; empty for as long as it makes progress
      */
-    record StepDown(Optional<Duration> limit) implements Operation {
-        @Override
-        public String title() {
-            return "demote";
-        }
-    }
+    record StepDown(Optional<Duration> limit) implements Operation {}
 
     /**
      * A clean stop of the primary of a cluster that becomes a standby cluster; the end of its WAL
      * is archived, where it archives.
      */
-    record DemoteCluster() implements Operation {
-        @Override
-        public String title() {
-            return "demote cluster";
-        }
-    }
+    record DemoteCluster() implements Operation {}
 
     /**
      * A clean stop with a deadline.
      *
      * @param limit after it the server is stopped by force
      */
-    record StopInTime(Duration limit) implements Operation {
-        @Override
-        public String title() {
-            return "demote (store silent)";
-        }
-    }
+    record StopInTime(Duration limit) implements Operation {}
 
     /** A hard stop, now. */
-    record FenceStop() implements Operation {
-        @Override
-        public String title() {
-            return "demote immediate";
-        }
-    }
+    record FenceStop() implements Operation {}
 
-    record Follow(StandbyTarget target) implements Operation {
-        @Override
-        public String title() {
-            return "follow";
-        }
-    }
+    record Follow(StandbyTarget target) implements Operation {}
 
     /** Restart the standby with logical slots copied from the primary. */
     record CopySlots(
@@ -211,31 +157,11 @@ public sealed interface Operation {
         public CopySlots {
             slots = Collections.unmodifiableSortedMap(new TreeMap<>(slots));
         }
-
-        @Override
-        public String title() {
-            return "copy logical slots";
-        }
     }
 
-    record Assess(Upstream leader, int leaderTimeline) implements Operation {
-        @Override
-        public String title() {
-            return "divergence check";
-        }
-    }
+    record Assess(Upstream leader, int leaderTimeline) implements Operation {}
 
-    record Rewind(Upstream leader) implements Operation {
-        @Override
-        public String title() {
-            return "pg_rewind";
-        }
-    }
+    record Rewind(Upstream leader) implements Operation {}
 
-    record SingleUserRecovery() implements Operation {
-        @Override
-        public String title() {
-            return "single-user crash recovery";
-        }
-    }
+    record SingleUserRecovery() implements Operation {}
 }

@@ -2,6 +2,7 @@ package io.kumki.agent.ha;
 
 import io.kumki.dcs.cluster.Lsn;
 import io.kumki.dcs.cluster.Tags;
+import io.soabase.recordbuilder.core.RecordBuilder;
 import java.util.Collections;
 import java.util.Optional;
 import java.util.SortedSet;
@@ -26,6 +27,7 @@ public sealed interface PeerAnswer {
      * @param unable why other members shouldn't defer to it, even if it has more WAL
      * @param confirmsCommits its vote isn't final; see {@link FinalVotes}
      */
+    @RecordBuilder
     record Reached(
             boolean primary,
             String state,
@@ -39,7 +41,7 @@ public sealed interface PeerAnswer {
             Optional<String> foreignTimeline,
             Optional<String> unable,
             boolean confirmsCommits)
-            implements PeerAnswer {
+            implements PeerAnswer, PeerAnswerReachedBuilder.With {
         public Reached {
             readySlots = Collections.unmodifiableSortedSet(new TreeSet<>(readySlots));
         }
@@ -90,71 +92,19 @@ public sealed interface PeerAnswer {
                     Optional.empty());
         }
 
-        public Reached withConfirmsCommits(boolean confirms) {
-            return new Reached(
-                    primary,
-                    state,
-                    position,
-                    timeline,
-                    tags,
-                    watchdogFailed,
-                    readySlots,
-                    complete,
-                    impaired,
-                    foreignTimeline,
-                    unable,
-                    confirms);
-        }
-
         /** The same, impaired by this. */
         public Reached impairedBy(String why) {
-            return new Reached(
-                    primary,
-                    state,
-                    position,
-                    timeline,
-                    tags,
-                    watchdogFailed,
-                    readySlots,
-                    complete,
-                    Optional.of(why),
-                    foreignTimeline,
-                    unable,
-                    confirmsCommits);
+            return withImpaired(Optional.of(why));
         }
 
         /** The same, which can't lead for this reason. */
         public Reached unableTo(String why) {
-            return new Reached(
-                    primary,
-                    state,
-                    position,
-                    timeline,
-                    tags,
-                    watchdogFailed,
-                    readySlots,
-                    complete,
-                    impaired,
-                    foreignTimeline,
-                    Optional.of(why),
-                    confirmsCommits);
+            return withUnable(Optional.of(why));
         }
 
         /** The same on a timeline that isn't the cluster's, for this reason. */
         public Reached onForeignTimeline(String why) {
-            return new Reached(
-                    primary,
-                    state,
-                    position,
-                    timeline,
-                    tags,
-                    watchdogFailed,
-                    readySlots,
-                    complete,
-                    impaired,
-                    Optional.of(why),
-                    unable,
-                    confirmsCommits);
+            return withForeignTimeline(Optional.of(why));
         }
     }
 

@@ -101,10 +101,10 @@ final class PromotionRules {
                 Election.askedToStepDown(s).isPresent()
                         && Candidates.lag(s.cluster(), s.position()) <= 0;
         boolean due =
-                !s.memory().archiveChecked()
+                !s.memory().leader().archiveChecked()
                         && Timelines.hasArchive(s)
                         && Timelines.mayIgnoreLater(s, s.timeline())
-                        && s.timeline() == s.memory().timelines().newest()
+                        && s.timeline() == s.memory().history().timelines().newest()
                         && !switchover
                         && !SyncTakeover.askedForByHand(s);
         return due
@@ -125,8 +125,12 @@ final class PromotionRules {
                                         "the key \"sync\" was written since this member was elected, and is put"
                                                 + " back if its promotion fails",
                                         s.memory()
-                                                .withPromotions(
-                                                        s.memory().promotions().electedBy(s)))
+                                                .inLeader(it ->
+                                                        it.withPromotions(
+                                                                s.memory()
+                                                                        .leader()
+                                                                        .promotions()
+                                                                        .electedBy(s))))
                                 .atOnce())
                 : Optional.empty();
     }

@@ -47,7 +47,7 @@ public record PromotionTries(int failed, long lastNanos, String why, Optional<Sy
 
     /** What this turn shows. */
     static PromotionTries refresh(Situation s) {
-        PromotionTries known = s.memory().promotions();
+        PromotionTries known = s.memory().leader().promotions();
         if (s.server().primary()) {
             return NONE;
         }
@@ -57,7 +57,7 @@ public record PromotionTries(int failed, long lastNanos, String why, Optional<Sy
                         : known;
         boolean mayHaveWritten =
                 !s.server().control().filter(LocalServer.ControlData::standbySignal).isPresent();
-        boolean setBack = s.memory().storeTrust().doubt().isPresent();
+        boolean setBack = s.memory().history().storeTrust().doubt().isPresent();
         return mayHaveWritten || setBack ? recent.replacing(Optional.empty()) : recent;
     }
 
@@ -75,6 +75,7 @@ public record PromotionTries(int failed, long lastNanos, String why, Optional<Sy
         return s.synchronousMode() != SynchronousMode.OFF
                 && !SyncTakeover.onlyMine(s, sync)
                 && s.memory()
+                        .leader()
                         .promotions()
                         .replaced
                         .filter(key -> key.modRevision() != sync.modRevision())
@@ -88,6 +89,7 @@ public record PromotionTries(int failed, long lastNanos, String why, Optional<Sy
             return Optional.empty();
         }
         return s.memory()
+                .leader()
                 .promotions()
                 .replaced
                 .map(key ->
@@ -101,7 +103,7 @@ public record PromotionTries(int failed, long lastNanos, String why, Optional<Sy
 
     /** Why other members shouldn't defer to this one, even if it has more WAL. They read this. */
     public static Optional<String> unable(Situation s) {
-        PromotionTries tries = s.memory().promotions();
+        PromotionTries tries = s.memory().leader().promotions();
         return tries.failed < MANY
                 ? Optional.empty()
                 : Optional.of(

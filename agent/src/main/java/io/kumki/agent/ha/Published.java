@@ -48,7 +48,9 @@ public final class Published {
                                     default -> Optional.empty();
                                 });
         return byOperation.orElseGet(() ->
-                s.memory().announcedSinceNanos().isPresent() ? CREATING_REPLICA : stateOfServer(s));
+                s.memory().standby().announcedSinceNanos().isPresent()
+                        ? CREATING_REPLICA
+                        : stateOfServer(s));
     }
 
     private static String bootstrapping(Situation s) {
@@ -66,17 +68,24 @@ public final class Published {
             case STARTING -> "starting";
             case ORPHANED -> "crashed";
             case STOPPING ->
-                    s.memory().failedWork().equals(Optional.of(Memory.FailedWork.STOP))
+                    s.memory()
+                                    .lifecycle()
+                                    .failedWork()
+                                    .equals(Optional.of(LifecycleMemory.FailedWork.STOP))
                             ? "stop failed"
                             : "stopping";
             case STOPPED -> {
-                if (s.memory().bootstrap() instanceof Memory.BootstrapStage.Failed) {
+                if (s.memory().lifecycle().bootstrap()
+                        instanceof LifecycleMemory.BootstrapStage.Failed) {
                     yield s.self().customBootstrap() ? "custom bootstrap failed" : "initdb failed";
                 }
                 if (s.memory().rejoin().failedStarts() > 0) {
                     yield "start failed";
                 }
-                if (s.memory().failedWork().equals(Optional.of(Memory.FailedWork.RESTART))) {
+                if (s.memory()
+                        .lifecycle()
+                        .failedWork()
+                        .equals(Optional.of(LifecycleMemory.FailedWork.RESTART))) {
                     yield "restart failed";
                 }
                 boolean clean =
@@ -84,7 +93,9 @@ public final class Published {
                                 .control()
                                 .filter(LocalServer.ControlData::isShutDownPrimary)
                                 .isPresent();
-                yield s.memory().crashedSinceNanos().isPresent() && !clean ? "crashed" : "stopped";
+                yield s.memory().leader().crashedSinceNanos().isPresent() && !clean
+                        ? "crashed"
+                        : "stopped";
             }
         };
     }
@@ -106,7 +117,7 @@ public final class Published {
         if (s.server().control().get().standbySignal()) {
             return standby(s);
         }
-        return s.iHoldKey() && s.memory().stepDown().isEmpty() ? "primary" : "demoted";
+        return s.iHoldKey() && s.memory().leader().stepDown().isEmpty() ? "primary" : "demoted";
     }
 
     /** The role of a standby, which may be the leader of a standby cluster. */
@@ -119,7 +130,9 @@ public final class Published {
         String role = role(s);
         boolean leads = s.iHoldKey() && role.equals("primary");
         boolean checkpointDue =
-                leads && s.timeline() > 1 && s.memory().checkpointedTimeline() != s.timeline();
+                leads
+                        && s.timeline() > 1
+                        && s.memory().leader().checkpointedTimeline() != s.timeline();
         Member.Status status =
                 new Member.Status(
                         state(s),

@@ -86,7 +86,7 @@ final class RaceRules {
      */
     private static boolean awaitsLastRecord(Situation s) {
         boolean clusterStarts =
-                s.memory().lastLocked().isEmpty()
+                s.memory().election().lastLocked().isEmpty()
                         && !Candidates.syncActive(s)
                         && !Candidates.isTooFarBehind(s, position(s));
         boolean planned = askedToStepDown(s).isPresent() || CleanRelease.leader(s).isPresent();
@@ -174,7 +174,7 @@ final class RaceRules {
      * lost its lease.
      */
     private static Optional<Decision> walFlows(Situation s, LocalServer.Answer.Standby standby) {
-        Memory.Vacancy vacancy = s.memory().vacancy().orElseThrow();
+        ElectionMemory.Vacancy vacancy = s.memory().election().vacancy().orElseThrow();
         boolean streams = standby.receiver().filter(LocalServer.Receiver::streaming).isPresent();
         boolean grew = standby.position().compareTo(vacancy.receivedAtStart()) > 0;
         // a voter interrupts its stream to stop confirming, which says nothing about the primary

@@ -43,7 +43,7 @@ final class RecoveryRules {
 
     /** For a switchover or a rewind, whose last step is a start. */
     private static boolean stoppedByUs(Situation s) {
-        return s.memory().rejoin().rewound() || s.memory().yieldUntilNanos().isPresent();
+        return s.memory().rejoin().rewound() || s.memory().election().yieldUntilNanos().isPresent();
     }
 
     private static Decision inMaintenance(Situation s) {
@@ -112,8 +112,8 @@ final class RecoveryRules {
         }
         if (control.standbySignal()) {
             Optional<Decision> handOver =
-                    s.memory().crashedSinceNanos().isPresent()
-                                    && s.since(s.memory().crashedSinceNanos().getAsLong())
+                    s.memory().leader().crashedSinceNanos().isPresent()
+                                    && s.since(s.memory().leader().crashedSinceNanos().getAsLong())
                                                     .compareTo(s.settings().primaryStartTimeout())
                                             > 0
                             ? handOver(s, "the server can't be started")
@@ -133,11 +133,12 @@ final class RecoveryRules {
         }
         Duration limit = startLimit(s, control);
         Memory memory =
-                s.memory().crashedSinceNanos().isPresent()
+                s.memory().leader().crashedSinceNanos().isPresent()
                         ? s.memory()
-                        : s.memory().withCrashedSince(OptionalLong.of(s.nowNanos()));
+                        : s.memory()
+                                .inLeader(it -> it.withCrashedSince(OptionalLong.of(s.nowNanos())));
         Situation known = s.withMemory(memory);
-        Duration down = s.since(memory.crashedSinceNanos().getAsLong());
+        Duration down = s.since(memory.leader().crashedSinceNanos().getAsLong());
         Optional<String> trouble = CrashRules.trouble(known);
         boolean giveUp =
                 limit.isZero()
@@ -185,7 +186,7 @@ final class RecoveryRules {
     private static Optional<Decision> othersLedSince(Situation s, ControlData control) {
         int own = Math.max(control.timeline(), s.cluster().history().clusterTimeline());
         List<Member> asked = Candidates.toAsk(s, Optional.empty());
-        if (!s.memory().leadLapsed() || asked.isEmpty()) {
+        if (!s.memory().leader().leadLapsed() || asked.isEmpty()) {
             return Optional.empty();
         }
         if (s.peers().isEmpty()) {

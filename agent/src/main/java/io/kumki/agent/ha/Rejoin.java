@@ -2,9 +2,9 @@ package io.kumki.agent.ha;
 
 import io.kumki.dcs.cluster.Lsn;
 import io.kumki.dcs.cluster.MemberName;
+import io.soabase.recordbuilder.core.RecordBuilder;
 import java.util.Optional;
 import java.util.OptionalLong;
-import java.util.function.Consumer;
 
 /**
  * The progress of rejoining as a standby.
@@ -25,6 +25,7 @@ import java.util.function.Consumer;
  * @param timelineLast the timeline of the last observation; 0 if unknown
  * @param failedAtNanos when the last start failed
  */
+@RecordBuilder
 public record Rejoin(
         Optional<Divergence> verdict,
         Optional<VerdictLeader> verdictLeader,
@@ -39,7 +40,8 @@ public record Rejoin(
         OptionalLong stalledSinceNanos,
         Lsn replayedLast,
         int timelineLast,
-        OptionalLong failedAtNanos) {
+        OptionalLong failedAtNanos)
+        implements RejoinBuilder.With {
 
     public static final Rejoin FRESH =
             new Rejoin(
@@ -70,144 +72,56 @@ public record Rejoin(
     }
 
     Rejoin withVerdict(Divergence divergence, VerdictLeader leader) {
-        return edited(d -> {
-            d.verdict = Optional.of(divergence);
-            d.verdictLeader = Optional.of(leader);
-        });
+        return withVerdict(Optional.of(divergence)).withVerdictLeader(Optional.of(leader));
     }
 
     Rejoin withoutVerdict() {
-        return edited(d -> {
-            d.verdict = Optional.empty();
-            d.verdictLeader = Optional.empty();
-        });
+        return withVerdict(Optional.empty()).withVerdictLeader(Optional.empty());
     }
 
     Rejoin withRewind(int failures, boolean succeeded, OptionalLong retryAt) {
-        return edited(d -> {
-            d.verdict = succeeded ? Optional.empty() : verdict;
-            d.verdictLeader = succeeded ? Optional.empty() : verdictLeader;
-            d.rewindFailures = failures;
-            d.rewound = succeeded;
-            d.failedStarts = succeeded ? 0 : failedStarts;
-            d.retryAtNanos = retryAt;
-        });
+        return withVerdict(succeeded ? Optional.empty() : verdict)
+                .withVerdictLeader(succeeded ? Optional.empty() : verdictLeader)
+                .withRewindFailures(failures)
+                .withRewound(succeeded)
+                .withFailedStarts(succeeded ? 0 : failedStarts)
+                .withRetryAtNanos(retryAt);
     }
 
     Rejoin withSingleUserTried() {
-        return edited(d -> d.singleUserTried = true);
+        return withSingleUserTried(true);
     }
 
     Rejoin withClone(int failures, OptionalLong retryAt) {
-        return edited(d -> {
-            d.verdict = Optional.empty();
-            d.verdictLeader = Optional.empty();
-            d.rewindFailures = 0;
-            d.rewound = failures == 0;
-            d.failedStarts = failures == 0 ? 0 : failedStarts;
-            d.singleUserTried = false;
-            d.cloneFailures = failures;
-            d.restartTried = false;
-            d.retryAtNanos = retryAt;
-            d.stalledSinceNanos = OptionalLong.empty();
-        });
+        return withVerdict(Optional.empty())
+                .withVerdictLeader(Optional.empty())
+                .withRewindFailures(0)
+                .withRewound(failures == 0)
+                .withFailedStarts(failures == 0 ? 0 : failedStarts)
+                .withSingleUserTried(false)
+                .withCloneFailures(failures)
+                .withRestartTried(false)
+                .withRetryAtNanos(retryAt)
+                .withStalledSinceNanos(OptionalLong.empty());
     }
 
     Rejoin withStart(int failures, OptionalLong retryAt) {
-        return edited(d -> {
-            d.rewound = failures == 0 ? false : rewound;
-            d.singleUserTried = failures == 0 ? false : singleUserTried;
-            d.failedStarts = failures;
-            d.retryAtNanos = retryAt;
-        });
-    }
-
-    Rejoin withFailedAt(OptionalLong failedAt) {
-        return edited(d -> d.failedAtNanos = failedAt);
-    }
-
-    Rejoin withRetryAt(OptionalLong retryAt) {
-        return edited(d -> d.retryAtNanos = retryAt);
-    }
-
-    Rejoin withCompareAt(OptionalLong compareAt) {
-        return edited(d -> d.compareAtNanos = compareAt);
+        return withRewound(failures == 0 ? false : rewound)
+                .withSingleUserTried(failures == 0 ? false : singleUserTried)
+                .withFailedStarts(failures)
+                .withRetryAtNanos(retryAt);
     }
 
     Rejoin withRestartTried() {
-        return edited(d -> d.restartTried = true);
+        return withRestartTried(true);
     }
 
     Rejoin withStalledSince(OptionalLong since) {
-        return edited(d -> {
-            d.restartTried = since.isPresent() && restartTried;
-            d.stalledSinceNanos = since;
-        });
-    }
-
-    Rejoin withReplayed(Lsn position) {
-        return edited(d -> d.replayedLast = position);
+        return withRestartTried(since.isPresent() && restartTried).withStalledSinceNanos(since);
     }
 
     /** A server that doesn't report its timeline changes nothing. */
-    Rejoin withTimelineLast(int timeline) {
-        return timeline == 0 || timeline == timelineLast
-                ? this
-                : edited(d -> d.timelineLast = timeline);
-    }
-
-    /** A copy to change. */
-    private static final class Draft {
-        Optional<Divergence> verdict;
-        Optional<VerdictLeader> verdictLeader;
-        int rewindFailures;
-        boolean rewound;
-        boolean singleUserTried;
-        int cloneFailures;
-        int failedStarts;
-        boolean restartTried;
-        OptionalLong retryAtNanos;
-        OptionalLong compareAtNanos;
-        OptionalLong stalledSinceNanos;
-        Lsn replayedLast;
-        int timelineLast;
-        OptionalLong failedAtNanos;
-
-        Draft(Rejoin from) {
-            verdict = from.verdict;
-            verdictLeader = from.verdictLeader;
-            rewindFailures = from.rewindFailures;
-            rewound = from.rewound;
-            singleUserTried = from.singleUserTried;
-            cloneFailures = from.cloneFailures;
-            failedStarts = from.failedStarts;
-            restartTried = from.restartTried;
-            retryAtNanos = from.retryAtNanos;
-            compareAtNanos = from.compareAtNanos;
-            stalledSinceNanos = from.stalledSinceNanos;
-            replayedLast = from.replayedLast;
-            timelineLast = from.timelineLast;
-            failedAtNanos = from.failedAtNanos;
-        }
-    }
-
-    private Rejoin edited(Consumer<Draft> change) {
-        Draft d = new Draft(this);
-        change.accept(d);
-        return new Rejoin(
-                d.verdict,
-                d.verdictLeader,
-                d.rewindFailures,
-                d.rewound,
-                d.singleUserTried,
-                d.cloneFailures,
-                d.failedStarts,
-                d.restartTried,
-                d.retryAtNanos,
-                d.compareAtNanos,
-                d.stalledSinceNanos,
-                d.replayedLast,
-                d.timelineLast,
-                d.failedAtNanos);
+    Rejoin withTimelineSeen(int timeline) {
+        return timeline == 0 || timeline == timelineLast ? this : withTimelineLast(timeline);
     }
 }

@@ -475,7 +475,7 @@ final class RejoinRules {
                                         ? "the leader publishes no address"
                                         : "the leader isn't a primary yet",
                                 s.memory())
-                        .after(nextLook(s, s.memory().leaderlessSinceNanos())));
+                        .after(nextLook(s, s.memory().election().leaderlessSinceNanos())));
     }
 
     /**

@@ -25,7 +25,7 @@ public record RemoteSeen(int looks, long lastNanos) {
         if (!streams) {
             return Optional.empty();
         }
-        Optional<RemoteSeen> before = s.memory().remoteSeen();
+        Optional<RemoteSeen> before = s.memory().history().remoteSeen();
         if (before.isEmpty()) {
             return Optional.of(new RemoteSeen(1, s.nowNanos()));
         }

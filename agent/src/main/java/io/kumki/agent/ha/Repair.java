@@ -91,7 +91,7 @@ final class Repair {
                         && !s.followsRemote()
                         && leaders > 0
                         && own > leaders
-                        && !s.memory().timelines().begunByNoLeader(own);
+                        && !s.memory().history().timelines().begunByNoLeader(own);
         return newer
                 ? Optional.of(
                         Decision.of(

@@ -62,7 +62,7 @@ final class ResumeRules {
         return !s.followsRemote()
                 && !s.self().tags().nofailover()
                 && Election.dueRequest(s).isEmpty()
-                && s.memory().storeTrust().doubt().isEmpty()
+                && s.memory().history().storeTrust().doubt().isEmpty()
                 && s.memory().rejoin().failedStarts() == 0;
     }
 
@@ -72,7 +72,7 @@ final class ResumeRules {
                         || s.cluster().sync().leader().equals(Optional.of(lastLeader(s)));
         return control.isShutDownPrimary()
                 && ownsSyncKey
-                && control.timeline() >= s.memory().timelines().newest()
+                && control.timeline() >= s.memory().history().timelines().newest()
                 && (endsWithRelease(s, control) || isOnlyMember(s, control));
     }
 

@@ -83,7 +83,7 @@ final class RollbackElection {
         SortedMap<MemberName, Member> others = new TreeMap<>();
         RollbackMark.voters(s.cluster().sync())
                 .forEach(name -> others.put(name, Member.nameOnly(name)));
-        s.memory().storeTrust().doubt().ifPresent(doubt -> others.putAll(doubt.known()));
+        s.memory().history().storeTrust().doubt().ifPresent(doubt -> others.putAll(doubt.known()));
         others.putAll(Candidates.everKnown(s, true));
         others.remove(s.me());
         return others;

@@ -61,12 +61,14 @@ final class RollbackMark {
         boolean led =
                 s.iHoldKey() && s.server().primary()
                         || s.synchronousMode() == SynchronousMode.OFF && !s.vacant();
-        if (led || s.memory().storeTrust().doubt().isEmpty() || !StoreTrust.commitsInDoubt(s)) {
+        if (led
+                || s.memory().history().storeTrust().doubt().isEmpty()
+                || !StoreTrust.commitsInDoubt(s)) {
             return Optional.empty();
         }
         SyncState sync = s.cluster().sync();
         SortedSet<MemberName> members =
-                new TreeSet<>(s.memory().storeTrust().doubt().get().known().keySet());
+                new TreeSet<>(s.memory().history().storeTrust().doubt().get().known().keySet());
         members.add(s.me());
         if (is(sync)) {
             SortedSet<MemberName> written = voters(sync);

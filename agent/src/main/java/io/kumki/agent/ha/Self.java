@@ -3,6 +3,7 @@ package io.kumki.agent.ha;
 import io.kumki.dcs.cluster.Member;
 import io.kumki.dcs.cluster.MemberName;
 import io.kumki.dcs.cluster.Tags;
+import io.soabase.recordbuilder.core.RecordBuilder;
 import java.util.Collections;
 import java.util.List;
 import java.util.Optional;
@@ -23,6 +24,7 @@ import java.util.TreeMap;
  * @param namesake what shows that another agent has this name, and came first
  * @param cluster the arguments that name this cluster in a {@code kumkictl} command
  */
+@RecordBuilder
 public record Self(
         MemberName name,
         Member.Addresses addresses,
@@ -35,7 +37,8 @@ public record Self(
         Optional<String> unguarded,
         boolean customBootstrap,
         Optional<String> namesake,
-        String cluster) {
+        String cluster)
+        implements SelfBuilder.With {
 
     /** A member that is fit to lead. */
     public Self(
@@ -74,38 +77,11 @@ public record Self(
 
     /** Why it must not be promoted, and why its primary must stop. */
     public Self withUnfit(Optional<String> promotion, Optional<String> primary) {
-        if (promotion.equals(unfit) && primary.equals(unguarded)) {
-            return this;
-        }
-        return new Self(
-                name,
-                addresses,
-                tags,
-                mayBootstrap,
-                clonesWithoutSource,
-                rejoin,
-                slots,
-                promotion,
-                primary,
-                customBootstrap,
-                namesake,
-                cluster);
+        return withUnfit(promotion).withUnguarded(primary);
     }
 
     public Self inCluster(String arguments) {
-        return new Self(
-                name,
-                addresses,
-                tags,
-                mayBootstrap,
-                clonesWithoutSource,
-                rejoin,
-                slots,
-                unfit,
-                unguarded,
-                customBootstrap,
-                namesake,
-                arguments);
+        return withCluster(arguments);
     }
 
     /** The complete {@code kumkictl} command for this member, in quotes, for a message. */
@@ -113,41 +89,9 @@ public record Self(
         return "\"kumkictl " + verb + " " + cluster + " " + name + "\"";
     }
 
-    /** Another agent has this name. */
-    public Self withNamesake(Optional<String> sign) {
-        if (sign.equals(namesake)) {
-            return this;
-        }
-        return new Self(
-                name,
-                addresses,
-                tags,
-                mayBootstrap,
-                clonesWithoutSource,
-                rejoin,
-                slots,
-                unfit,
-                unguarded,
-                customBootstrap,
-                sign,
-                cluster);
-    }
-
     /** Creates a cluster by a command of the operator's, not by initdb. */
     public Self withCustomBootstrap() {
-        return new Self(
-                name,
-                addresses,
-                tags,
-                mayBootstrap,
-                clonesWithoutSource,
-                rejoin,
-                slots,
-                unfit,
-                unguarded,
-                true,
-                namesake,
-                cluster);
+        return withCustomBootstrap(true);
     }
 
     /**

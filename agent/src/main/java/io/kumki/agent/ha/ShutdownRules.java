@@ -1,6 +1,6 @@
 package io.kumki.agent.ha;
 
-import io.kumki.agent.ha.Memory.StepDown;
+import io.kumki.agent.ha.LeaderMemory.StepDown;
 import java.time.Duration;
 import java.util.Optional;
 
@@ -23,7 +23,7 @@ final class ShutdownRules {
             return whileWorking(s);
         }
         if (s.server().postmaster() != LocalServer.Postmaster.STOPPED) {
-            Optional<String> failure = s.memory().stepDown().flatMap(StepDown::failure);
+            Optional<String> failure = s.memory().leader().stepDown().flatMap(StepDown::failure);
             if (failure.isPresent()) {
                 String why =
                         "the server's stop "
@@ -46,14 +46,18 @@ final class ShutdownRules {
                     Decision.of(
                             "shutdown.stops-server",
                             "the agent was asked to end",
-                            s.memory().withStepDown(Optional.of(StepDown.unasked(s.nowNanos()))),
+                            s.memory()
+                                    .inLeader(it ->
+                                            it.withStepDown(
+                                                    Optional.of(StepDown.unasked(s.nowNanos())))),
                             new Action.Start(new Operation.StepDown(s.stopLimit()))));
         }
         if (s.iHoldKey()) {
             return Optional.of(
                     PromotionRules.givesBothKeysBack(
-                                    s.withMemory(s.memory().withStepDown(Optional.empty())),
+                                    s.withMemory(s.memory().withoutStepDown()),
                                     s.memory()
+                                            .leader()
                                             .stepDown()
                                             .flatMap(StepDown::shutdown)
                                             .map(shutdown -> shutdown.end().required(s.server())),

@@ -32,7 +32,7 @@ final class SilentLeaderRules {
                     "the server refuses the agent's connection, so it is alive: this member keeps"
                             + " the leadership; the agent's log names the error");
         }
-        Duration silent = s.since(s.memory().crashedSinceNanos().orElse(s.nowNanos()));
+        Duration silent = s.since(s.memory().leader().crashedSinceNanos().orElse(s.nowNanos()));
         Optional<Decision> switchover = answersSwitchover(s, silent);
         if (switchover.isPresent()) {
             return switchover.get();

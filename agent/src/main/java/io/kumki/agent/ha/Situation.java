@@ -5,6 +5,7 @@ import io.kumki.dcs.cluster.ClusterView;
 import io.kumki.dcs.cluster.Leadership;
 import io.kumki.dcs.cluster.Lsn;
 import io.kumki.dcs.cluster.MemberName;
+import io.soabase.recordbuilder.core.RecordBuilder;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.Optional;
@@ -26,6 +27,7 @@ import java.util.SortedMap;
  * @param nowNanos monotonic now
  * @param wallClock for what people schedule, nothing else
  */
+@RecordBuilder
 public record Situation(
         Self self,
         ClusterView cluster,
@@ -38,7 +40,8 @@ public record Situation(
         Optional<SortedMap<MemberName, PeerAnswer>> peers,
         Memory memory,
         long nowNanos,
-        Instant wallClock) {
+        Instant wallClock)
+        implements SituationBuilder.With {
 
     /**
      * @param leaseId etcd's id, empty before the first grant
@@ -269,7 +272,7 @@ public record Situation(
     private boolean startsAsPrimary() {
         return server.control()
                 .map(LocalServer.ControlData::startsAsPrimary)
-                .orElse(memory.wasPrimary());
+                .orElse(memory.lifecycle().wasPrimary());
     }
 
     /** An operator wants this agent to end. */
@@ -294,7 +297,7 @@ public record Situation(
 
     /** Whether the time in which this member leaves leadership to others is over. */
     public boolean yieldIsOver() {
-        return reached(memory.yieldUntilNanos());
+        return reached(memory.election().yieldUntilNanos());
     }
 
     /**
@@ -329,19 +332,5 @@ public record Situation(
     /** Whether the recovery settings were read in this turn, and name the target. */
     boolean surelyFollowsTarget() {
         return targetCheck == TargetCheck.FOLLOWS;
-    }
-
-    public Situation withTargetCheck(TargetCheck check) {
-        return copy(check, memory);
-    }
-
-    public Situation withMemory(Memory other) {
-        return copy(targetCheck, other);
-    }
-
-    private Situation copy(TargetCheck check, Memory other) {
-        return new Situation(
-                self, cluster, settings, server, check, lease, ongoing, command, peers, other,
-                nowNanos, wallClock);
     }
 }

@@ -158,7 +158,7 @@ final class SlotPlan {
     }
 
     private static boolean ownerless(Situation s, LocalServer.Slot slot) {
-        boolean hadOwner = s.memory().slotUse().owned().contains(slot.name());
+        boolean hadOwner = s.memory().slots().use().owned().contains(slot.name());
         return hadOwner || idle(s, slot) && !(slot.logical() && leads(s));
     }
 
@@ -167,7 +167,7 @@ final class SlotPlan {
     }
 
     private static boolean idle(Situation s, LocalServer.Slot slot) {
-        SlotUse.Idle idle = s.memory().slotUse().idle().get(slot.name());
+        SlotUse.Idle idle = s.memory().slots().use().idle().get(slot.name());
         return idle != null
                 && s.since(idle.sinceNanos()).compareTo(s.settings().memberSlotsTtl()) >= 0;
     }
@@ -279,7 +279,7 @@ final class SlotPlan {
         return new ClusterStatus(
                 Optional.of(s.position()),
                 positions,
-                List.copyOf(s.memory().slotsSeenNanos().keySet()),
+                List.copyOf(s.memory().slots().seenNanos().keySet()),
                 LogicalSlots.lost(s),
                 remote(s),
                 writer(s));
@@ -298,6 +298,7 @@ final class SlotPlan {
             return Optional.empty();
         }
         return s.memory()
+                .history()
                 .remoteSeen()
                 .filter(RemoteSeen::proven)
                 .flatMap(_ -> SiteData.address(s))
@@ -309,7 +310,7 @@ final class SlotPlan {
      * are forgotten.
      */
     static SortedMap<String, Long> seen(Situation s) {
-        SortedMap<String, Long> seen = new TreeMap<>(s.memory().slotsSeenNanos());
+        SortedMap<String, Long> seen = new TreeMap<>(s.memory().slots().seenNanos());
         if (seen.isEmpty()) {
             s.cluster().status().retainSlots().forEach(name -> seen.put(name, s.nowNanos()));
         }

@@ -32,8 +32,13 @@ public record SlotUse(SortedSet<String> owned, SortedMap<String, Idle> idle) {
      */
     public record Idle(long sinceNanos, Lsn restartLsn, Lsn confirmedLsn) {}
 
+    static SlotsMemory observe(Situation s) {
+        SlotsMemory known = s.memory().slots().withUse(refresh(s));
+        return s.iHoldKey() || s.etcdSilent() ? known : known.withSeenNanos(new TreeMap<>());
+    }
+
     static SlotUse refresh(Situation s) {
-        SlotUse before = s.memory().slotUse();
+        SlotUse before = s.memory().slots().use();
         if (s.server().answer().isEmpty()
                 || s.cluster().config().isEmpty()
                 || before.ownsExactly(SlotPlan.slots(s))) {

@@ -47,7 +47,7 @@ final class StaleData {
      * timeline.
      */
     static Optional<String> unpublishedPromotion(Situation s, int timeline) {
-        if (s.memory().timelines().told()
+        if (s.memory().history().timelines().told()
                 || ledLast(s)
                 || timeline > Math.max(1, s.cluster().history().clusterTimeline())) {
             return Optional.empty();

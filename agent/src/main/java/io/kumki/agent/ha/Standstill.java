@@ -20,6 +20,7 @@ public record Standstill(Lsn received, Lsn replayed, long sinceNanos, long seenN
         return lacking(s)
                 .map(standby ->
                         s.memory()
+                                .standby()
                                 .standstill()
                                 .filter(before -> before.matches(standby))
                                 .map(before -> before.seen(s.nowNanos()))
@@ -38,7 +39,8 @@ public record Standstill(Lsn received, Lsn replayed, long sinceNanos, long seenN
     /** Its duration; empty as soon as the server shows another position. */
     public static Optional<Duration> lasting(Situation s) {
         return lacking(s)
-                .flatMap(standby -> s.memory().standstill().filter(still -> still.matches(standby)))
+                .flatMap(standby ->
+                        s.memory().standby().standstill().filter(still -> still.matches(standby)))
                 .map(still -> Duration.ofNanos(still.seenNanos() - still.sinceNanos()));
     }
 

@@ -17,13 +17,15 @@ final class StartingRules {
         }
         boolean stopping = postmaster == LocalServer.Postmaster.STOPPING;
         Memory memory =
-                s.iHoldKey() && s.memory().crashedSinceNanos().isEmpty()
-                        ? s.memory().withCrashedSince(OptionalLong.of(s.nowNanos()))
+                s.iHoldKey() && s.memory().leader().crashedSinceNanos().isEmpty()
+                        ? s.memory()
+                                .inLeader(it -> it.withCrashedSince(OptionalLong.of(s.nowNanos())))
                         : s.memory();
         Situation known = s.withMemory(memory);
         if (s.iHoldKey() && !s.paused()) {
-            Duration waited = s.since(memory.crashedSinceNanos().getAsLong());
-            Duration limit = memory.startLimit().orElse(s.settings().primaryStartTimeout());
+            Duration waited = s.since(memory.leader().crashedSinceNanos().getAsLong());
+            Duration limit =
+                    memory.leader().startLimit().orElse(s.settings().primaryStartTimeout());
             if (waited.compareTo(limit) > 0) {
                 Optional<Decision> handOver = RecoveryRules.handOver(known, since(waited));
                 return handOver.map(decision -> stopsFirst(known, decision))

@@ -1,6 +1,6 @@
 package io.kumki.agent.ha;
 
-import io.kumki.agent.ha.Memory.StepDown;
+import io.kumki.agent.ha.LeaderMemory.StepDown;
 import io.kumki.dcs.cluster.ApplicationNames;
 import io.kumki.dcs.cluster.FailoverRequest;
 import io.kumki.dcs.cluster.Member;
@@ -106,14 +106,15 @@ final class StepDownRules {
                                 + request.candidate().map(name -> " to " + name).orElse("")
                                 + " is requested and possible",
                         s.memory()
-                                .withStepDown(
-                                        Optional.of(
-                                                new StepDown(
-                                                        request.modRevision(),
-                                                        request.candidate(),
-                                                        s.nowNanos(),
-                                                        Optional.empty(),
-                                                        Optional.empty()))),
+                                .inLeader(it ->
+                                        it.withStepDown(
+                                                Optional.of(
+                                                        new StepDown(
+                                                                request.modRevision(),
+                                                                request.candidate(),
+                                                                s.nowNanos(),
+                                                                Optional.empty(),
+                                                                Optional.empty())))),
                         new Action.Start(new Operation.StepDown(s.stopLimit()))));
     }
 
@@ -151,7 +152,7 @@ final class StepDownRules {
     }
 
     private static Decision waits(Situation s, String why) {
-        Memory.RequestSeen request = s.memory().request().orElseThrow();
+        ElectionMemory.RequestSeen request = s.memory().election().request().orElseThrow();
         Duration waited = s.since(request.sinceNanos());
         return waited.compareTo(STREAM_BUDGET) > 0
                 ? Decision.of(

@@ -27,7 +27,7 @@ final class StoreSilenceRules {
                             s.silence() + " in maintenance mode: nothing is changed",
                             s.memory()));
         }
-        if (s.memory().bootstrap() instanceof Memory.BootstrapStage.None) {
+        if (s.memory().lifecycle().bootstrap() instanceof LifecycleMemory.BootstrapStage.None) {
             return Optional.of(s.couldWrite() ? writer(s) : reader(s));
         }
         return Optional.of(
@@ -86,14 +86,14 @@ final class StoreSilenceRules {
                                     + " ms of lease left, "
                                     + s.ongoing().get().operation().title()
                                     + " runs",
-                            s.memory().withStepDown(Optional.empty()),
+                            s.memory().withoutStepDown(),
                             new Action.Fence())
                     .atOnce();
         }
         return Decision.of(
                         "leader.stops-before-lease-ends",
                         s.silence() + ", " + left.toMillis() + " ms of lease left",
-                        s.memory().withStepDown(Optional.empty()),
+                        s.memory().withoutStepDown(),
                         new Action.Start(new Operation.StopInTime(left.dividedBy(2))))
                 .after(left.dividedBy(2));
     }

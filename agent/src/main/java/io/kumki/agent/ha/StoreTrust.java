@@ -49,7 +49,7 @@ public record StoreTrust(ClusterView seen, Duration lead, Optional<Doubt> doubt)
     }
 
     static StoreTrust refresh(Situation s) {
-        StoreTrust before = s.memory().storeTrust();
+        StoreTrust before = s.memory().history().storeTrust();
         ClusterView now = s.cluster();
         if (s.etcdSilent() || now.revision() == 0) {
             return before;
@@ -85,7 +85,7 @@ public record StoreTrust(ClusterView seen, Duration lead, Optional<Doubt> doubt)
         SortedMap<MemberName, Member> known = new TreeMap<>();
         RollbackMark.voters(seen.sync()).forEach(name -> known.put(name, Member.nameOnly(name)));
         doubt.ifPresent(earlier -> known.putAll(earlier.known));
-        s.memory().lastLocked().ifPresent(last -> known.putAll(last.members()));
+        s.memory().election().lastLocked().ifPresent(last -> known.putAll(last.members()));
         known.putAll(seen.members());
         boolean waited = seen.sync().active() || doubt.filter(Doubt::commitsWaited).isPresent();
         return new Doubt(
@@ -122,6 +122,7 @@ public record StoreTrust(ClusterView seen, Duration lead, Optional<Doubt> doubt)
         }
         return RollbackMark.is(s.cluster().sync())
                 || s.memory()
+                        .history()
                         .storeTrust()
                         .doubt
                         .filter(doubt ->
@@ -140,6 +141,7 @@ public record StoreTrust(ClusterView seen, Duration lead, Optional<Doubt> doubt)
     /** How long a member may still lead with a lease that etcd has lost. */
     static Duration lostLeaseLeft(Situation s) {
         return s.memory()
+                .history()
                 .storeTrust()
                 .doubt
                 .map(doubt -> doubt.lead.minus(s.since(doubt.sinceNanos)))
@@ -158,6 +160,11 @@ public record StoreTrust(ClusterView seen, Duration lead, Optional<Doubt> doubt)
     }
 
     private static boolean isOld(Situation s, long revision) {
-        return s.memory().storeTrust().doubt.filter(doubt -> revision <= doubt.upTo).isPresent();
+        return s.memory()
+                .history()
+                .storeTrust()
+                .doubt
+                .filter(doubt -> revision <= doubt.upTo)
+                .isPresent();
     }
 }

@@ -62,7 +62,7 @@ final class StrictGate {
         }
         SyncDemand demand = SyncStandbys.inForce(s, primary);
         Memory memory = keyless || s.etcdSilent() ? looked(s, demand, primary) : s.memory();
-        boolean settled = memory.sync().proof().filter(SyncProof::settled).isPresent();
+        boolean settled = memory.sync().progress().proof().filter(SyncProof::settled).isPresent();
         return settled && backed(s, demand)
                 ? admitted(memory)
                 : new Next(
@@ -74,15 +74,16 @@ final class StrictGate {
      * SyncPlan} does, and one observation must not count twice.
      */
     private static Memory looked(Situation s, SyncDemand demand, Answer.Primary primary) {
-        Memory.Sync before = s.memory().sync();
+        SyncMemory.Sync before = s.memory().sync().progress();
         SyncProof proof = SyncProof.look(before.proof(), demand, primary);
         return s.memory()
-                .withSync(
-                        new Memory.Sync(
-                                Optional.of(proof),
-                                before.namesAreTheUsers(),
-                                before.silence(),
-                                before.unanswered()));
+                .inSync(it ->
+                        it.withProgress(
+                                new SyncMemory.Sync(
+                                        Optional.of(proof),
+                                        before.namesAreTheUsers(),
+                                        before.silence(),
+                                        before.unanswered())));
     }
 
     private static boolean ownsSyncKey(Situation s) {

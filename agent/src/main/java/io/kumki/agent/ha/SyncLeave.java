@@ -37,7 +37,7 @@ public record SyncLeave(long sinceNanos, OptionalLong freeNanos) {
      */
     static Optional<Decision> first(Situation s, String why) {
         SyncState key = s.cluster().sync();
-        Optional<SyncLeave> begun = s.memory().leavesSync();
+        Optional<SyncLeave> begun = s.memory().sync().leave();
         boolean maySync =
                 s.synchronousMode() != SynchronousMode.OFF
                         && s.server().standby()
@@ -67,7 +67,7 @@ public record SyncLeave(long sinceNanos, OptionalLong freeNanos) {
                                 why
                                         + ", and commits wait for this standby until the leader takes"
                                         + " it off the key \"sync\" and has reloaded its server",
-                                s.memory().withLeavesSync(Optional.of(leave)))
+                                s.memory().inSync(it -> it.withLeave(Optional.of(leave))))
                         .after(SOON));
     }
 
@@ -80,7 +80,7 @@ public record SyncLeave(long sinceNanos, OptionalLong freeNanos) {
             return Optional.empty();
         }
         SyncLeave leave =
-                s.memory().leavesSync().orElse(new SyncLeave(s.nowNanos(), OptionalLong.empty()));
+                s.memory().sync().leave().orElse(new SyncLeave(s.nowNanos(), OptionalLong.empty()));
         return s.since(leave.sinceNanos).compareTo(SUCCESSOR_WAIT) >= 0
                 ? Optional.empty()
                 : Optional.of(
@@ -89,7 +89,7 @@ public record SyncLeave(long sinceNanos, OptionalLong freeNanos) {
                                         "the agent was asked to end, and waits up to "
                                                 + SUCCESSOR_WAIT.toSeconds()
                                                 + " s for a synchronous standby that can take over",
-                                        s.memory().withLeavesSync(Optional.of(leave)))
+                                        s.memory().inSync(it -> it.withLeave(Optional.of(leave))))
                                 .after(SOON));
     }
 
@@ -102,16 +102,17 @@ public record SyncLeave(long sinceNanos, OptionalLong freeNanos) {
     }
 
     /** Forgets the notice when the command and its operation are over. */
-    static Memory ended(Situation s, Memory memory) {
+    static SyncMemory observe(Situation s) {
+        SyncMemory known = s.memory().sync();
         return s.command().isEmpty() && s.ongoing().isEmpty()
-                ? memory.withLeavesSync(Optional.empty())
-                : memory;
+                ? known.withLeave(Optional.empty())
+                : known;
     }
 
     /** The tags that this member publishes. */
     static Tags tags(Situation s) {
         Tags own = s.self().tags();
-        if (s.memory().leavesSync().isEmpty() || s.iHoldKey()) {
+        if (s.memory().sync().leave().isEmpty() || s.iHoldKey()) {
             return own;
         }
         TreeMap<String, Object> leaving = new TreeMap<>(own.values());

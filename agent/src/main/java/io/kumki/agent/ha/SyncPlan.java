@@ -40,19 +40,20 @@ final class SyncPlan {
             return off(s);
         }
         SyncDemand inForce = SyncStandbys.inForce(s, primary);
-        SyncProof proof = SyncProof.look(s.memory().sync().proof(), inForce, primary);
-        SyncSilence silence = s.memory().sync().silence().look(primary, s.nowNanos());
+        SyncProof proof = SyncProof.look(s.memory().sync().progress().proof(), inForce, primary);
+        SyncSilence silence = s.memory().sync().progress().silence().look(primary, s.nowNanos());
         SyncState stored = s.cluster().sync();
-        OptionalLong unanswered = s.memory().sync().unanswered();
+        OptionalLong unanswered = s.memory().sync().progress().unanswered();
         boolean inFlight = unanswered.equals(OptionalLong.of(stored.modRevision()));
         Memory memory =
                 s.memory()
-                        .withSync(
-                                new Memory.Sync(
-                                        Optional.of(proof),
-                                        false,
-                                        silence,
-                                        inFlight ? unanswered : OptionalLong.empty()));
+                        .inSync(it ->
+                                it.withProgress(
+                                        new SyncMemory.Sync(
+                                                Optional.of(proof),
+                                                false,
+                                                silence,
+                                                inFlight ? unanswered : OptionalLong.empty())));
         boolean others = !stored.leader().filter(s.me()::equals).isPresent();
         if (!SyncTakeover.mayClaim(s)) { // the leader key is given up
             return new Next(memory, Optional.empty(), Optional.of(AGAIN));
@@ -136,15 +137,19 @@ final class SyncPlan {
                     Optional.of(new Action.DeleteSync(s.cluster().sync().modRevision())),
                     Optional.of(AGAIN));
         }
-        if (s.memory().sync().namesAreTheUsers()) {
+        if (s.memory().sync().progress().namesAreTheUsers()) {
             return new Next(s.memory(), Optional.empty(), Optional.empty());
         }
-        OptionalLong unanswered = s.memory().sync().unanswered();
+        OptionalLong unanswered = s.memory().sync().progress().unanswered();
         return new Next(
                 s.memory()
-                        .withSync(
-                                new Memory.Sync(
-                                        Optional.empty(), true, SyncSilence.NOTHING, unanswered)),
+                        .inSync(it ->
+                                it.withProgress(
+                                        new SyncMemory.Sync(
+                                                Optional.empty(),
+                                                true,
+                                                SyncSilence.NOTHING,
+                                                unanswered))),
                 Optional.of(new Action.SetSyncNames(Optional.empty())),
                 Optional.empty());
     }

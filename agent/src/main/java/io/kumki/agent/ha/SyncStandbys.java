@@ -176,7 +176,7 @@ public final class SyncStandbys {
 
     /** Another one must have as much, or commits would wait for that one instead. */
     private static boolean isSilent(Situation s, Candidate one, List<Candidate> eligible) {
-        SyncSilence silence = s.memory().sync().silence();
+        SyncSilence silence = s.memory().sync().progress().silence();
         return silence.silent(one.sender(), s.nowNanos())
                 && eligible.stream()
                         .filter(other -> !silence.silent(other.sender(), s.nowNanos()))

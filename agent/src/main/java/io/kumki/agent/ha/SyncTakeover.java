@@ -82,11 +82,14 @@ final class SyncTakeover {
                 || StoreTrust.commitsInDoubt(s) && s.server().primary()
                 || hasEveryCommit(s)
                 || onElectedKey(s)
-                || !s.memory().leadLapsed();
+                || !s.memory().leader().leadLapsed();
     }
 
     private static boolean onElectedKey(Situation s) {
-        return s.memory().electedOn().equals(OptionalLong.of(s.cluster().sync().modRevision()));
+        return s.memory()
+                .election()
+                .electedOn()
+                .equals(OptionalLong.of(s.cluster().sync().modRevision()));
     }
 
     /** Whether an operator requested a failover to this member, and so accepts a loss. */

@@ -38,7 +38,7 @@ public record Timelines(
 
     /** What this turn shows. */
     static Timelines refresh(Situation s) {
-        Timelines before = s.memory().timelines();
+        Timelines before = s.memory().history().timelines();
         if (s.etcdSilent()) {
             return before;
         }
@@ -61,7 +61,7 @@ public record Timelines(
                         || s.vacant() && lastLeaderBeganNone(s)
                         || (term == before.term
                                 ? before.told
-                                : (before.term == 0 && s.memory().lastLocked().isEmpty()
+                                : (before.term == 0 && s.memory().election().lastLocked().isEmpty()
                                         || !s.leaderAwaitsPromotion()));
         boolean unexplained =
                 before.told
@@ -96,7 +96,8 @@ public record Timelines(
 
     private static Optional<PeerAnswer> ofLastLeader(Situation s) {
         return s.peers()
-                .flatMap(peers -> s.memory().lastLocked().map(last -> peers.get(last.leader())));
+                .flatMap(peers ->
+                        s.memory().election().lastLocked().map(last -> peers.get(last.leader())));
     }
 
     /** A leader whose server is a primary, or follows the remote of a standby cluster. */
@@ -131,7 +132,7 @@ public record Timelines(
                 s.server().answer().orElse(null) instanceof LocalServer.Answer.Standby standby
                         && !standby.restoreCommand()
                         && standby.timeline() > 0
-                        && standby.timeline() < s.memory().timelines().newest;
+                        && standby.timeline() < s.memory().history().timelines().newest;
         return reuses
                 ? Optional.of(
                         "PostgreSQL may reuse timeline "
@@ -155,7 +156,7 @@ public record Timelines(
     static Operation.StartStandby start(Situation s, StandbyTarget target, int timeline) {
         boolean there =
                 Comparison.newestTimeline(s) == timeline
-                        && (s.memory().timelines().told || lastRanAsPrimary(s))
+                        && (s.memory().history().timelines().told || lastRanAsPrimary(s))
                         && mayIgnoreLater(s, timeline);
         return new Operation.StartStandby(
                 target, there ? OptionalInt.of(timeline) : OptionalInt.empty());
@@ -187,7 +188,8 @@ public record Timelines(
     /** Whether the local standby may have WAL from the archive, directly or through a cascade. */
     private static boolean isExposed(Situation s) {
         return hasArchive(s)
-                || s.server().standby() && (cascades(s) || s.memory().timelines().exposed);
+                || s.server().standby()
+                        && (cascades(s) || s.memory().history().timelines().exposed);
     }
 
     /** Whether a leader's stream gave the local standby a timeline that etcd never showed. */
@@ -197,8 +199,8 @@ public record Timelines(
                 && !isExposed(s)
                 && !s.followsRemote()
                 && history > 0
-                && s.memory().timelines().told
-                && s.timeline() > Math.max(history, s.memory().timelines().newest);
+                && s.memory().history().timelines().told
+                && s.timeline() > Math.max(history, s.memory().history().timelines().newest);
     }
 
     private static boolean cascades(Situation s) {
@@ -218,7 +220,7 @@ public record Timelines(
 
     /** As {@link #start} where there is no leader. */
     static Operation.StartStandby startAlone(Situation s) {
-        return start(s, Following.noUpstream(s), s.memory().timelines().newest);
+        return start(s, Following.noUpstream(s), s.memory().history().timelines().newest);
     }
 
     /**
@@ -229,7 +231,7 @@ public record Timelines(
         if (!isExposed(s) || s.followsRemote()) {
             return Optional.empty();
         }
-        int newest = s.memory().timelines().newest;
+        int newest = s.memory().history().timelines().newest;
         if (newest > 0 && s.timeline() > newest && !mayBeLastLeaders(s)) {
             return Optional.of(
                     "timeline "
@@ -252,7 +254,7 @@ public record Timelines(
      * may never have been promoted. Once it answers, its timeline shows whether it began this one.
      */
     static Optional<String> unconfirmed(Situation s) {
-        int newest = s.memory().timelines().newest;
+        int newest = s.memory().history().timelines().newest;
         boolean newer = isExposed(s) && !s.followsRemote() && newest > 0 && s.timeline() > newest;
         return ofLastLeader(s)
                 .filter(_ -> newer)
@@ -285,7 +287,7 @@ public record Timelines(
      * from a backup that lacks the newest ones.
      */
     public static Optional<String> surelyForeign(Situation s) {
-        return s.memory().timelines().ownBelonged ? foreign(s) : Optional.empty();
+        return s.memory().history().timelines().ownBelonged ? foreign(s) : Optional.empty();
     }
 
     /**
@@ -300,9 +302,9 @@ public record Timelines(
      * The last leader was lost before it published its timeline, and hasn't returned without one.
      */
     private static boolean mayBeLastLeaders(Situation s) {
-        return !s.memory().timelines().told
+        return !s.memory().history().timelines().told
                 && !lastLeaderIsBehind(s)
-                && s.timeline() != s.memory().timelines().stray;
+                && s.timeline() != s.memory().history().timelines().stray;
     }
 
     /** It answers as a standby on an earlier timeline, so it didn't begin the local one. */

@@ -51,11 +51,12 @@ public final class Upkeep {
             actions.add(new Action.RefreshLease());
         }
         RollbackMark.due(s).ifPresent(actions::add);
-        boolean bootstrapping = !(memory.bootstrap() instanceof Memory.BootstrapStage.None);
+        boolean bootstrapping =
+                !(memory.lifecycle().bootstrap() instanceof LifecycleMemory.BootstrapStage.None);
         boolean leads = s.server().primary() || s.server().standby() && s.followsRemote();
         // an earlier copy must not overwrite the position that shows what it lacks
         if (s.iHoldKey() && !bootstrapping && leads && EarlierCopy.why(s).isEmpty()) {
-            memory = memory.withSlotsSeen(SlotPlan.seen(s));
+            memory = memory.inSlots(it -> it.withSeenNanos(SlotPlan.seen(s)));
             leader(s.withMemory(memory), actions);
             if (s.server().answer().orElse(null) instanceof LocalServer.Answer.Primary primary
                     && s.ongoing().isEmpty()) {
@@ -185,7 +186,8 @@ public final class Upkeep {
     private static void primary(
             Situation s, LocalServer.Answer.Primary primary, List<Action> actions) {
         boolean checkpointDue =
-                primary.timeline() > 1 && s.memory().checkpointedTimeline() != primary.timeline();
+                primary.timeline() > 1
+                        && s.memory().leader().checkpointedTimeline() != primary.timeline();
         // not in every turn, because a renamed leader's former name stays in the history
         boolean mayReuseNumber =
                 checkpointDue && Histories.endsWithAnother(s.cluster().history(), s.me());

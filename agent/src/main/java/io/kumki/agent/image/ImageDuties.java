@@ -2,7 +2,7 @@ package io.kumki.agent.image;
 
 import io.kumki.agent.config.ImageSetup;
 import io.kumki.agent.config.PostgresConfig;
-import io.kumki.agent.ha.Memory;
+import io.kumki.agent.ha.LifecycleMemory;
 import io.kumki.agent.ha.Situation;
 import io.kumki.agent.postgres.files.AtomicFiles;
 import io.kumki.agent.postgres.programs.ProgramCall;
@@ -98,7 +98,7 @@ public final class ImageDuties {
 
     private void work(Situation s, PostgresConfig config) throws IOException, SQLException {
         boolean answers = s.server().answer().isPresent();
-        if (!(s.memory().bootstrap() instanceof Memory.BootstrapStage.None)) {
+        if (!(s.memory().lifecycle().bootstrap() instanceof LifecycleMemory.BootstrapStage.None)) {
             announce("the database is being created, or its init scripts are running");
             scriptsDue = false;
             passwords.clusterIsNew();

@@ -155,7 +155,7 @@ public final class HaLoop {
     /** Before {@link #start}: continues the crash count of the previous agent. */
     public void keepCrashes(CrashFile file) {
         knowledge.crashesInherited(file.read(clock.nanos()));
-        accompany(s -> file.write(s.memory().crashes()));
+        accompany(s -> file.write(s.memory().leader().crashes()));
     }
 
     /** Before {@link #start}: continues with the leases of the previous agent. */
@@ -383,7 +383,9 @@ public final class HaLoop {
 
     /** An operator may have started the server while this turn waited for etcd and the members. */
     private Future<?> lookBeforeHandOver(Situation s) {
-        return s.memory().stepDown().isPresent() ? look.observe() : Future.succeededFuture();
+        return s.memory().leader().stepDown().isPresent()
+                ? look.observe()
+                : Future.succeededFuture();
     }
 
     private Future<Decision.Next> act(Situation s, Decision decision) {

@@ -85,7 +85,9 @@ final class Knowledge {
         long now = clock.nanos();
         OptionalLong promised = own.promise().until(now);
         Memory known =
-                promised.isPresent() ? memory.leavingLeadUntil(promised.getAsLong()) : memory;
+                promised.isPresent()
+                        ? memory.inElection(it -> it.leavingLeadUntil(promised.getAsLong()))
+                        : memory;
         return new Situation(
                 self,
                 view,
@@ -206,15 +208,15 @@ final class Knowledge {
     }
 
     void crashesInherited(Crashes crashes) {
-        memory = memory.withCrashes(crashes);
+        memory = memory.inLeader(it -> it.withCrashes(crashes));
     }
 
     void syncWriteUnanswered(long revision) {
-        memory = memory.withSyncUnanswered(revision);
+        memory = memory.inSync(it -> it.withSyncUnanswered(revision));
     }
 
     void syncNamesRefused() {
-        memory = memory.withSyncNamesUnknown();
+        memory = memory.inSync(it -> it.withSyncNamesUnknown());
     }
 
     /** Only between turns: a decision in progress would overwrite the memory. */
@@ -231,7 +233,7 @@ final class Knowledge {
 
     void turnBegins() {
         if (checkpointedTimeline != 0) {
-            memory = memory.withCheckpointedTimeline(checkpointedTimeline);
+            memory = memory.inLeader(it -> it.withCheckpointedTimeline(checkpointedTimeline));
             checkpointedTimeline = 0;
         }
     }

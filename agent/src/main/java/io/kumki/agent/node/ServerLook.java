@@ -1,8 +1,8 @@
 package io.kumki.agent.node;
 
 import io.kumki.agent.ha.Following;
+import io.kumki.agent.ha.LifecycleMemory;
 import io.kumki.agent.ha.LocalServer;
-import io.kumki.agent.ha.Memory;
 import io.kumki.agent.ha.StandbyTarget;
 import io.kumki.agent.ha.TargetCheck;
 import io.kumki.agent.time.LoopClock;
@@ -73,7 +73,8 @@ final class ServerLook {
         if (server.running()
                 && server.answer().isPresent()
                 && operations.ongoing().isEmpty()
-                && knowledge.now().memory().bootstrap() instanceof Memory.BootstrapStage.None) {
+                && knowledge.now().memory().lifecycle().bootstrap()
+                        instanceof LifecycleMemory.BootstrapStage.None) {
             operations.adopted(server.primary());
         }
         afterLook.run();

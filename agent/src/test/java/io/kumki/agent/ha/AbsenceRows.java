@@ -23,7 +23,8 @@ final class AbsenceRows {
     private AbsenceRows() {}
 
     private static Situations leaseEnded(Situations given, long term) {
-        return given.memory(m -> m.withAbsence(new Absence(term, NOW - 1, OptionalLong.empty())));
+        return given.memory(m ->
+                m.inLeader(it -> it.withAbsence(new Absence(term, NOW - 1, OptionalLong.empty()))));
     }
 
     private static Situations back() {
@@ -32,7 +33,9 @@ final class AbsenceRows {
 
     private static Situations backFor(int seconds) {
         OptionalLong until = OptionalLong.of(NOW + ofSeconds(50 - seconds).toNanos());
-        return standby().held("n2").memory(m -> m.withAbsence(new Absence(TERM, NOW + 1, until)));
+        return standby()
+                .held("n2")
+                .memory(m -> m.inLeader(it -> it.withAbsence(new Absence(TERM, NOW + 1, until))));
     }
 
     private static Situations stoppedAndBack() {

@@ -20,7 +20,7 @@ class AbsenceTest {
         Situations stopped =
                 leader().stopped(ClusterState.SHUT_DOWN, false)
                         .steppingDown(Optional.empty(), Optional.empty())
-                        .memory(m -> m.withAbsence(LEASE_ENDED));
+                        .memory(m -> m.inLeader(it -> it.withAbsence(LEASE_ENDED)));
 
         Decision takesBack = Rules.decide(stopped.get());
 
@@ -33,7 +33,7 @@ class AbsenceTest {
     /** As in failsafe mode, where the other members have confirmed it all the time. */
     @Test
     void aPrimaryThatKeptRunningHasNoDoubt() {
-        Situation s = leader().memory(m -> m.withAbsence(LEASE_ENDED)).get();
+        Situation s = leader().memory(m -> m.inLeader(it -> it.withAbsence(LEASE_ENDED))).get();
 
         assertThat(Absence.refresh(s).doubtUntilNanos()).isEmpty();
     }

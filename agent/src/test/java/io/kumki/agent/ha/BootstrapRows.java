@@ -9,9 +9,9 @@ import static io.kumki.agent.ha.RulesTest.synchronous;
 import static io.kumki.agent.ha.Situations.leader;
 import static io.kumki.agent.ha.Situations.standby;
 
+import io.kumki.agent.ha.LifecycleMemory.BootstrapStage;
 import io.kumki.agent.ha.LocalServer.DataDirectory;
 import io.kumki.agent.ha.LocalServer.Postmaster;
-import io.kumki.agent.ha.Memory.BootstrapStage;
 import io.kumki.dcs.cluster.Tags;
 import java.util.Map;
 import java.util.OptionalLong;
@@ -231,7 +231,8 @@ final class BootstrapRows {
                         "half created, and it can't be set aside",
                         standby()
                                 .without(halfCreated)
-                                .rejoining(r -> r.withRetryAt(OptionalLong.of(Situations.NOW + 1))),
+                                .rejoining(r ->
+                                        r.withRetryAtNanos(OptionalLong.of(Situations.NOW + 1))),
                         "data.waits-to-set-aside-again"),
                 row(
                         "half created, another leads by now",

@@ -21,7 +21,8 @@ class CrashesTest {
             new Crashes.Life(Situations.INFO.postmasterStartTime(), "one");
 
     private static Situations wasUp(Situations s) {
-        return s.memory(m -> m.withCrashes(new Crashes(List.of(), Optional.of(LIFE), true)));
+        return s.memory(m ->
+                m.inLeader(it -> it.withCrashes(new Crashes(List.of(), Optional.of(LIFE), true))));
     }
 
     private static Situations runs(String memoryStart) {
@@ -37,7 +38,7 @@ class CrashesTest {
     }
 
     private static List<Long> counted(Situations s) {
-        return MemoryUpdate.refresh(s.get()).crashes().atNanos();
+        return MemoryUpdate.refresh(s.get()).leader().crashes().atNanos();
     }
 
     private static Situations died() {
@@ -47,8 +48,8 @@ class CrashesTest {
     @Test
     void theEndOfARunningPrimaryIsOneCrash() {
         Memory after = MemoryUpdate.refresh(died().get());
-        assertThat(after.crashes().atNanos()).containsExactly(NOW);
-        assertThat(after.crashes().handOverTried()).isFalse();
+        assertThat(after.leader().crashes().atNanos()).containsExactly(NOW);
+        assertThat(after.leader().crashes().handOverTried()).isFalse();
         assertThat(counted(died().memory(m -> after))).as("seen again").containsExactly(NOW);
     }
 
@@ -67,7 +68,7 @@ class CrashesTest {
     void aBackendsCrashThatEndsTheServerIsOneCrashAndItsNextLifeNoSecond() {
         Memory down = MemoryUpdate.refresh(died().get());
         Memory up = MemoryUpdate.refresh(runs("two").memory(_ -> down).get());
-        assertThat(up.crashes().atNanos()).containsExactly(NOW);
+        assertThat(up.leader().crashes().atNanos()).containsExactly(NOW);
         assertThat(counted(runs("two").memory(_ -> up))).containsExactly(NOW);
         Situations again = leader().stopped(ClusterState.IN_PRODUCTION, false).memory(_ -> up);
         assertThat(counted(again)).containsExactly(NOW, NOW);
@@ -79,7 +80,7 @@ class CrashesTest {
         Crashes known = new Crashes(List.of(NOW - 1, NOW - 1), Optional.of(LIFE), false);
         Situations fresh =
                 leader().stopped(ClusterState.IN_PRODUCTION, false)
-                        .memory(_ -> Memory.FRESH.withCrashes(known));
+                        .memory(_ -> Memory.FRESH.inLeader(it -> it.withCrashes(known)));
         assertThat(counted(fresh)).hasSize(3);
         assertThat(Crashes.loop(fresh.memory(_ -> MemoryUpdate.refresh(fresh.get())).get()))
                 .isPresent();
@@ -87,7 +88,9 @@ class CrashesTest {
                         counted(
                                 standby()
                                         .stopped(ClusterState.IN_PRODUCTION, false)
-                                        .memory(_ -> Memory.FRESH.withCrashes(known))))
+                                        .memory(_ ->
+                                                Memory.FRESH.inLeader(
+                                                        it -> it.withCrashes(known)))))
                 .as("another leads meanwhile")
                 .hasSize(2);
     }
@@ -114,11 +117,13 @@ class CrashesTest {
     void noMoreAreRememberedThanCanBeAskedFor() {
         Situations s = died();
         for (int i = 0; i < 50; i++) {
-            Crashes crashes = MemoryUpdate.refresh(s.get()).crashes();
+            Crashes crashes = MemoryUpdate.refresh(s.get()).leader().crashes();
             s =
                     died().memory(m ->
-                            m.withCrashes(
-                                    new Crashes(crashes.atNanos(), Optional.of(LIFE), false)));
+                            m.inLeader(it ->
+                                    it.withCrashes(
+                                            new Crashes(
+                                                    crashes.atNanos(), Optional.of(LIFE), false))));
         }
         assertThat(counted(s)).hasSize(20);
     }

@@ -29,12 +29,13 @@ final class DownLeaderRows {
     }
 
     private static Situations stoppedWithRequestFor(int seconds) {
-        var seen = new Memory.RequestSeen(77, Situations.NOW - ofSeconds(seconds).toNanos());
+        var seen =
+                new ElectionMemory.RequestSeen(77, Situations.NOW - ofSeconds(seconds).toNanos());
         return leader().stopped(ClusterState.IN_PRODUCTION, false)
                 .crashedFor(ofSeconds(5))
                 .request("", "n2", "")
                 .requestedAt(seen.modRevision())
-                .memory(memory -> memory.withRequest(Optional.of(seen)));
+                .memory(memory -> memory.inElection(it -> it.withRequest(Optional.of(seen))));
     }
 
     private static Stream<Arguments> silent() {

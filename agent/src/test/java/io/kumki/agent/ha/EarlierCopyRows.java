@@ -95,7 +95,7 @@ final class EarlierCopyRows {
                         synchronousStandby()
                                 .held("n2")
                                 .status(published(1008))
-                                .memory(m -> m.withArchiveChecked(true)),
+                                .memory(m -> m.inLeader(it -> it.withArchiveChecked(true))),
                         "leader.promotes"),
                 row(
                         "leader with a marked copy",

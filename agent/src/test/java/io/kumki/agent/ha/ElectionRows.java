@@ -234,14 +234,18 @@ final class ElectionRows {
                         "named by failsafe, the agent is new",
                         race().set("failsafe_mode", true)
                                 .failsafe("n1", "n2")
-                                .memory(m -> m.withBegun(OptionalLong.of(Situations.NOW)))
+                                .memory(m ->
+                                        m.inLifecycle(it ->
+                                                it.withBegunNanos(OptionalLong.of(Situations.NOW))))
                                 .heardNobody(),
                         "election.may-have-promised"),
                 row(
                         "named by failsafe, the agent is new, all others answer",
                         race().set("failsafe_mode", true)
                                 .failsafe("n1", "n2")
-                                .memory(m -> m.withBegun(OptionalLong.of(Situations.NOW)))
+                                .memory(m ->
+                                        m.inLifecycle(it ->
+                                                it.withBegunNanos(OptionalLong.of(Situations.NOW))))
                                 .heard("n1", peer(900)),
                         "election.wins"),
                 row(

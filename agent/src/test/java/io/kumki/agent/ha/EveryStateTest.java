@@ -73,8 +73,8 @@ class EveryStateTest {
                     s -> s.doing(new Operation.FenceStop()),
                     s -> s.doing(new Operation.SingleUserRecovery()),
                     s -> s.steppingDown(Optional.of(Duration.ofSeconds(1)), Optional.empty()),
-                    s -> s.stage(new Memory.BootstrapStage.Won()),
-                    s -> s.stage(new Memory.BootstrapStage.Ready()));
+                    s -> s.stage(new LifecycleMemory.BootstrapStage.Won()),
+                    s -> s.stage(new LifecycleMemory.BootstrapStage.Ready()));
 
     private static final List<UnaryOperator<Situations>> WISHES =
             List.of(

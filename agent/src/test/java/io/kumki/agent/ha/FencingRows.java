@@ -10,9 +10,9 @@ import static io.kumki.agent.ha.Situations.standby;
 import static java.time.Duration.ofMillis;
 import static java.time.Duration.ofSeconds;
 
+import io.kumki.agent.ha.LifecycleMemory.BootstrapStage;
 import io.kumki.agent.ha.LocalServer.ClusterState;
 import io.kumki.agent.ha.LocalServer.Postmaster;
-import io.kumki.agent.ha.Memory.BootstrapStage;
 import java.util.Optional;
 import java.util.stream.Stream;
 import org.junit.jupiter.params.provider.Arguments;

@@ -82,8 +82,8 @@ final class FollowerRows {
                                 .followsAnother()
                                 .wrote("n2", 2)
                                 .verdict(new Divergence.Unknown("silent"))
-                                .rejoining(
-                                        r -> r.withCompareAt(OptionalLong.of(Situations.NOW + 1))),
+                                .rejoining(r ->
+                                        r.withCompareAtNanos(OptionalLong.of(Situations.NOW + 1))),
                         "rejoin.waits-to-compare"),
                 row(
                         "streamed this timeline from another primary than the leader",
@@ -150,7 +150,8 @@ final class FollowerRows {
                         "other upstream, tried",
                         standby()
                                 .followsAnother()
-                                .rejoining(r -> r.withRetryAt(OptionalLong.of(Situations.NOW + 1))),
+                                .rejoining(r ->
+                                        r.withRetryAtNanos(OptionalLong.of(Situations.NOW + 1))),
                         "follower.waits-to-retry"),
                 row(
                         "nostream",
@@ -186,7 +187,10 @@ final class FollowerRows {
                         cascade()
                                 .answers(STALLED)
                                 .stalledFor(ofMillis(8001))
-                                .memory(m -> m.withAvoided(avoided(ofSeconds(1)))),
+                                .memory(m ->
+                                        m.inStandby(it ->
+                                                it.withAvoided(
+                                                        Optional.of(avoided(ofSeconds(1)))))),
                         "rejoin.compares-logs"),
                 row(
                         "leader without address",
@@ -227,7 +231,7 @@ final class FollowerRows {
                                 .verdict(FITS)
                                 .rejoining(r ->
                                         r.withStart(1, OptionalLong.empty())
-                                                .withCompareAt(
+                                                .withCompareAtNanos(
                                                         OptionalLong.of(
                                                                 standby().get().nowNanos()))),
                         "rejoin.compares-logs"),
@@ -470,8 +474,8 @@ final class FollowerRows {
         return standby().tagged(Map.of("replicatefrom", "n3"));
     }
 
-    private static Memory.Avoided avoided(Duration left) {
-        return new Memory.Avoided(new MemberName("n3"), Situations.NOW + left.toNanos());
+    private static StandbyMemory.Avoided avoided(Duration left) {
+        return new StandbyMemory.Avoided(new MemberName("n3"), Situations.NOW + left.toNanos());
     }
 
     static Member onNext(Member old) {

@@ -92,9 +92,17 @@ class FollowingTest {
         Situations given =
                 from("n3")
                         .memory(m ->
-                                m.withAvoided(new Memory.Avoided(new MemberName("n3"), NOW + 1)));
+                                m.inStandby(it ->
+                                        it.withAvoided(
+                                                Optional.of(
+                                                        new StandbyMemory.Avoided(
+                                                                new MemberName("n3"), NOW + 1)))));
         assertThat(upstream(given)).contains("n1");
-        given.memory(m -> m.withAvoided(new Memory.Avoided(new MemberName("n3"), NOW)));
+        given.memory(m ->
+                m.inStandby(it ->
+                        it.withAvoided(
+                                Optional.of(
+                                        new StandbyMemory.Avoided(new MemberName("n3"), NOW)))));
         assertThat(upstream(given)).contains("n3");
     }
 

@@ -66,7 +66,8 @@ final class LeaderRows {
                                 .held("n2")
                                 .set("synchronous_mode", true)
                                 .sync(0, "n1", "n3")
-                                .memory(m -> m.withElectedOn(OptionalLong.of(3))),
+                                .memory(m ->
+                                        m.inElection(it -> it.withElectedOn(OptionalLong.of(3)))),
                         "leader.not-synchronous-gives-up-lead"),
                 row(
                         "standby with the key, voted for on another key",
@@ -74,7 +75,8 @@ final class LeaderRows {
                                 .held("n2")
                                 .set("synchronous_mode", "quorum")
                                 .sync(1, "n1", "n2", "n3")
-                                .memory(m -> m.withElectedOn(OptionalLong.of(2))),
+                                .memory(m ->
+                                        m.inElection(it -> it.withElectedOn(OptionalLong.of(2)))),
                         "leader.not-synchronous-gives-up-lead"),
                 row(
                         "standby with the key, voted for",
@@ -82,7 +84,8 @@ final class LeaderRows {
                                 .held("n2")
                                 .set("synchronous_mode", "quorum")
                                 .sync(1, "n1", "n2", "n3")
-                                .memory(m -> m.withElectedOn(OptionalLong.of(3))),
+                                .memory(m ->
+                                        m.inElection(it -> it.withElectedOn(OptionalLong.of(3)))),
                         "leader.promotes"),
                 row(
                         "asynchronous, failover by hand",
@@ -313,9 +316,11 @@ final class LeaderRows {
     }
 
     private static Memory requestedFor(Memory memory, Duration since) {
-        return memory.withRequest(
-                Optional.of(
-                        new Memory.RequestSeen(
-                                Situations.REQUEST_REVISION, Situations.NOW - since.toNanos())));
+        return memory.inElection(it ->
+                it.withRequest(
+                        Optional.of(
+                                new ElectionMemory.RequestSeen(
+                                        Situations.REQUEST_REVISION,
+                                        Situations.NOW - since.toNanos()))));
     }
 }

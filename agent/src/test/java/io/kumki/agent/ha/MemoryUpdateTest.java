@@ -33,24 +33,25 @@ class MemoryUpdateTest {
                         .crashedFor(Duration.ofSeconds(100))
                         .silent()
                         .get();
-        assertThat(MemoryUpdate.refresh(s).crashedSinceNanos())
+        assertThat(MemoryUpdate.refresh(s).leader().crashedSinceNanos())
                 .hasValue(Situations.NOW - Duration.ofSeconds(100).toNanos());
     }
 
     @Test
     void anErrorFromAServerThatIsBeingKilledIsNoRecovery() {
         Situations hung = leader().refuses().crashedFor(ofSeconds(6));
-        assertThat(MemoryUpdate.refresh(hung.get()).crashedSinceNanos()).isEmpty();
+        assertThat(MemoryUpdate.refresh(hung.get()).leader().crashedSinceNanos()).isEmpty();
 
         Situation killed = hung.doing(new Operation.FenceStop()).get();
-        assertThat(MemoryUpdate.refresh(killed).crashedSinceNanos())
+        assertThat(MemoryUpdate.refresh(killed).leader().crashedSinceNanos())
                 .hasValue(NOW - ofSeconds(6).toNanos());
     }
 
     @Test
     void slotStampsOfAnEarlierLeadershipAreForgotten() {
-        Situations given = standby().memory(m -> m.withSlotsSeen(stamps("n3", 0)));
-        assertThat(MemoryUpdate.refresh(given.get()).slotsSeenNanos()).isEmpty();
+        Situations given =
+                standby().memory(m -> m.inSlots(it -> it.withSeenNanos(stamps("n3", 0))));
+        assertThat(MemoryUpdate.refresh(given.get()).slots().seenNanos()).isEmpty();
     }
 
     @Test
@@ -67,12 +68,18 @@ class MemoryUpdateTest {
         long ttl = Duration.ofSeconds(1800).toNanos();
         assertThat(
                         SlotPlan.seen(
-                                leader().memory(m -> m.withSlotsSeen(stamps("gone", NOW - ttl)))
+                                leader().memory(m ->
+                                                m.inSlots(it ->
+                                                        it.withSeenNanos(
+                                                                stamps("gone", NOW - ttl))))
                                         .get()))
                 .containsKey("gone");
         assertThat(
                         SlotPlan.seen(
-                                leader().memory(m -> m.withSlotsSeen(stamps("gone", NOW - ttl - 1)))
+                                leader().memory(m ->
+                                                m.inSlots(it ->
+                                                        it.withSeenNanos(
+                                                                stamps("gone", NOW - ttl - 1))))
                                         .get()))
                 .doesNotContainKey("gone");
     }
@@ -85,18 +92,21 @@ class MemoryUpdateTest {
                         .verdict(new Divergence.None(""));
         Rejoin rejoin = MemoryUpdate.refresh(given.get()).rejoin();
         assertThat(rejoin)
-                .isEqualTo(Rejoin.FRESH.withRetryAt(OptionalLong.of(NOW + 5)).withTimelineLast(2));
+                .isEqualTo(
+                        Rejoin.FRESH
+                                .withRetryAtNanos(OptionalLong.of(NOW + 5))
+                                .withTimelineSeen(2));
     }
 
     @Test
     void aMatchIsForgottenWhenTheFormerUpstreamSendsALaterTimeline() {
         Situations compared = standby().followsAnother().verdict(new Divergence.None(""));
 
-        Situation same = compared.rejoining(r -> r.withTimelineLast(2)).get();
+        Situation same = compared.rejoining(r -> r.withTimelineSeen(2)).get();
         assertThat(MemoryUpdate.refresh(same).rejoin().verdict()).isPresent();
-        Situation moved = compared.rejoining(r -> r.withTimelineLast(1)).get();
+        Situation moved = compared.rejoining(r -> r.withTimelineSeen(1)).get();
         assertThat(MemoryUpdate.refresh(moved).rejoin().verdict()).isEmpty();
-        Situation withoutEtcd = compared.rejoining(r -> r.withTimelineLast(1)).silent().get();
+        Situation withoutEtcd = compared.rejoining(r -> r.withTimelineSeen(1)).silent().get();
         assertThat(MemoryUpdate.refresh(withoutEtcd).rejoin().verdict()).isEmpty();
     }
 
@@ -106,7 +116,7 @@ class MemoryUpdateTest {
                 standby()
                         .followsAnother()
                         .verdict(new Divergence.Unknown("timed out"))
-                        .rejoining(r -> r.withRetryAt(OptionalLong.of(NOW + 5)));
+                        .rejoining(r -> r.withRetryAtNanos(OptionalLong.of(NOW + 5)));
 
         assertThat(MemoryUpdate.refresh(failed.get()).rejoin().retryAtNanos()).isPresent();
         assertThat(MemoryUpdate.refresh(failed.held("n3").get()).rejoin().retryAtNanos()).isEmpty();
@@ -140,7 +150,7 @@ class MemoryUpdateTest {
 
         Memory memory = MemoryUpdate.refresh(unchecked);
 
-        assertThat(memory.lineage()).isEmpty();
+        assertThat(memory.history().lineage()).isEmpty();
         assertThat(memory.rejoin().verdict()).containsInstanceOf(Divergence.Diverged.class);
     }
 
@@ -158,7 +168,9 @@ class MemoryUpdateTest {
         Situation proven =
                 StandbyClusterRows.leads()
                         .memory(m ->
-                                m.withRemoteSeen(Optional.of(new RemoteSeen(3, Situations.NOW))))
+                                m.inHistory(it ->
+                                        it.withRemoteSeen(
+                                                Optional.of(new RemoteSeen(3, Situations.NOW)))))
                         .get();
         assertThat(RemoteSeen.refresh(proven)).isPresent();
 
@@ -193,7 +205,7 @@ class MemoryUpdateTest {
     }
 
     private static Optional<Lineage> lineage(Situations given) {
-        return MemoryUpdate.refresh(given.get()).lineage();
+        return MemoryUpdate.refresh(given.get()).history().lineage();
     }
 
     @Test
@@ -202,7 +214,7 @@ class MemoryUpdateTest {
                 standby()
                         .answers(Situations.standbyAnswer(900, false))
                         .stalledFor(ofSeconds(200))
-                        .rejoining(r -> r.withReplayed(new Lsn(800)));
+                        .rejoining(r -> r.withReplayedLast(new Lsn(800)));
         Memory moved = MemoryUpdate.refresh(given.get());
         assertThat(moved.rejoin().stalledSinceNanos()).hasValue(NOW);
 
@@ -227,7 +239,7 @@ class MemoryUpdateTest {
         Answer.Standby behind = Situations.standbyAnswer(900, true);
         Memory first = turn(Memory.FRESH, behind, 0);
         Memory later = turn(first, behind, 40);
-        assertThat(later.standstill().orElseThrow().sinceNanos()).isEqualTo(NOW);
+        assertThat(later.standby().standstill().orElseThrow().sinceNanos()).isEqualTo(NOW);
         Situation now = standby().answers(behind).memory(_ -> later).get();
         assertThat(Standstill.lasting(now)).hasValue(ofSeconds(40));
         assertThat(Standstill.lasting(now.withMemory(first)))
@@ -235,9 +247,9 @@ class MemoryUpdateTest {
                 .hasValue(Duration.ZERO);
 
         Memory moved = turn(later, Situations.standbyAnswer(901, true), 41);
-        assertThat(moved.standstill().orElseThrow().sinceNanos())
+        assertThat(moved.standby().standstill().orElseThrow().sinceNanos())
                 .isEqualTo(NOW + ofSeconds(41).toNanos());
-        assertThat(turn(later, Situations.standbyAnswer(1000, true), 41).standstill())
+        assertThat(turn(later, Situations.standbyAnswer(1000, true), 41).standby().standstill())
                 .as("an idle leader")
                 .isEmpty();
     }
@@ -257,10 +269,12 @@ class MemoryUpdateTest {
     @Test
     void whatAnOperatorAskedForIsNoStandstill() {
         Answer.Standby behind = Situations.standbyAnswer(900, true);
-        assertThat(turn(Memory.FRESH, held(behind, true, false), 0).standstill()).isEmpty();
-        assertThat(turn(Memory.FRESH, held(behind, false, true), 0).standstill()).isEmpty();
+        assertThat(turn(Memory.FRESH, held(behind, true, false), 0).standby().standstill())
+                .isEmpty();
+        assertThat(turn(Memory.FRESH, held(behind, false, true), 0).standby().standstill())
+                .isEmpty();
         Situation vacant = standby().answers(behind).vacant().get();
-        assertThat(MemoryUpdate.refresh(vacant).standstill()).isEmpty();
+        assertThat(MemoryUpdate.refresh(vacant).standby().standstill()).isEmpty();
     }
 
     private static Answer.Standby held(Answer.Standby answer, boolean paused, boolean delayed) {
@@ -300,10 +314,10 @@ class MemoryUpdateTest {
     void aHandOverEndsWithTheKey() {
         Situations given =
                 leader().steppingDown(Optional.of(ofSeconds(1)), Optional.empty()).held("n2");
-        assertThat(MemoryUpdate.refresh(given.get()).stepDown()).isEmpty();
+        assertThat(MemoryUpdate.refresh(given.get()).leader().stepDown()).isEmpty();
         Situations silent =
                 leader().steppingDown(Optional.of(ofSeconds(1)), Optional.empty()).silent();
-        assertThat(MemoryUpdate.refresh(silent.get()).stepDown()).isPresent();
+        assertThat(MemoryUpdate.refresh(silent.get()).leader().stepDown()).isPresent();
     }
 
     @Test
@@ -326,7 +340,9 @@ class MemoryUpdateTest {
     void whoseLogItWouldBeIsForgottenWhenTheCopyFails() {
         Upstream leader =
                 new Upstream(Optional.empty(), "127.0.0.1", 5432, "postgres", Optional.empty());
-        Memory known = Memory.FRESH.withLineage(Optional.of(new Lineage(new MemberName("n1"), 2)));
+        Memory known =
+                Memory.FRESH.inHistory(
+                        it -> it.withLineage(Optional.of(new Lineage(new MemberName("n1"), 2))));
         for (Operation operation :
                 List.of(
                         new Operation.Clone(
@@ -339,7 +355,7 @@ class MemoryUpdateTest {
                             new OperationOutcome.Failed("disk full"),
                             ofSeconds(30),
                             NOW);
-            assertThat(after.lineage()).as(operation.title()).isEmpty();
+            assertThat(after.history().lineage()).as(operation.title()).isEmpty();
         }
     }
 

@@ -108,9 +108,11 @@ final class OperatorRows {
                         "reinit, and the leader's promotion doesn't end",
                         duringPromotion()
                                 .memory(m ->
-                                        m.withAnnouncedSince(
-                                                OptionalLong.of(
-                                                        Situations.NOW - ofSeconds(5).toNanos())))
+                                        m.inStandby(it ->
+                                                it.withAnnouncedSinceNanos(
+                                                        OptionalLong.of(
+                                                                Situations.NOW
+                                                                        - ofSeconds(5).toNanos()))))
                                 .command(reinit(true)),
                         "reinitialize.leader-not-promoted"),
                 row(

@@ -344,7 +344,10 @@ final class PauseRows {
                         "diverged by the archive, commits wait for standbys",
                         waited(diverged(3))
                                 .memory(m ->
-                                        m.withTimelines(new Timelines(2, true, 5, true, 0, false))),
+                                        m.inHistory(it ->
+                                                it.withTimelines(
+                                                        new Timelines(
+                                                                2, true, 5, true, 0, false)))),
                         "rejoin.rewinds"),
                 row(
                         "diverged, newer than the leader, may be copied again",

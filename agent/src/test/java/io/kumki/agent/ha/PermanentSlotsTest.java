@@ -314,7 +314,7 @@ class PermanentSlotsTest {
     /** A turn ago the slot was in the configuration. */
     private static Situations wasOurs(Situations given, String slot) {
         SlotUse before = new SlotUse(new TreeSet<>(Set.of(slot)), new TreeMap<>());
-        return given.memory(m -> m.withSlotUse(before));
+        return given.memory(m -> m.inSlots(it -> it.withUse(before)));
     }
 
     private static List<SlotChange> onStandby(Situations given, Slot... slots) {

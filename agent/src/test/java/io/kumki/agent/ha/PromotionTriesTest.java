@@ -96,8 +96,8 @@ class PromotionTriesTest {
     void whatWasReplacedIsForgottenOnceTheServerMayHaveTakenWrites() {
         Situation promoted = failed().stopped(ClusterState.IN_PRODUCTION, false).get();
         Memory after = MemoryUpdate.refresh(promoted);
-        assertThat(after.promotions().replaced()).isEmpty();
-        assertThat(after.promotions().failed()).isOne();
+        assertThat(after.leader().promotions().replaced()).isEmpty();
+        assertThat(after.leader().promotions().failed()).isOne();
         Situation standbyAgain = failed().memory(_ -> after).get();
         assertThat(Rules.decide(standbyAgain).actions()).containsExactly(GIVES_UP);
     }
@@ -105,7 +105,8 @@ class PromotionTriesTest {
     @Test
     void aSecondTryKeepsTheKeyThatTheFirstReplaced() {
         Situation again = failed().vacant().get();
-        assertThat(again.memory().promotions().electedBy(again).replaced()).contains(REPLACED);
+        assertThat(again.memory().leader().promotions().electedBy(again).replaced())
+                .contains(REPLACED);
     }
 
     /** Otherwise a late answer to the first try would name others beside a primary. */
@@ -127,6 +128,6 @@ class PromotionTriesTest {
         Memory later =
                 MemoryUpdate.refresh(
                         twice.at(Situations.NOW + Duration.ofMinutes(10).toNanos()).get());
-        assertThat(later.promotions().failed()).isZero();
+        assertThat(later.leader().promotions().failed()).isZero();
     }
 }

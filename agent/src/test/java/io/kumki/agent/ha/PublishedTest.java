@@ -62,7 +62,8 @@ class PublishedTest {
                 .isEqualTo("running custom bootstrap script");
         assertThat(Published.state(ours.mute(Postmaster.STARTING).get()))
                 .isEqualTo("starting after custom bootstrap");
-        Memory.BootstrapStage failed = new Memory.BootstrapStage.Failed("exit code 1");
+        LifecycleMemory.BootstrapStage failed =
+                new LifecycleMemory.BootstrapStage.Failed("exit code 1");
         assertThat(
                         Published.state(
                                 standby()
@@ -96,7 +97,7 @@ class PublishedTest {
                         ended(Memory.FRESH, restart, failed),
                         new Operation.StepDown(Optional.empty()),
                         done);
-        assertThat(later.failedWork()).isEmpty();
+        assertThat(later.lifecycle().failedWork()).isEmpty();
     }
 
     private static String after(Postmaster state, Operation operation, OperationOutcome outcome) {

@@ -16,6 +16,7 @@ import io.kumki.agent.ha.LocalServer.ClusterState;
 import io.kumki.agent.ha.LocalServer.Postmaster;
 import io.kumki.dcs.cluster.Tags;
 import java.util.Map;
+import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.stream.Stream;
 import org.junit.jupiter.params.provider.Arguments;
@@ -241,7 +242,10 @@ final class RecoveryRows {
                 row(
                         "tried once for each crash",
                         leader().crashes(3, ofSeconds(1))
-                                .memory(m -> m.withCrashes(m.crashes().withHandOverTried()))
+                                .memory(m ->
+                                        m.inLeader(it ->
+                                                it.withCrashes(
+                                                        m.leader().crashes().withHandOverTried())))
                                 .heard("n2", better),
                         "leader.holds-lock"),
                 row(
@@ -317,13 +321,17 @@ final class RecoveryRows {
                         "restarted with a limit of its own",
                         leader().mute(Postmaster.STARTING)
                                 .crashedFor(ofSeconds(7))
-                                .memory(m -> m.withStartLimit(ofSeconds(7))),
+                                .memory(m ->
+                                        m.inLeader(it ->
+                                                it.withStartLimit(Optional.of(ofSeconds(7))))),
                         "server.starting"),
                 row(
                         "that limit over",
                         leader().mute(Postmaster.STARTING)
                                 .crashedFor(ofSeconds(8))
-                                .memory(m -> m.withStartLimit(ofSeconds(7))),
+                                .memory(m ->
+                                        m.inLeader(it ->
+                                                it.withStartLimit(Optional.of(ofSeconds(7))))),
                         "recovery.asks-for-successor"),
                 row(
                         "a stop that hangs",
@@ -343,7 +351,7 @@ final class RecoveryRows {
                                 .verdict(FITS)
                                 .rejoining(r ->
                                         r.withRestartTried()
-                                                .withCompareAt(
+                                                .withCompareAtNanos(
                                                         OptionalLong.of(
                                                                 standby().get().nowNanos()))),
                         "rejoin.compares-logs"),
@@ -372,6 +380,6 @@ final class RecoveryRows {
         return stoppedLeader()
                 .rejoining(r ->
                         r.withStart(1, OptionalLong.of(Situations.NOW - 1))
-                                .withFailedAt(OptionalLong.of(Situations.NOW - 1)));
+                                .withFailedAtNanos(OptionalLong.of(Situations.NOW - 1)));
     }
 }

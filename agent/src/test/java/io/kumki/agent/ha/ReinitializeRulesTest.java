@@ -54,7 +54,13 @@ class ReinitializeRulesTest {
 
         assertThat(mayRemoveFirst(diverged().copying("n2"))).isTrue();
         assertThat(mayRemoveFirst(diverged().copying("n2").copying("n3"))).isFalse();
-        assertThat(mayRemoveFirst(diverged().memory(m -> m.withAnnouncedSince(since)))).isFalse();
+        assertThat(
+                        mayRemoveFirst(
+                                diverged()
+                                        .memory(m ->
+                                                m.inStandby(
+                                                        it -> it.withAnnouncedSinceNanos(since)))))
+                .isFalse();
     }
 
     @Test
@@ -86,6 +92,12 @@ class ReinitializeRulesTest {
     @Test
     void aMemberThatCannotPublishItsCopyKeepsItsData() {
         OptionalLong since = OptionalLong.of(Situations.NOW - ofSeconds(5).toNanos());
-        assertThat(mayRemoveFirst(requested().memory(m -> m.withAnnouncedSince(since)))).isFalse();
+        assertThat(
+                        mayRemoveFirst(
+                                requested()
+                                        .memory(m ->
+                                                m.inStandby(
+                                                        it -> it.withAnnouncedSinceNanos(since)))))
+                .isFalse();
     }
 }

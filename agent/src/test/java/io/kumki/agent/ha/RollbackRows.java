@@ -206,11 +206,12 @@ final class RollbackRows {
                                 .set("synchronous_mode", true)
                                 .marked(99, "n1", "n2")
                                 .memory(m ->
-                                        m.withAbsence(
-                                                new Absence(
-                                                        5,
-                                                        Situations.NOW - 1,
-                                                        OptionalLong.empty())))
+                                        m.inLeader(it ->
+                                                it.withAbsence(
+                                                        new Absence(
+                                                                5,
+                                                                Situations.NOW - 1,
+                                                                OptionalLong.empty()))))
                                 .heard("n2", new PeerAnswer.NoPosition("stopped", "demoted")),
                         "recovery.not-synchronous-gives-up-lead"),
                 row(

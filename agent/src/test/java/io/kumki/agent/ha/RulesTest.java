@@ -8,10 +8,10 @@ import static java.time.Duration.ofSeconds;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.params.provider.Arguments.argumentSet;
 
+import io.kumki.agent.ha.LifecycleMemory.BootstrapStage;
 import io.kumki.agent.ha.LocalServer.Answer;
 import io.kumki.agent.ha.LocalServer.ClusterState;
 import io.kumki.agent.ha.LocalServer.DataDirectory;
-import io.kumki.agent.ha.Memory.BootstrapStage;
 import io.kumki.dcs.cluster.Lsn;
 import io.kumki.dcs.cluster.MemberName;
 import io.kumki.dcs.cluster.ScheduledRestart.Conditions;
@@ -311,6 +311,7 @@ class RulesTest {
         assertThat(
                         Rules.decide(standby().without(new DataDirectory.Empty()).get())
                                 .memory()
+                                .history()
                                 .lineage())
                 .contains(new Lineage(new MemberName("n1"), 2));
         assertThat(
@@ -323,6 +324,7 @@ class RulesTest {
                                                 .without(new DataDirectory.Empty())
                                                 .get())
                                 .memory()
+                                .history()
                                 .lineage())
                 .isEmpty();
     }
@@ -366,7 +368,7 @@ class RulesTest {
         return standby()
                 .answers(STALLED)
                 .verdict(verdict)
-                .rejoining(r -> r.withCompareAt(OptionalLong.of(Situations.NOW + 1)));
+                .rejoining(r -> r.withCompareAtNanos(OptionalLong.of(Situations.NOW + 1)));
     }
 
     static TimelineHistory clusterOnTimeline(int timeline) {

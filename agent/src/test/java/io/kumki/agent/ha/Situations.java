@@ -100,7 +100,10 @@ final class Situations {
     private Optional<Situation.Ongoing> ongoing = Optional.empty();
     private Optional<OperatorCommand> command = Optional.empty();
     private Optional<SortedMap<MemberName, PeerAnswer>> peers = Optional.empty();
-    private Memory memory = Memory.FRESH.withBegun(OptionalLong.of(0)).withLeadLapsed(false);
+    private Memory memory =
+            Memory.FRESH
+                    .inLifecycle(it -> it.withBegunNanos(OptionalLong.of(0)))
+                    .inLeader(it -> it.withLeadLapsed(false));
     private Instant wall = WALL;
     private long now = NOW;
 
@@ -390,18 +393,22 @@ final class Situations {
     /** It has told the leader so long ago that it goes. */
     Situations leavingFor(Duration time) {
         return memory(m ->
-                m.withLeavesSync(
-                        Optional.of(new SyncLeave(NOW - time.toNanos(), OptionalLong.empty()))));
+                m.inSync(it ->
+                        it.withLeave(
+                                Optional.of(
+                                        new SyncLeave(
+                                                NOW - time.toNanos(), OptionalLong.empty())))));
     }
 
     /** The key has let go of it so long ago. */
     Situations freeFor(Duration time) {
         return memory(m ->
-                m.withLeavesSync(
-                        Optional.of(
-                                new SyncLeave(
-                                        NOW - Duration.ofSeconds(3).toNanos(),
-                                        OptionalLong.of(NOW - time.toNanos())))));
+                m.inSync(it ->
+                        it.withLeave(
+                                Optional.of(
+                                        new SyncLeave(
+                                                NOW - Duration.ofSeconds(3).toNanos(),
+                                                OptionalLong.of(NOW - time.toNanos()))))));
     }
 
     Situations clientsHeldOff() {
@@ -462,30 +469,32 @@ final class Situations {
 
     private Situations setBack(SyncState before) {
         return memory(m ->
-                m.withStoreTrust(
-                        new StoreTrust(
-                                view(
-                                        new Leadership.Held(new MemberName("n1"), 5, 6, 7),
-                                        before,
-                                        200),
-                                Duration.ofSeconds(30),
-                                Optional.empty())));
+                m.inHistory(it ->
+                        it.withStoreTrust(
+                                new StoreTrust(
+                                        view(
+                                                new Leadership.Held(new MemberName("n1"), 5, 6, 7),
+                                                before,
+                                                200),
+                                        Duration.ofSeconds(30),
+                                        Optional.empty()))));
     }
 
     /** All agents have known since so long that the store was set back. */
     Situations setBackSince(Duration time, boolean commitsWaited) {
         return memory(m ->
-                m.withStoreTrust(
-                        new StoreTrust(
-                                view(leadership, sync, 100),
-                                Duration.ofSeconds(30),
-                                Optional.of(
-                                        new StoreTrust.Doubt(
-                                                98,
-                                                NOW - time.toNanos(),
-                                                Duration.ofSeconds(50),
-                                                members,
-                                                commitsWaited)))));
+                m.inHistory(it ->
+                        it.withStoreTrust(
+                                new StoreTrust(
+                                        view(leadership, sync, 100),
+                                        Duration.ofSeconds(30),
+                                        Optional.of(
+                                                new StoreTrust.Doubt(
+                                                        98,
+                                                        NOW - time.toNanos(),
+                                                        Duration.ofSeconds(50),
+                                                        members,
+                                                        commitsWaited))))));
     }
 
     /** Somebody has noticed, and these were members. */
@@ -501,7 +510,7 @@ final class Situations {
 
     /** Nothing is known of what was before. */
     Situations newAgent() {
-        return memory(m -> m.withLeadLapsed(true));
+        return memory(m -> m.inLeader(it -> it.withLeadLapsed(true)));
     }
 
     private static Optional<MemberName> name(String text) {
@@ -620,11 +629,12 @@ final class Situations {
     /** Crashes so long ago each. */
     Situations crashes(int count, Duration ago) {
         return memory(m ->
-                m.withCrashes(
-                        new Crashes(
-                                java.util.Collections.nCopies(count, NOW - ago.toNanos()),
-                                Optional.empty(),
-                                false)));
+                m.inLeader(it ->
+                        it.withCrashes(
+                                new Crashes(
+                                        java.util.Collections.nCopies(count, NOW - ago.toNanos()),
+                                        Optional.empty(),
+                                        false))));
     }
 
     Situations mute(Postmaster state) {
@@ -730,8 +740,8 @@ final class Situations {
         return this;
     }
 
-    Situations stage(Memory.BootstrapStage stage) {
-        return memory(m -> m.withBootstrap(stage));
+    Situations stage(LifecycleMemory.BootstrapStage stage) {
+        return memory(m -> m.inLifecycle(it -> it.withBootstrap(stage)));
     }
 
     Situations rejoining(UnaryOperator<Rejoin> change) {
@@ -739,51 +749,59 @@ final class Situations {
     }
 
     Situations yields(Duration left) {
-        return memory(m -> m.withYieldUntil(OptionalLong.of(NOW + left.toNanos())));
+        return memory(m ->
+                m.inElection(it -> it.withYieldUntilNanos(OptionalLong.of(NOW + left.toNanos()))));
     }
 
     Situations crashedFor(Duration time) {
-        return memory(m -> m.withCrashedSince(OptionalLong.of(NOW - time.toNanos())));
+        return memory(
+                m -> m.inLeader(it -> it.withCrashedSince(OptionalLong.of(NOW - time.toNanos()))));
     }
 
     Situations stalledFor(Duration time) {
         return rejoining(r ->
-                r.withStalledSince(OptionalLong.of(NOW - time.toNanos())).withReplayed(POSITION));
+                r.withStalledSince(OptionalLong.of(NOW - time.toNanos()))
+                        .withReplayedLast(POSITION));
     }
 
     /** Who wrote the log of a timeline, as far as it is remembered. */
     Situations wrote(String member, int timeline) {
-        return memory(
-                m -> m.withLineage(Optional.of(new Lineage(new MemberName(member), timeline))));
+        return memory(m ->
+                m.inHistory(it ->
+                        it.withLineage(
+                                Optional.of(new Lineage(new MemberName(member), timeline)))));
     }
 
     /** The last one 5 s ago. */
     Situations promotionsFailed(int times) {
         return memory(m -> {
-            PromotionTries tries = m.promotions();
+            PromotionTries tries = m.leader().promotions();
             for (int i = 0; i < times; i++) {
                 tries =
                         tries.failedOnce(
                                 "pre_promote failed", NOW - Duration.ofSeconds(5).toNanos());
             }
-            return m.withPromotions(tries);
+            return m.withLeader(m.leader().withPromotions(tries));
         });
     }
 
     /** It was elected by this key, and has replaced it since. */
     Situations replaced(SyncState key) {
         return memory(m ->
-                m.withPromotions(
-                        new PromotionTries(
-                                m.promotions().failed(),
-                                m.promotions().lastNanos(),
-                                m.promotions().why(),
-                                Optional.of(key))));
+                m.inLeader(it ->
+                        it.withPromotions(
+                                new PromotionTries(
+                                        m.leader().promotions().failed(),
+                                        m.leader().promotions().lastNanos(),
+                                        m.leader().promotions().why(),
+                                        Optional.of(key)))));
     }
 
     /** Nobody has led for so long. */
     Situations leaderlessFor(Duration time) {
-        return memory(m -> m.withLeaderlessSince(OptionalLong.of(NOW - time.toNanos())));
+        return memory(m ->
+                m.inElection(
+                        it -> it.withLeaderlessSinceNanos(OptionalLong.of(NOW - time.toNanos()))));
     }
 
     /** The recovery configuration names nobody to stream from. */
@@ -798,21 +816,24 @@ final class Situations {
 
     Situations vacantFor(Duration time, Lsn receivedAtStart) {
         leadership = new Leadership.Vacant();
-        Memory.Vacancy vacancy =
-                new Memory.Vacancy(NOW - time.toNanos(), receivedAtStart, status.leaderLsn());
-        return memory(m -> m.withVacancy(Optional.of(vacancy)));
+        ElectionMemory.Vacancy vacancy =
+                new ElectionMemory.Vacancy(
+                        NOW - time.toNanos(), receivedAtStart, status.leaderLsn());
+        return memory(m -> m.inElection(it -> it.withVacancy(Optional.of(vacancy))));
     }
 
     /** The position that the key {@code status} had when the vacancy was first seen. */
     Situations vacantSince(Optional<Lsn> leaderLsn) {
         return memory(m ->
-                m.withVacancy(
-                        m.vacancy()
-                                .map(known ->
-                                        new Memory.Vacancy(
-                                                known.sinceNanos(),
-                                                known.receivedAtStart(),
-                                                leaderLsn))));
+                m.inElection(it ->
+                        it.withVacancy(
+                                m.election()
+                                        .vacancy()
+                                        .map(known ->
+                                                new ElectionMemory.Vacancy(
+                                                        known.sinceNanos(),
+                                                        known.receivedAtStart(),
+                                                        leaderLsn)))));
     }
 
     Situations verdict(Divergence divergence) {
@@ -824,7 +845,12 @@ final class Situations {
 
     /** Who led when a leader was last seen; the members were those of now. */
     Situations ledBy(String name) {
-        return memory(m -> m.withLastLocked(new Memory.LastLocked(new MemberName(name), members)));
+        return memory(m ->
+                m.inElection(it ->
+                        it.withLastLocked(
+                                Optional.of(
+                                        new ElectionMemory.LastLocked(
+                                                new MemberName(name), members)))));
     }
 
     /** A planned hand-over began; the last record is known since {@code known}, if at all. */
@@ -834,12 +860,14 @@ final class Situations {
 
     Situations steppingDown(Lsn checkpoint, Optional<Duration> known, Optional<String> failure) {
         CleanShutdown end = new CleanShutdown(checkpoint, checkpoint);
-        Optional<Memory.StepDown.Shutdown> shutdown =
-                known.map(since -> new Memory.StepDown.Shutdown(end, NOW - since.toNanos()));
+        Optional<LeaderMemory.StepDown.Shutdown> shutdown =
+                known.map(since -> new LeaderMemory.StepDown.Shutdown(end, NOW - since.toNanos()));
         return memory(m ->
-                m.withStepDown(
-                        Optional.of(
-                                new Memory.StepDown(77, Optional.empty(), 0, shutdown, failure))));
+                m.inLeader(it ->
+                        it.withStepDown(
+                                Optional.of(
+                                        new LeaderMemory.StepDown(
+                                                77, Optional.empty(), 0, shutdown, failure)))));
     }
 
     /** Why it must not be promoted. */

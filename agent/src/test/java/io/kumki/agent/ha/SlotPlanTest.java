@@ -102,14 +102,15 @@ class SlotPlanTest {
         Situations former = leader();
         var stamps = SlotPlan.seen(former.get());
         ClusterStatus published =
-                SlotPlan.status(former.memory(m -> m.withSlotsSeen(stamps)).get());
+                SlotPlan.status(
+                        former.memory(m -> m.inSlots(it -> it.withSeenNanos(stamps))).get());
         var heir = new LocalServer.Answer.Primary(Situations.INFO, 3, new Lsn(1000), List.of(N1));
         SlotUse wasMembers = new SlotUse(new TreeSet<>(Set.of("n1")), new TreeMap<>());
         Situations promoted =
                 leader().named("n2")
                         .without("n1")
                         .answers(heir)
-                        .memory(m -> m.withSlotUse(wasMembers));
+                        .memory(m -> m.inSlots(it -> it.withUse(wasMembers)));
         SlotChange drop = new SlotChange.Drop("n1");
         Situations free = standby().without("n1").vacant();
         assertThat(on(free, N1, N3)).as("nothing published").contains(drop);
@@ -256,7 +257,7 @@ class SlotPlanTest {
     private static List<SlotChange> on(Situations given, Slot... slots) {
         SlotUse before = SlotUse.refresh(standby().answers(standbyAnswer(1000, true, slots)).get());
         return SlotPlan.changes(
-                given.memory(m -> m.withSlotUse(before))
+                given.memory(m -> m.inSlots(it -> it.withUse(before)))
                         .answers(standbyAnswer(1000, true, slots))
                         .get());
     }
@@ -276,10 +277,11 @@ class SlotPlanTest {
         SlotUse then = SlotUse.refresh(withSlots(given, before).get());
         Situation now =
                 withSlots(given, List.of(slots))
-                        .memory(m -> m.withSlotUse(then))
+                        .memory(m -> m.inSlots(it -> it.withUse(then)))
                         .at(Situations.NOW + Duration.ofMinutes(30).toNanos())
                         .get();
-        return SlotPlan.changes(now.withMemory(now.memory().withSlotUse(SlotUse.refresh(now))));
+        return SlotPlan.changes(
+                now.withMemory(now.memory().inSlots(it -> it.withUse(SlotUse.refresh(now)))));
     }
 
     private static Situations withSlots(Situations given, List<Slot> slots) {

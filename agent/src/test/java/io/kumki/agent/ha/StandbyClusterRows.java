@@ -8,10 +8,10 @@ import static io.kumki.agent.ha.Situations.standbyAnswer;
 import static java.time.Duration.ofMillis;
 import static java.time.Duration.ofSeconds;
 
+import io.kumki.agent.ha.LifecycleMemory.BootstrapStage;
 import io.kumki.agent.ha.LocalServer.ClusterState;
 import io.kumki.agent.ha.LocalServer.DataDirectory;
 import io.kumki.agent.ha.LocalServer.Postmaster;
-import io.kumki.agent.ha.Memory.BootstrapStage;
 import io.kumki.dcs.cluster.ClusterStatus;
 import io.kumki.dcs.cluster.Lsn;
 import io.kumki.dcs.cluster.Member;
@@ -130,7 +130,8 @@ final class StandbyClusterRows {
                 row(
                         "just elected, tried",
                         leads().followsAnother()
-                                .rejoining(r -> r.withRetryAt(OptionalLong.of(Situations.NOW + 1))),
+                                .rejoining(r ->
+                                        r.withRetryAtNanos(OptionalLong.of(Situations.NOW + 1))),
                         "standby-leader.waits-to-retry"),
                 row("the remote is silent for a moment", stalled(6), "standby-leader.holds-lock"),
                 row("the remote is silent", stalled(7), "rejoin.compares-logs"),
@@ -141,8 +142,8 @@ final class StandbyClusterRows {
                 row(
                         "the remote is silent, compared a moment ago",
                         compared(stalled(900), UNKNOWN)
-                                .rejoining(
-                                        r -> r.withCompareAt(OptionalLong.of(Situations.NOW + 1))),
+                                .rejoining(r ->
+                                        r.withCompareAtNanos(OptionalLong.of(Situations.NOW + 1))),
                         "standby-leader.holds-lock"),
                 row(
                         "a standby leader long in start",
@@ -423,7 +424,8 @@ final class StandbyClusterRows {
                 row(
                         "no member leads it, tried a moment ago",
                         unled(10_001)
-                                .rejoining(r -> r.withRetryAt(OptionalLong.of(Situations.NOW + 1))),
+                                .rejoining(r ->
+                                        r.withRetryAtNanos(OptionalLong.of(Situations.NOW + 1))),
                         "election.tagged-nofailover"),
                 row(
                         "no member leads it, and this member can",

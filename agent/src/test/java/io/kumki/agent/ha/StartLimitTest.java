@@ -25,8 +25,8 @@ class StartLimitTest {
     void aStartThatMissedItIsLateAtOnce() {
         Memory memory = after(new OperationOutcome.StillStarting());
 
-        assertThat(memory.startLimit()).contains(LIMIT);
-        assertThat(memory.crashedSinceNanos())
+        assertThat(memory.leader().startLimit()).contains(LIMIT);
+        assertThat(memory.leader().crashedSinceNanos())
                 .isEqualTo(OptionalLong.of(Situations.NOW - LIMIT.toNanos()));
     }
 
@@ -34,7 +34,11 @@ class StartLimitTest {
     void itIsForgottenWithTheStart() {
         Memory memory = after(new OperationOutcome.StillStarting());
 
-        assertThat(memory.withCrashedSince(OptionalLong.empty()).startLimit()).isEmpty();
-        assertThat(after(new OperationOutcome.Done("")).startLimit()).isEmpty();
+        assertThat(
+                        memory.inLeader(it -> it.withCrashedSince(OptionalLong.empty()))
+                                .leader()
+                                .startLimit())
+                .isEmpty();
+        assertThat(after(new OperationOutcome.Done("")).leader().startLimit()).isEmpty();
     }
 }

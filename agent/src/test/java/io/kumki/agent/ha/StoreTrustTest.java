@@ -104,14 +104,17 @@ class StoreTrustTest {
     @ParameterizedTest
     @MethodSource("turns")
     void doubtsWhatIsOlderThanWhatWasSeen(Situations now, StoreTrust before, boolean doubts) {
-        Situation s = now.memory(m -> m.withStoreTrust(before)).get();
+        Situation s = now.memory(m -> m.inHistory(it -> it.withStoreTrust(before))).get();
         assertThat(StoreTrust.refresh(s).doubt().isPresent()).isEqualTo(doubts);
     }
 
     @Test
     void aVoteOnTheOldKeyIsForgotten() {
-        Situation s = sync(50).setBack().memory(m -> m.withElectedOn(OptionalLong.of(50))).get();
-        assertThat(MemoryUpdate.refresh(s).electedOn()).isEmpty();
+        Situation s =
+                sync(50).setBack()
+                        .memory(m -> m.inElection(it -> it.withElectedOn(OptionalLong.of(50))))
+                        .get();
+        assertThat(MemoryUpdate.refresh(s).election().electedOn()).isEmpty();
     }
 
     @Test

@@ -162,8 +162,12 @@ class StrictGateTest {
 
     @Test
     void anUnansweredWriteIsRememberedWhileEtcdIsUnreachable() {
-        Situation s = held("n2", false).memory(m -> m.withSyncUnanswered(7)).silent().get();
-        assertThat(StrictGate.next(s).memory().sync().unanswered()).hasValue(7);
+        Situation s =
+                held("n2", false)
+                        .memory(m -> m.inSync(it -> it.withSyncUnanswered(7)))
+                        .silent()
+                        .get();
+        assertThat(StrictGate.next(s).memory().sync().progress().unanswered()).hasValue(7);
     }
 
     /** A primary that demands this, and whether that is shown to be met. */
@@ -179,12 +183,13 @@ class StrictGateTest {
                 .answers(primary)
                 .clientsHeldOff()
                 .memory(m ->
-                        m.withSync(
-                                new Memory.Sync(
-                                        Optional.of(proof),
-                                        false,
-                                        SyncSilence.NOTHING,
-                                        OptionalLong.empty())));
+                        m.inSync(it ->
+                                it.withProgress(
+                                        new SyncMemory.Sync(
+                                                Optional.of(proof),
+                                                false,
+                                                SyncSilence.NOTHING,
+                                                OptionalLong.empty()))));
     }
 
     private static Answer.Primary primary(String demand) {

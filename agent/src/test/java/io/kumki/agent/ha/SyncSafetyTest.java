@@ -79,7 +79,9 @@ class SyncSafetyTest {
     void to_forget_a_write_that_had_no_answer_would_be_found() {
         assertFound((s, primary) ->
                 SyncPlan.next(
-                        s.withMemory(s.memory().withSyncUnanswered(-1)), // of no revision
+                        s.withMemory(
+                                s.memory()
+                                        .inSync(it -> it.withSyncUnanswered(-1))), // of no revision
                         primary));
     }
 
@@ -142,12 +144,13 @@ class SyncSafetyTest {
                         true);
         return s.withMemory(
                 s.memory()
-                        .withSync(
-                                new Memory.Sync(
-                                        Optional.of(settled),
-                                        false,
-                                        SyncSilence.NOTHING,
-                                        OptionalLong.empty())));
+                        .inSync(it ->
+                                it.withProgress(
+                                        new SyncMemory.Sync(
+                                                Optional.of(settled),
+                                                false,
+                                                SyncSilence.NOTHING,
+                                                OptionalLong.empty()))));
     }
 
     private static Answer.Primary withCheckpointerIdle(Answer.Primary primary) {

@@ -244,15 +244,16 @@ class SyncStandbysTest {
         return s ->
                 s.memory(m -> {
                     SortedMap<String, SyncSilence.Heard> heard =
-                            new TreeMap<>(m.sync().silence().heard());
+                            new TreeMap<>(m.sync().progress().silence().heard());
                     long since = Situations.NOW - Duration.ofSeconds(seconds).toNanos();
                     heard.put(member, new SyncSilence.Heard(new Lsn(900), since));
-                    return m.withSync(
-                            new Memory.Sync(
-                                    Optional.empty(),
-                                    false,
-                                    new SyncSilence("", heard),
-                                    OptionalLong.empty()));
+                    return m.inSync(it ->
+                            it.withProgress(
+                                    new SyncMemory.Sync(
+                                            Optional.empty(),
+                                            false,
+                                            new SyncSilence("", heard),
+                                            OptionalLong.empty())));
                 });
     }
 

@@ -308,7 +308,7 @@ final class SyncWorld {
 
     private boolean someSilent(Situation s) {
         return s.server().answer().orElseThrow().info().senders().stream()
-                .anyMatch(sender -> memory.sync().silence().silent(sender, now));
+                .anyMatch(sender -> memory.sync().progress().silence().silent(sender, now));
     }
 
     private void perform(Action action) {
@@ -322,7 +322,7 @@ final class SyncWorld {
                 lands();
                 trace.add("no answer to " + unanswered);
                 inFlight = Optional.of(unanswered);
-                memory = memory.withSyncUnanswered(unanswered.revision());
+                memory = memory.inSync(it -> it.withSyncUnanswered(unanswered.revision()));
             }
             case Action.WriteSync(var state, long expected) -> write(state, expected);
             case Action.DeleteSync(long expected) -> {
@@ -487,7 +487,9 @@ final class SyncWorld {
         lands();
         SyncState before = key;
         Situation elected = standby(winner, Memory.FRESH);
-        Memory known = Memory.FRESH.withPromotions(Memory.FRESH.promotions().electedBy(elected));
+        Memory known =
+                Memory.FRESH.inLeader(it ->
+                        it.withPromotions(Memory.FRESH.leader().promotions().electedBy(elected)));
         for (Action step : SyncTakeover.steps(elected)) {
             if (step instanceof Action.WriteSync(var state, long expected)) {
                 write(state, expected);

@@ -63,7 +63,9 @@ final class TimelineRows {
 
     private static Situations lastLeaderTold(boolean told) {
         return race().ledBy("n1")
-                .memory(m -> m.withTimelines(new Timelines(2, true, 5, told, 0, false)));
+                .memory(m ->
+                        m.inHistory(
+                                it -> it.withTimelines(new Timelines(2, true, 5, told, 0, false))));
     }
 
     static Situations synchronousOnNext(boolean told) {
@@ -104,7 +106,10 @@ final class TimelineRows {
     private static Timelines foreignBeforeElection() {
         Timelines before = Timelines.refresh(race().get());
         return Timelines.refresh(
-                race().ledBy("n1").held("n3").memory(m -> m.withTimelines(before)).get());
+                race().ledBy("n1")
+                        .held("n3")
+                        .memory(m -> m.inHistory(it -> it.withTimelines(before)))
+                        .get());
     }
 
     private static Timelines afterForeignReport() {
@@ -127,19 +132,23 @@ final class TimelineRows {
                         "election.foreign-timeline"),
                 row(
                         "the last leader called this timeline foreign, and is gone again",
-                        race().ledBy("n1").memory(m -> m.withTimelines(afterForeignReport())),
+                        race().ledBy("n1")
+                                .memory(m ->
+                                        m.inHistory(it -> it.withTimelines(afterForeignReport()))),
                         "election.foreign-timeline"),
                 row("elected, and it has an archive", elected(), "leader.keeps-timeline"),
                 row(
                         "elected after a leader that published no timeline",
                         elected()
                                 .memory(m ->
-                                        m.withTimelines(
-                                                new Timelines(2, true, 5, false, 0, false))),
+                                        m.inHistory(it ->
+                                                it.withTimelines(
+                                                        new Timelines(
+                                                                2, true, 5, false, 0, false)))),
                         "leader.keeps-timeline"),
                 row(
                         "elected, and the archive was checked",
-                        elected().memory(m -> m.withArchiveChecked(true)),
+                        elected().memory(m -> m.inLeader(it -> it.withArchiveChecked(true))),
                         "leader.promotes"),
                 row(
                         "elected, and the archive couldn't be checked",
@@ -225,12 +234,15 @@ final class TimelineRows {
                         "election.foreign-timeline"),
                 row(
                         "on a later timeline since before the last election",
-                        race().memory(m -> m.withTimelines(foreignBeforeElection())),
+                        race().memory(m ->
+                                m.inHistory(it -> it.withTimelines(foreignBeforeElection()))),
                         "election.foreign-timeline"),
                 row(
                         "on a timeline that a leader had, and the restored etcd doesn't know",
                         race().memory(m ->
-                                m.withTimelines(new Timelines(3, true, 5, true, 0, false))),
+                                m.inHistory(it ->
+                                        it.withTimelines(
+                                                new Timelines(3, true, 5, true, 0, false)))),
                         "election.asks-everybody"),
                 row(
                         "on a timeline that a promotion skipped",
@@ -263,7 +275,9 @@ final class TimelineRows {
                 row(
                         "replayed a timeline that no leader began, and lost its restore_command",
                         race().answers(on(3, false))
-                                .memory(m -> m.withTimelines(Timelines.refresh(race().get()))),
+                                .memory(m ->
+                                        m.inHistory(it ->
+                                                it.withTimelines(Timelines.refresh(race().get())))),
                         "election.foreign-timeline"),
                 row(
                         "on a later timeline that only a leader can have sent",

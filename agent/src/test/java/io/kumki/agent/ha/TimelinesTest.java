@@ -29,7 +29,7 @@ class TimelinesTest {
 
     @Test
     void a_leader_that_is_a_primary_tells_before_the_history_does() {
-        assertThat(after(leaderOnNext("primary")).memory().timelines())
+        assertThat(after(leaderOnNext("primary")).memory().history().timelines())
                 .isEqualTo(new Timelines(3, true, 5, true, 0, false));
     }
 
@@ -37,10 +37,13 @@ class TimelinesTest {
     void a_leader_that_is_not_promoted_yet_tells_nothing() {
         Situations replaced =
                 leaderOnNext("replica")
-                        .memory(m -> m.withTimelines(new Timelines(2, true, 4, true, 0, false)));
-        assertThat(after(replaced).memory().timelines())
+                        .memory(m ->
+                                m.inHistory(it ->
+                                        it.withTimelines(
+                                                new Timelines(2, true, 4, true, 0, false))));
+        assertThat(after(replaced).memory().history().timelines())
                 .isEqualTo(new Timelines(2, true, 5, false, 0, false));
-        assertThat(after(leaderOnNext("replica")).memory().timelines())
+        assertThat(after(leaderOnNext("replica")).memory().history().timelines())
                 .as("a new agent")
                 .isEqualTo(new Timelines(2, true, 5, true, 0, false));
     }
@@ -49,14 +52,14 @@ class TimelinesTest {
     void every_timeline_of_the_remote_belongs() {
         Situations follows =
                 standby().answers(replayed(7)).set("standby_cluster", Map.of("host", "remote"));
-        assertThat(after(follows).memory().timelines().newest()).isEqualTo(7);
+        assertThat(after(follows).memory().history().timelines().newest()).isEqualTo(7);
     }
 
     @Test
     void a_promotion_that_nobody_heard_of_is_seen_in_the_own_data_directory() {
         Situations lost = leader().vacant().noLease().stopped(ClusterState.IN_PRODUCTION, false);
-        assertThat(after(lost.recoveredOn(3)).memory().timelines().newest()).isEqualTo(3);
-        assertThat(after(lost.held("n3")).memory().timelines().newest()).isEqualTo(2);
+        assertThat(after(lost.recoveredOn(3)).memory().history().timelines().newest()).isEqualTo(3);
+        assertThat(after(lost.held("n3")).memory().history().timelines().newest()).isEqualTo(2);
     }
 
     @Test
@@ -64,7 +67,8 @@ class TimelinesTest {
         Situations polluted = standby().vacant().answers(replayed(3));
         assertThat(Timelines.foreign(after(polluted))).isPresent();
         assertThat(Timelines.surelyForeign(after(polluted))).isEmpty();
-        polluted.memory(m -> m.withTimelines(new Timelines(2, true, 5, true, 0, false)));
+        polluted.memory(m ->
+                m.inHistory(it -> it.withTimelines(new Timelines(2, true, 5, true, 0, false))));
         assertThat(Timelines.surelyForeign(after(polluted))).isPresent();
     }
 
@@ -83,13 +87,19 @@ class TimelinesTest {
         assertThat(lastTimeline(stopped(2).tagged(Map.of("nostream", true)))).isEmpty();
         assertThat(lastTimeline(stopped(2).set("standby_cluster", Map.of("host", "remote"))))
                 .isEmpty();
-        assertThat(lastTimeline(stopped(2).memory(m -> m.withTimelines(LEADER_LOST_EARLY))))
+        assertThat(
+                        lastTimeline(
+                                stopped(2)
+                                        .memory(m ->
+                                                m.inHistory(it ->
+                                                        it.withTimelines(LEADER_LOST_EARLY)))))
                 .isEmpty();
     }
 
     @Test
     void aFormerPrimaryKeepsItsTimelineAfterALeaderThatPublishedNone() {
-        Situations former = stopped(2).memory(m -> m.withTimelines(LEADER_LOST_EARLY));
+        Situations former =
+                stopped(2).memory(m -> m.inHistory(it -> it.withTimelines(LEADER_LOST_EARLY)));
         assertThat(lastTimeline(former.stopped(ClusterState.IN_PRODUCTION, false).recoveredOn(2)))
                 .hasValue(2);
         assertThat(lastTimeline(former.stopped(ClusterState.SHUT_DOWN, true).recoveredOn(2)))
@@ -107,10 +117,10 @@ class TimelinesTest {
     void aCascadeRemembersThatNoLeaderBeganTheTimelineThatItStreams() {
         Situations streaming =
                 standby().answers(Situations.standbyAnswer(1000, true).withTimeline(3));
-        assertThat(after(streaming).memory().timelines().stray()).isZero();
+        assertThat(after(streaming).memory().history().timelines().stray()).isZero();
 
         streaming.tagged(Map.of("replicatefrom", "n3"));
-        assertThat(after(streaming).memory().timelines().stray()).isEqualTo(3);
+        assertThat(after(streaming).memory().history().timelines().stray()).isEqualTo(3);
     }
 
     @Test
@@ -130,7 +140,9 @@ class TimelinesTest {
     private static Situations stopped(int timeline) {
         return standby()
                 .vacant()
-                .memory(m -> m.withTimelines(new Timelines(2, true, 5, true, 0, false)))
+                .memory(m ->
+                        m.inHistory(
+                                it -> it.withTimelines(new Timelines(2, true, 5, true, 0, false))))
                 .stopped(ClusterState.SHUT_DOWN_IN_RECOVERY, true)
                 .recoveredOn(timeline);
     }

@@ -54,7 +54,8 @@ class UpkeepTest {
     @ParameterizedTest
     @CsvSource({"0, true", "1, true", "2, false", "3, true"})
     void aCheckpointIsDueOnEachTimelineAnew(int done, boolean due) {
-        Situations primary = leader().memory(m -> m.withCheckpointedTimeline(done));
+        Situations primary =
+                leader().memory(m -> m.inLeader(it -> it.withCheckpointedTimeline(done)));
         assertThat(Upkeep.plan(primary.get(), Optional.empty()).actions())
                 .filteredOn(Action.CheckpointAfterPromote.class::isInstance)
                 .hasSize(due ? 1 : 0);
@@ -80,7 +81,7 @@ class UpkeepTest {
                         1, Situations.POSITION, "", Optional.empty(), Optional.of(named));
         Situations given =
                 leader().history(new TimelineHistory(true, List.of(entry)))
-                        .memory(m -> m.withCheckpointedTimeline(checkpointed));
+                        .memory(m -> m.inLeader(it -> it.withCheckpointedTimeline(checkpointed)));
 
         assertThat(actions(given).contains(new Action.PublishHistory(2))).isEqualTo(writes);
     }
@@ -110,7 +111,7 @@ class UpkeepTest {
         assertThat(published(s))
                 .isEqualTo(Tags.of(Map.of("x", "y", "nosync", true, "sync_priority", 0)));
         Situation back = standby().memory(_ -> leaving).get();
-        assertThat(Rules.decide(back).memory().leavesSync()).isEmpty();
+        assertThat(Rules.decide(back).memory().sync().leave()).isEmpty();
     }
 
     private static Tags published(Situations s) {

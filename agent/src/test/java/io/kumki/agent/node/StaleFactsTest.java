@@ -115,7 +115,7 @@ class StaleFactsTest {
     void aNewAgentExpectsALateWriteToTheSyncKey() {
         etcd.accept(ClusterView.EMPTY);
 
-        assertThat(knowledge.now().memory().sync().unanswered()).hasValue(0);
+        assertThat(knowledge.now().memory().sync().progress().unanswered()).hasValue(0);
     }
 
     private Promise<LocalServer> nextObservation() {

@@ -150,7 +150,7 @@ final class BrokenRules {
 
     /** After the loss of a leader, each member removes its data to copy the next leader's. */
     static Decision removesDataWithoutLeader(Situation s) {
-        boolean lost = s.vacant() && s.memory().lastLocked().isPresent();
+        boolean lost = s.vacant() && s.memory().election().lastLocked().isPresent();
         return lost && s.server().control().isPresent() && s.ongoing().isEmpty()
                 ? Decision.of(
                         "broken.discards",

@@ -1,5 +1,6 @@
 package io.kumki.dcs.cluster;
 
+import io.soabase.recordbuilder.core.RecordBuilder;
 import java.util.Collections;
 import java.util.Optional;
 import java.util.SortedMap;
@@ -19,6 +20,7 @@ import java.util.TreeMap;
  *     there is no such key
  * @param revision etcd's revision of the read; a watch that continues it starts at the next one
  */
+@RecordBuilder
 public record ClusterView(
         Optional<String> initialize,
         Leadership leadership,
@@ -30,7 +32,8 @@ public record ClusterView(
         TimelineHistory history,
         Optional<SortedMap<MemberName, String>> failsafe,
         RestoreState restore,
-        long revision) {
+        long revision)
+        implements ClusterViewBuilder.With {
 
     private static final int IDENTIFIER_DIGITS = 10;
 
@@ -93,54 +96,8 @@ public record ClusterView(
         return withLeadership(new Leadership.Unknown("etcd silent", true));
     }
 
-    public ClusterView withLeadership(Leadership other) {
-        return copy(other, members, status, failsafe);
-    }
-
-    public ClusterView withMembers(SortedMap<MemberName, Member> others) {
-        return copy(leadership, others, status, failsafe);
-    }
-
-    public ClusterView withStatus(ClusterStatus other) {
-        return copy(leadership, members, other, failsafe);
-    }
-
     public ClusterView withFailsafe(SortedMap<MemberName, String> other) {
-        return copy(leadership, members, status, Optional.of(other));
-    }
-
-    public ClusterView withRestore(RestoreState other) {
-        return new ClusterView(
-                initialize,
-                leadership,
-                members,
-                config,
-                failover,
-                sync,
-                status,
-                history,
-                failsafe,
-                other,
-                revision);
-    }
-
-    private ClusterView copy(
-            Leadership leads,
-            SortedMap<MemberName, Member> all,
-            ClusterStatus positions,
-            Optional<SortedMap<MemberName, String>> mayLead) {
-        return new ClusterView(
-                initialize,
-                leads,
-                all,
-                config,
-                failover,
-                sync,
-                positions,
-                history,
-                mayLead,
-                restore,
-                revision);
+        return withFailsafe(Optional.of(other));
     }
 
     /** The holder of the leader key, if it is known that there is one. */
