@@ -12,7 +12,7 @@ import io.kumki.agent.config.NodeConfig;
 import io.kumki.agent.config.NodeConfigReader;
 import io.kumki.agent.config.RefusedConfigException;
 import io.kumki.agent.config.WatchdogSettings;
-import io.kumki.agent.ha.Action;
+import io.kumki.agent.ha.model.Action;
 import io.kumki.agent.host.CrashFile;
 import io.kumki.agent.host.DataDirectoryLock;
 import io.kumki.agent.host.HealthcheckFile;

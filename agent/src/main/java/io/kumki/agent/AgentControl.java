@@ -1,9 +1,9 @@
 package io.kumki.agent;
 
 import io.kumki.agent.citus.CitusNode;
-import io.kumki.agent.ha.Candidates;
-import io.kumki.agent.ha.OperatorCommand;
-import io.kumki.agent.ha.PeerAnswer;
+import io.kumki.agent.ha.election.Candidates;
+import io.kumki.agent.ha.model.OperatorCommand;
+import io.kumki.agent.ha.model.PeerAnswer;
 import io.kumki.agent.node.ConfigurationSource;
 import io.kumki.agent.node.HaLoop;
 import io.kumki.agent.node.LoopParts;

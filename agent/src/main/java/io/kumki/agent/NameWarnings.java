@@ -1,8 +1,8 @@
 package io.kumki.agent;
 
-import io.kumki.agent.ha.LocalServer.Answer;
-import io.kumki.agent.ha.Situation;
-import io.kumki.agent.ha.SyncStandbys;
+import io.kumki.agent.ha.model.LocalServer.Answer;
+import io.kumki.agent.ha.model.Situation;
+import io.kumki.agent.ha.sync.SyncStandbys;
 import io.kumki.agent.node.Companion;
 import java.util.List;
 import org.slf4j.Logger;

@@ -1,8 +1,8 @@
 package io.kumki.agent;
 
-import io.kumki.agent.ha.Prospect;
-import io.kumki.agent.ha.RemoteSource;
-import io.kumki.agent.ha.Upstream;
+import io.kumki.agent.ha.history.RemoteSource;
+import io.kumki.agent.ha.model.RemoteFit;
+import io.kumki.agent.ha.model.Upstream;
 import io.kumki.agent.node.ConfigurationSource;
 import io.kumki.agent.postgres.PostgresServer;
 import io.kumki.dcs.cluster.ClusterSettings.StandbyCluster;
@@ -46,17 +46,17 @@ final class RemoteCheckup {
      *     yet does no harm
      */
     static RemoteCheck check(
-            Prospect prospect, StandbyCluster remote, boolean primary, boolean canRewind) {
+            RemoteFit prospect, StandbyCluster remote, boolean primary, boolean canRewind) {
         return switch (prospect) {
-            case Prospect.Fits _, Prospect.Unknown _ -> new RemoteCheck.Fine();
-            case Prospect.Impossible(String why) ->
+            case RemoteFit.Fits _, RemoteFit.Unknown _ -> new RemoteCheck.Fine();
+            case RemoteFit.Impossible(String why) ->
                     primary ? new RemoteCheck.Impossible(why) : new RemoteCheck.Fine();
-            case Prospect.Loses _ when primary && !canRewind ->
+            case RemoteFit.Loses _ when primary && !canRewind ->
                     new RemoteCheck.Impossible(
                             "the remote lacks the end of this cluster's WAL, and pg_rewind can't be used (postgresql.use_pg_rewind, and wal_log_hints or data checksums)");
-            case Prospect.Loses loses when remote.overwriteFrom().equals(remote.address()) ->
+            case RemoteFit.Loses loses when remote.overwriteFrom().equals(remote.address()) ->
                     new RemoteCheck.Fine();
-            case Prospect.Loses(var from, long bytes) ->
+            case RemoteFit.Loses(var from, long bytes) ->
                     new RemoteCheck.AsksFirst(
                             "this cluster has %d bytes of WAL, written since %s, that %s doesn't have; they would be lost. To agree to that, set standby_cluster.overwrite_from to \"%s\""
                                     .formatted(

@@ -1,7 +1,7 @@
 package io.kumki.agent;
 
 import io.kumki.agent.config.PostgresConfig;
-import io.kumki.agent.ha.Situation;
+import io.kumki.agent.ha.model.Situation;
 import io.kumki.agent.node.Companion;
 import io.kumki.agent.postgres.sql.ConfiguredRoles;
 import java.sql.SQLException;

@@ -1,8 +1,8 @@
 package io.kumki.agent;
 
-import io.kumki.agent.ha.IgnoredSlot;
-import io.kumki.agent.ha.PermanentSlot;
-import io.kumki.agent.ha.Self;
+import io.kumki.agent.ha.model.IgnoredSlot;
+import io.kumki.agent.ha.model.PermanentSlot;
+import io.kumki.agent.ha.model.Self;
 import io.kumki.dcs.cluster.LenientValues;
 import java.util.ArrayList;
 import java.util.List;

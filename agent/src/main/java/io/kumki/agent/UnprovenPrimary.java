@@ -1,6 +1,6 @@
 package io.kumki.agent;
 
-import io.kumki.agent.ha.LocalServer;
+import io.kumki.agent.ha.model.LocalServer;
 import io.kumki.agent.postgres.PostgresServer;
 import io.kumki.agent.postgres.PostgresServer.ShutdownListener;
 import io.kumki.agent.postgres.PostgresServer.StopMode;

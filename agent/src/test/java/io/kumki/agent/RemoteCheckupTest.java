@@ -2,7 +2,7 @@ package io.kumki.agent;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.kumki.agent.ha.Prospect;
+import io.kumki.agent.ha.model.RemoteFit;
 import io.kumki.dcs.cluster.ClusterSettings;
 import io.kumki.dcs.cluster.ClusterSettings.StandbyCluster;
 import io.kumki.dcs.cluster.Lsn;
@@ -13,8 +13,8 @@ import org.junit.jupiter.api.Test;
 /** Whether a cluster may be told to follow a remote. */
 class RemoteCheckupTest {
 
-    private static final Prospect LOSES = new Prospect.Loses(new Lsn(0x500_0000), 1234);
-    private static final Prospect AWAY = new Prospect.Impossible("remote doesn't answer");
+    private static final RemoteFit LOSES = new RemoteFit.Loses(new Lsn(0x500_0000), 1234);
+    private static final RemoteFit AWAY = new RemoteFit.Impossible("remote doesn't answer");
 
     @Test
     void whatWouldBeLostIsToldUnlessSomebodyAgreedForThisRemote() {

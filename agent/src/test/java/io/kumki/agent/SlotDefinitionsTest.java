@@ -2,9 +2,9 @@ package io.kumki.agent;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.kumki.agent.ha.IgnoredSlot;
-import io.kumki.agent.ha.PermanentSlot;
-import io.kumki.agent.ha.PermanentSlot.Where;
+import io.kumki.agent.ha.model.IgnoredSlot;
+import io.kumki.agent.ha.model.PermanentSlot;
+import io.kumki.agent.ha.model.PermanentSlot.Where;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;

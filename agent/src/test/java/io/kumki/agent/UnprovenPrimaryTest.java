@@ -2,8 +2,8 @@ package io.kumki.agent;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.kumki.agent.ha.LocalServer;
-import io.kumki.agent.ha.LocalServer.Answer;
+import io.kumki.agent.ha.model.LocalServer;
+import io.kumki.agent.ha.model.LocalServer.Answer;
 import io.kumki.agent.postgres.PostgresServer;
 import io.kumki.agent.postgres.programs.OperationResult;
 import io.kumki.dcs.cluster.Lsn;

@@ -4,7 +4,7 @@ import io.kumki.agent.backup.Attempt.Order;
 import io.kumki.agent.backup.Attempt.Outcome;
 import io.kumki.agent.config.BackupSettings;
 import io.kumki.agent.config.PostgresConfig;
-import io.kumki.agent.ha.Situation;
+import io.kumki.agent.ha.model.Situation;
 import io.kumki.agent.postgres.programs.Cancellation;
 import io.kumki.agent.time.LoopClock;
 import io.kumki.restapi.BackupControl;

@@ -1,8 +1,8 @@
 package io.kumki.agent.backup;
 
 import io.kumki.agent.config.BackupSettings;
-import io.kumki.agent.ha.LocalServer;
-import io.kumki.agent.ha.Situation;
+import io.kumki.agent.ha.model.LocalServer;
+import io.kumki.agent.ha.model.Situation;
 import io.kumki.dcs.cluster.Member;
 import io.kumki.dcs.cluster.MemberName;
 import io.kumki.dcs.cluster.RestoreState;

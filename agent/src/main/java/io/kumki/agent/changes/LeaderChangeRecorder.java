@@ -1,9 +1,9 @@
 package io.kumki.agent.changes;
 
-import io.kumki.agent.ha.Action;
-import io.kumki.agent.ha.Decision;
-import io.kumki.agent.ha.Published;
-import io.kumki.agent.ha.Situation;
+import io.kumki.agent.ha.lifecycle.Published;
+import io.kumki.agent.ha.model.Action;
+import io.kumki.agent.ha.model.Decision;
+import io.kumki.agent.ha.model.Situation;
 import io.kumki.dcs.LeaderChangeStore;
 import io.kumki.dcs.WriteOutcome;
 import io.kumki.dcs.cluster.LeaderChanges;

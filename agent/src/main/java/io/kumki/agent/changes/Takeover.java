@@ -1,6 +1,6 @@
 package io.kumki.agent.changes;
 
-import io.kumki.agent.ha.Situation;
+import io.kumki.agent.ha.model.Situation;
 import io.kumki.dcs.cluster.ClusterSettings;
 import io.kumki.dcs.cluster.FailoverRequest;
 import io.kumki.dcs.cluster.LeaderChanges;

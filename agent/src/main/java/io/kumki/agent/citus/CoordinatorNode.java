@@ -1,6 +1,6 @@
 package io.kumki.agent.citus;
 
-import io.kumki.agent.ha.Situation;
+import io.kumki.agent.ha.model.Situation;
 import io.kumki.dcs.GroupStore;
 import io.kumki.dcs.cluster.ClusterView;
 import io.kumki.dcs.cluster.MemberName;

@@ -1,8 +1,8 @@
 package io.kumki.agent.citus;
 
-import io.kumki.agent.ha.Durations;
-import io.kumki.agent.ha.Operation;
-import io.kumki.agent.ha.Situation;
+import io.kumki.agent.ha.model.Durations;
+import io.kumki.agent.ha.model.Operation;
+import io.kumki.agent.ha.model.Situation;
 import io.kumki.agent.time.LoopClock;
 import io.kumki.dcs.GroupStore;
 import io.kumki.dcs.cluster.ClusterView;

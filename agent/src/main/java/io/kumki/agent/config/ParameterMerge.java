@@ -1,6 +1,6 @@
 package io.kumki.agent.config;
 
-import io.kumki.agent.ha.SlotNames;
+import io.kumki.agent.ha.model.SlotNames;
 import io.kumki.dcs.cluster.ControlledParameters;
 import io.kumki.dcs.cluster.MemberName;
 import java.util.ArrayList;

@@ -1,8 +1,17 @@
 package io.kumki.agent.ha;
 
-import io.kumki.agent.ha.LeaderMemory.StepDown;
-import io.kumki.agent.ha.LifecycleMemory.BootstrapStage;
-import io.kumki.agent.ha.LifecycleMemory.FailedWork;
+import io.kumki.agent.ha.history.Comparison;
+import io.kumki.agent.ha.model.Divergence;
+import io.kumki.agent.ha.model.LeaderMemory.StepDown;
+import io.kumki.agent.ha.model.LifecycleMemory.BootstrapStage;
+import io.kumki.agent.ha.model.LifecycleMemory.FailedWork;
+import io.kumki.agent.ha.model.Memory;
+import io.kumki.agent.ha.model.Operation;
+import io.kumki.agent.ha.model.OperationOutcome;
+import io.kumki.agent.ha.model.Rejoin;
+import io.kumki.agent.ha.model.Situation;
+import io.kumki.agent.ha.model.StandbyTarget;
+import io.kumki.agent.ha.standby.RejoinRules;
 import java.time.Duration;
 import java.util.Optional;
 import java.util.OptionalLong;

@@ -1,5 +1,20 @@
 package io.kumki.agent.ha;
 
+import io.kumki.agent.ha.election.Election;
+import io.kumki.agent.ha.fencing.FailsafeRules;
+import io.kumki.agent.ha.fencing.FencingRules;
+import io.kumki.agent.ha.fencing.IdentityRules;
+import io.kumki.agent.ha.keys.EtcdRollback;
+import io.kumki.agent.ha.keys.OtherMembers;
+import io.kumki.agent.ha.lifecycle.ShutdownRules;
+import io.kumki.agent.ha.lifecycle.StoreSilenceRules;
+import io.kumki.agent.ha.model.Action;
+import io.kumki.agent.ha.model.Decision;
+import io.kumki.agent.ha.model.Memory;
+import io.kumki.agent.ha.model.PeerAnswer;
+import io.kumki.agent.ha.model.Rule;
+import io.kumki.agent.ha.model.Situation;
+import io.kumki.agent.ha.sync.SyncTakeover;
 import io.kumki.dcs.cluster.Member;
 import java.util.List;
 import java.util.Optional;
@@ -7,7 +22,7 @@ import java.util.Optional;
 /** The parts of the policy that also bind a restore, while it decides instead of {@link Rules}. */
 public final class Interlocks {
 
-    private static final List<Rules.Rule> PROTECTIONS =
+    private static final List<Rule> PROTECTIONS =
             List.of(
                     FencingRules::stopsWhenLeaseRanOut,
                     IdentityRules::leavesNameToAnother,
@@ -26,7 +41,7 @@ public final class Interlocks {
 
     /** Fencing, identity and the end of the agent. None of these starts a server. */
     public static Optional<Decision> protection(Situation s) {
-        return Rules.first(PROTECTIONS, s);
+        return Rule.first(PROTECTIONS, s);
     }
 
     /** The memory without anything that was learned about the local data. */
@@ -44,10 +59,10 @@ public final class Interlocks {
     /** Why this member must not take the free leader key, however good its data is. */
     public static Optional<String> barsLeadership(Situation s) {
         boolean primary =
-                Election.answers(s).values().stream()
+                OtherMembers.answers(s).values().stream()
                         .anyMatch(answer ->
                                 answer instanceof PeerAnswer.Reached other && other.primary());
-        if (primary || !s.yieldIsOver() || StoreTrust.lostLeaseLeft(s).isPositive()) {
+        if (primary || !s.yieldIsOver() || EtcdRollback.lostLeaseLeft(s).isPositive()) {
             return Optional.of("another member may still run a primary");
         }
         return s.self().unfit().or(() -> FailsafeRules.barsLeadership(s).map(Decision::reason));

@@ -1,24 +1,37 @@
 package io.kumki.agent.ha;
 
+import io.kumki.agent.ha.election.ElectionWatch;
+import io.kumki.agent.ha.history.RemoteWatch;
+import io.kumki.agent.ha.history.TimelineCheck;
+import io.kumki.agent.ha.history.WalOrigin;
+import io.kumki.agent.ha.keys.EtcdRollback;
+import io.kumki.agent.ha.leader.LeaderWatch;
+import io.kumki.agent.ha.model.HistoryMemory;
+import io.kumki.agent.ha.model.LifecycleMemory;
+import io.kumki.agent.ha.model.Memory;
+import io.kumki.agent.ha.model.Situation;
+import io.kumki.agent.ha.slots.IdleSlots;
+import io.kumki.agent.ha.standby.StandbyWatch;
+import io.kumki.agent.ha.sync.SyncLeaveRules;
 import java.util.OptionalLong;
 
 /** Updates the memory with this turn's observations, before any rule runs. */
-final class MemoryUpdate {
+public final class MemoryUpdate {
 
     private MemoryUpdate() {}
 
-    static Memory refresh(Situation s) {
+    public static Memory refresh(Situation s) {
         HistoryMemory history =
                 new HistoryMemory(
-                        StoreTrust.refresh(s),
-                        Timelines.refresh(s),
-                        Lineage.refresh(s),
-                        RemoteSeen.refresh(s));
+                        EtcdRollback.refresh(s),
+                        TimelineCheck.refresh(s),
+                        WalOrigin.refresh(s),
+                        RemoteWatch.refresh(s));
         Memory memory =
                 s.memory()
                         .withHistory(history)
-                        .withSync(SyncLeave.observe(s))
-                        .withSlots(SlotUse.observe(s))
+                        .withSync(SyncLeaveRules.observe(s))
+                        .withSlots(IdleSlots.observe(s))
                         .withElection(ElectionWatch.observe(s, history.storeTrust()))
                         .withStandby(StandbyWatch.observe(s))
                         .withLifecycle(lifecycle(s));

@@ -1,18 +1,33 @@
 package io.kumki.agent.ha;
 
+import io.kumki.agent.ha.election.BrokenSwitchover;
+import io.kumki.agent.ha.election.ElectionRules;
+import io.kumki.agent.ha.fencing.FencingRules;
+import io.kumki.agent.ha.fencing.IdentityRules;
+import io.kumki.agent.ha.fencing.OrphanRules;
+import io.kumki.agent.ha.leader.ForcedFailoverRules;
+import io.kumki.agent.ha.leader.HandOverRules;
+import io.kumki.agent.ha.leader.LeaderRules;
+import io.kumki.agent.ha.lifecycle.BootstrapRules;
+import io.kumki.agent.ha.lifecycle.DataDirectoryRules;
+import io.kumki.agent.ha.lifecycle.EarlierCopyRules;
+import io.kumki.agent.ha.lifecycle.OngoingRules;
+import io.kumki.agent.ha.lifecycle.OperatorRules;
+import io.kumki.agent.ha.lifecycle.RecoveryRules;
+import io.kumki.agent.ha.lifecycle.StartingRules;
+import io.kumki.agent.ha.lifecycle.StoreSilenceRules;
+import io.kumki.agent.ha.model.Decision;
+import io.kumki.agent.ha.model.Rule;
+import io.kumki.agent.ha.model.Situation;
+import io.kumki.agent.ha.standby.CopyAnnouncement;
+import io.kumki.agent.ha.standby.FollowerRules;
 import java.util.List;
-import java.util.Optional;
-import java.util.function.Function;
 
 /**
  * The policy: one ordered list of rules. The first rule that applies decides. Rules that end a lost
  * leadership come before all rules that could wait.
  */
 public final class Rules {
-
-    /** A small pure function that answers, or passes. */
-    @FunctionalInterface
-    interface Rule extends Function<Situation, Optional<Decision>> {}
 
     private static final List<Rule> ORDER =
             List.of(
@@ -54,23 +69,12 @@ public final class Rules {
     public static Decision decide(Situation raw) {
         Situation s = raw.withMemory(MemoryUpdate.refresh(raw));
         Decision decision =
-                first(ORDER, s)
+                Rule.first(ORDER, s)
                         .orElseGet(() ->
                                 Decision.of(
                                         "wait.no-rule-applies",
                                         "nothing to do in this state",
                                         s.memory()));
         return CopyAnnouncement.endedUnlessRepeated(decision);
-    }
-
-    /** The decision of the first rule that applies. */
-    static Optional<Decision> first(List<Rule> rules, Situation s) {
-        for (Rule rule : rules) {
-            Optional<Decision> decision = rule.apply(s);
-            if (decision.isPresent()) {
-                return decision;
-            }
-        }
-        return Optional.empty();
     }
 }

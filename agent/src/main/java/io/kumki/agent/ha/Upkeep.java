@@ -1,5 +1,19 @@
 package io.kumki.agent.ha;
 
+import io.kumki.agent.ha.fencing.FailsafeRules;
+import io.kumki.agent.ha.history.EarlierCopy;
+import io.kumki.agent.ha.history.Histories;
+import io.kumki.agent.ha.keys.RollbackMark;
+import io.kumki.agent.ha.lifecycle.Published;
+import io.kumki.agent.ha.model.Action;
+import io.kumki.agent.ha.model.LifecycleMemory;
+import io.kumki.agent.ha.model.LocalServer;
+import io.kumki.agent.ha.model.Memory;
+import io.kumki.agent.ha.model.Situation;
+import io.kumki.agent.ha.model.SlotChange;
+import io.kumki.agent.ha.slots.SlotPlan;
+import io.kumki.agent.ha.sync.StrictGate;
+import io.kumki.agent.ha.sync.SyncPlan;
 import io.kumki.dcs.cluster.ClusterStatus;
 import io.kumki.dcs.cluster.Member;
 import io.kumki.dcs.cluster.ScheduledRestart;

@@ -1,6 +1,6 @@
 package io.kumki.agent.host;
 
-import io.kumki.agent.ha.Crashes;
+import io.kumki.agent.ha.model.Crashes;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;

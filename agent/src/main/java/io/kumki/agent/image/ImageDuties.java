@@ -2,8 +2,8 @@ package io.kumki.agent.image;
 
 import io.kumki.agent.config.ImageSetup;
 import io.kumki.agent.config.PostgresConfig;
-import io.kumki.agent.ha.LifecycleMemory;
-import io.kumki.agent.ha.Situation;
+import io.kumki.agent.ha.model.LifecycleMemory;
+import io.kumki.agent.ha.model.Situation;
 import io.kumki.agent.postgres.files.AtomicFiles;
 import io.kumki.agent.postgres.programs.ProgramCall;
 import io.kumki.agent.postgres.programs.ProgramRun;

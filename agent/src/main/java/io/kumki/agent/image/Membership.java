@@ -2,7 +2,7 @@ package io.kumki.agent.image;
 
 import io.kumki.agent.config.DynamicConfigCache;
 import io.kumki.agent.config.RefusedConfigException;
-import io.kumki.agent.ha.LocalServer;
+import io.kumki.agent.ha.model.LocalServer;
 import io.kumki.agent.postgres.bootstrap.Bootstrapper;
 import io.kumki.agent.postgres.files.AtomicFiles;
 import io.kumki.agent.postgres.files.DataDirectories;

@@ -1,7 +1,7 @@
 package io.kumki.agent.lease;
 
-import io.kumki.agent.ha.Situation;
-import io.kumki.agent.ha.SlotNames;
+import io.kumki.agent.ha.model.Situation;
+import io.kumki.agent.ha.model.SlotNames;
 import io.kumki.dcs.cluster.ClusterStatus;
 import io.kumki.dcs.cluster.ClusterView;
 import io.kumki.dcs.cluster.Leadership;

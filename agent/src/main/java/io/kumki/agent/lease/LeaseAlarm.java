@@ -1,6 +1,6 @@
 package io.kumki.agent.lease;
 
-import io.kumki.agent.ha.Situation;
+import io.kumki.agent.ha.model.Situation;
 import io.kumki.agent.time.LoopClock;
 import java.time.Duration;
 import java.util.function.Supplier;

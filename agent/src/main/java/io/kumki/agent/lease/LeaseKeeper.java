@@ -1,6 +1,6 @@
 package io.kumki.agent.lease;
 
-import io.kumki.agent.ha.Situation;
+import io.kumki.agent.ha.model.Situation;
 import io.kumki.dcs.ClusterStore;
 import io.kumki.dcs.LeaseRenewal;
 import io.kumki.dcs.WriteOutcome;

@@ -1,11 +1,11 @@
 package io.kumki.agent.node;
 
-import io.kumki.agent.ha.Action;
-import io.kumki.agent.ha.CleanRelease;
-import io.kumki.agent.ha.Histories;
-import io.kumki.agent.ha.Operation;
-import io.kumki.agent.ha.Situation;
-import io.kumki.agent.ha.SlotChange;
+import io.kumki.agent.ha.history.CleanRelease;
+import io.kumki.agent.ha.history.Histories;
+import io.kumki.agent.ha.model.Action;
+import io.kumki.agent.ha.model.Operation;
+import io.kumki.agent.ha.model.Situation;
+import io.kumki.agent.ha.model.SlotChange;
 import io.kumki.agent.lease.FailsafePromise;
 import io.kumki.agent.lease.LeaseKeeper;
 import io.kumki.agent.lease.NameWatch;

@@ -1,8 +1,8 @@
 package io.kumki.agent.node;
 
-import io.kumki.agent.ha.Operation;
-import io.kumki.agent.ha.OperationOutcome;
-import io.kumki.agent.ha.StandbyTarget;
+import io.kumki.agent.ha.model.Operation;
+import io.kumki.agent.ha.model.OperationOutcome;
+import io.kumki.agent.ha.model.StandbyTarget;
 import io.kumki.agent.postgres.PostgresServer;
 import java.util.Locale;
 import java.util.Optional;

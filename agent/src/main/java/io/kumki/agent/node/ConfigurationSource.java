@@ -1,7 +1,7 @@
 package io.kumki.agent.node;
 
 import io.kumki.agent.config.BootstrapConfig;
-import io.kumki.agent.ha.Self;
+import io.kumki.agent.ha.model.Self;
 import io.kumki.dcs.cluster.ClusterSettings;
 import io.kumki.dcs.cluster.DynamicConfig;
 import java.util.List;

@@ -1,7 +1,7 @@
 package io.kumki.agent.node;
 
-import io.kumki.agent.ha.Action;
-import io.kumki.agent.ha.Decision;
+import io.kumki.agent.ha.model.Action;
+import io.kumki.agent.ha.model.Decision;
 import io.kumki.dcs.cluster.MemberName;
 import io.kumki.restapi.DecisionEntry;
 import io.kumki.restapi.NodeSnapshot;

@@ -1,15 +1,15 @@
 package io.kumki.agent.node;
 
-import io.kumki.agent.ha.Action;
-import io.kumki.agent.ha.Decision;
-import io.kumki.agent.ha.Durations;
 import io.kumki.agent.ha.Interlocks;
-import io.kumki.agent.ha.LocalServer;
-import io.kumki.agent.ha.Operation;
-import io.kumki.agent.ha.OperationOutcome;
-import io.kumki.agent.ha.OperatorCommand;
-import io.kumki.agent.ha.Situation;
 import io.kumki.agent.ha.Upkeep;
+import io.kumki.agent.ha.model.Action;
+import io.kumki.agent.ha.model.Decision;
+import io.kumki.agent.ha.model.Durations;
+import io.kumki.agent.ha.model.LocalServer;
+import io.kumki.agent.ha.model.Operation;
+import io.kumki.agent.ha.model.OperationOutcome;
+import io.kumki.agent.ha.model.OperatorCommand;
+import io.kumki.agent.ha.model.Situation;
 import io.kumki.agent.host.CrashFile;
 import io.kumki.agent.lease.GuardDuty;
 import io.kumki.agent.lease.LeaseAlarm;

@@ -1,16 +1,16 @@
 package io.kumki.agent.node;
 
 import io.kumki.agent.ha.AfterOperation;
-import io.kumki.agent.ha.Crashes;
-import io.kumki.agent.ha.Following;
-import io.kumki.agent.ha.LocalServer;
-import io.kumki.agent.ha.Memory;
-import io.kumki.agent.ha.OperationOutcome;
-import io.kumki.agent.ha.PeerAnswer;
-import io.kumki.agent.ha.Self;
-import io.kumki.agent.ha.Situation;
-import io.kumki.agent.ha.StandbyTarget;
-import io.kumki.agent.ha.TargetCheck;
+import io.kumki.agent.ha.history.Following;
+import io.kumki.agent.ha.model.Crashes;
+import io.kumki.agent.ha.model.LocalServer;
+import io.kumki.agent.ha.model.Memory;
+import io.kumki.agent.ha.model.OperationOutcome;
+import io.kumki.agent.ha.model.PeerAnswer;
+import io.kumki.agent.ha.model.Self;
+import io.kumki.agent.ha.model.Situation;
+import io.kumki.agent.ha.model.StandbyTarget;
+import io.kumki.agent.ha.model.TargetCheck;
 import io.kumki.agent.time.LoopClock;
 import io.kumki.dcs.cluster.ClusterSettings;
 import io.kumki.dcs.cluster.ClusterView;

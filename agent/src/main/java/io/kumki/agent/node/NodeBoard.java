@@ -1,14 +1,15 @@
 package io.kumki.agent.node;
 
-import io.kumki.agent.ha.Crashes;
-import io.kumki.agent.ha.EarlierCopy;
-import io.kumki.agent.ha.FinalVotes;
-import io.kumki.agent.ha.LocalServer;
-import io.kumki.agent.ha.PromotionTries;
-import io.kumki.agent.ha.Published;
-import io.kumki.agent.ha.Situation;
-import io.kumki.agent.ha.Standstill;
-import io.kumki.agent.ha.Timelines;
+import io.kumki.agent.ha.election.CrashLoop;
+import io.kumki.agent.ha.election.FinalVotes;
+import io.kumki.agent.ha.history.EarlierCopy;
+import io.kumki.agent.ha.history.TimelineCheck;
+import io.kumki.agent.ha.leader.CrashRules;
+import io.kumki.agent.ha.lifecycle.Published;
+import io.kumki.agent.ha.model.LocalServer;
+import io.kumki.agent.ha.model.Situation;
+import io.kumki.agent.ha.standby.StandstillCheck;
+import io.kumki.agent.ha.sync.FailedPromotions;
 import io.kumki.agent.postgres.rejoin.CloneProgress;
 import io.kumki.dcs.cluster.ClusterView;
 import io.kumki.dcs.cluster.Lsn;
@@ -71,12 +72,12 @@ final class NodeBoard {
                 s.self().unfit().isPresent(),
                 new NodeSnapshot.Condition(
                         s.server().health().volumes(),
-                        Crashes.recent(s),
-                        Crashes.impairment(s),
-                        PromotionTries.unable(s).or(() -> EarlierCopy.why(s)),
-                        Crashes.trouble(s),
+                        CrashLoop.recent(s),
+                        CrashLoop.impairment(s),
+                        FailedPromotions.unable(s).or(() -> EarlierCopy.why(s)),
+                        CrashRules.trouble(s),
                         primaries,
-                        Timelines.surelyForeign(s)));
+                        TimelineCheck.surelyForeign(s)));
     }
 
     /** The last answer of the store. */
@@ -94,7 +95,7 @@ final class NodeBoard {
                 answer,
                 s.server().control().map(LocalServer.ControlData::systemIdentifier),
                 s.server().pendingRestart(),
-                Standstill.lasting(s).map(time -> standstill(s, time)));
+                StandstillCheck.lasting(s).map(time -> standstill(s, time)));
     }
 
     private static NodeSnapshot.Standstill standstill(Situation s, Duration time) {
@@ -105,7 +106,7 @@ final class NodeBoard {
                         + " s: the local WAL ends at "
                         + s.position()
                         + ", the leader's at "
-                        + Standstill.leaderPosition(s));
+                        + StandstillCheck.leaderPosition(s));
     }
 
     private Optional<NodeSnapshot.Answer> answer(Situation s, LocalServer.Answer answer) {

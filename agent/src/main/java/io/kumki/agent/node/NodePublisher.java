@@ -1,7 +1,7 @@
 package io.kumki.agent.node;
 
-import io.kumki.agent.ha.Decision;
-import io.kumki.agent.ha.Situation;
+import io.kumki.agent.ha.model.Decision;
+import io.kumki.agent.ha.model.Situation;
 import io.kumki.agent.peers.PrimaryWatch;
 import io.kumki.agent.time.LoopClock;
 import io.kumki.restapi.DecisionEntry;

@@ -1,10 +1,10 @@
 package io.kumki.agent.node;
 
-import io.kumki.agent.ha.CleanShutdown;
-import io.kumki.agent.ha.ClonePurpose;
-import io.kumki.agent.ha.Operation;
-import io.kumki.agent.ha.OperationOutcome;
-import io.kumki.agent.ha.Situation;
+import io.kumki.agent.ha.model.CleanShutdown;
+import io.kumki.agent.ha.model.ClonePurpose;
+import io.kumki.agent.ha.model.Operation;
+import io.kumki.agent.ha.model.OperationOutcome;
+import io.kumki.agent.ha.model.Situation;
 import io.kumki.agent.postgres.PostgresServer;
 import io.kumki.agent.postgres.PostgresServer.ShutdownListener;
 import io.kumki.agent.postgres.PostgresServer.StopMode;

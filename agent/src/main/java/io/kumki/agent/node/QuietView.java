@@ -1,8 +1,8 @@
 package io.kumki.agent.node;
 
-import io.kumki.agent.ha.Action;
-import io.kumki.agent.ha.Decision;
-import io.kumki.agent.ha.Situation;
+import io.kumki.agent.ha.model.Action;
+import io.kumki.agent.ha.model.Decision;
+import io.kumki.agent.ha.model.Situation;
 import io.kumki.dcs.cluster.Leadership;
 import java.time.Duration;
 import java.util.List;

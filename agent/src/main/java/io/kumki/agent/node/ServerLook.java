@@ -1,10 +1,10 @@
 package io.kumki.agent.node;
 
-import io.kumki.agent.ha.Following;
-import io.kumki.agent.ha.LifecycleMemory;
-import io.kumki.agent.ha.LocalServer;
-import io.kumki.agent.ha.StandbyTarget;
-import io.kumki.agent.ha.TargetCheck;
+import io.kumki.agent.ha.history.Following;
+import io.kumki.agent.ha.model.LifecycleMemory;
+import io.kumki.agent.ha.model.LocalServer;
+import io.kumki.agent.ha.model.StandbyTarget;
+import io.kumki.agent.ha.model.TargetCheck;
 import io.kumki.agent.time.LoopClock;
 import io.kumki.agent.time.Within;
 import io.vertx.core.Future;

@@ -1,8 +1,8 @@
 package io.kumki.agent.node;
 
-import io.kumki.agent.ha.Durations;
-import io.kumki.agent.ha.Inheritance;
-import io.kumki.agent.ha.Situation;
+import io.kumki.agent.ha.history.LeaderKeyAdoption;
+import io.kumki.agent.ha.model.Durations;
+import io.kumki.agent.ha.model.Situation;
 import io.kumki.agent.lease.LeaseKeeper;
 import io.kumki.agent.time.LoopClock;
 import io.kumki.agent.time.Within;
@@ -130,7 +130,7 @@ final class StoreExchange {
     /** Whether the leader key is this agent's, or may be taken over from the one before it. */
     private boolean mayRenew(Leadership.Held held) {
         return lease.had(held.leaseId())
-                || own.names().inherited(held) && Inheritance.isOurs(knowledge.now());
+                || own.names().inherited(held) && LeaderKeyAdoption.isOurs(knowledge.now());
     }
 
     /**

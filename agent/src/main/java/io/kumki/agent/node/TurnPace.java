@@ -1,7 +1,7 @@
 package io.kumki.agent.node;
 
-import io.kumki.agent.ha.Decision;
-import io.kumki.agent.ha.Durations;
+import io.kumki.agent.ha.model.Decision;
+import io.kumki.agent.ha.model.Durations;
 import io.kumki.agent.time.LoopClock;
 import java.time.Duration;
 import java.util.Optional;

@@ -1,6 +1,6 @@
 package io.kumki.agent.peers;
 
-import io.kumki.agent.ha.PeerAnswer;
+import io.kumki.agent.ha.model.PeerAnswer;
 import io.kumki.agent.time.LoopClock;
 import io.kumki.agent.time.Within;
 import io.kumki.dcs.cluster.Member;

@@ -1,6 +1,6 @@
 package io.kumki.agent.peers;
 
-import io.kumki.agent.ha.PeerAnswer;
+import io.kumki.agent.ha.model.PeerAnswer;
 import io.kumki.dcs.cluster.Lsn;
 import io.kumki.dcs.cluster.Tags;
 import io.kumki.restapi.Lease;

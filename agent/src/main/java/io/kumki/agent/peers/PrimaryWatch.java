@@ -1,8 +1,8 @@
 package io.kumki.agent.peers;
 
-import io.kumki.agent.ha.PeerAnswer;
-import io.kumki.agent.ha.PrimaryCensus;
-import io.kumki.agent.ha.Situation;
+import io.kumki.agent.ha.fencing.PrimaryCensus;
+import io.kumki.agent.ha.model.PeerAnswer;
+import io.kumki.agent.ha.model.Situation;
 import io.kumki.agent.time.LoopClock;
 import io.kumki.dcs.cluster.Member;
 import io.kumki.dcs.cluster.MemberName;

@@ -1,7 +1,7 @@
 package io.kumki.agent.postgres;
 
-import io.kumki.agent.ha.StandbyTarget;
-import io.kumki.agent.ha.Upstream;
+import io.kumki.agent.ha.model.StandbyTarget;
+import io.kumki.agent.ha.model.Upstream;
 import io.kumki.agent.postgres.files.DataDirectories;
 import io.kumki.agent.postgres.health.MonitoringQuery;
 import io.kumki.agent.postgres.health.MonitoringQuery.Reading;

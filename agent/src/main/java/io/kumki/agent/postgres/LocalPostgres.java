@@ -2,14 +2,14 @@ package io.kumki.agent.postgres;
 
 import io.kumki.agent.config.BootstrapConfig;
 import io.kumki.agent.config.PostgresConfig;
-import io.kumki.agent.ha.ClonePurpose;
-import io.kumki.agent.ha.Divergence;
-import io.kumki.agent.ha.LocalServer;
-import io.kumki.agent.ha.PermanentSlot;
-import io.kumki.agent.ha.Prospect;
-import io.kumki.agent.ha.SlotChange;
-import io.kumki.agent.ha.StandbyTarget;
-import io.kumki.agent.ha.Upstream;
+import io.kumki.agent.ha.model.ClonePurpose;
+import io.kumki.agent.ha.model.Divergence;
+import io.kumki.agent.ha.model.LocalServer;
+import io.kumki.agent.ha.model.PermanentSlot;
+import io.kumki.agent.ha.model.RemoteFit;
+import io.kumki.agent.ha.model.SlotChange;
+import io.kumki.agent.ha.model.StandbyTarget;
+import io.kumki.agent.ha.model.Upstream;
 import io.kumki.agent.postgres.health.WalPosition;
 import io.kumki.agent.postgres.process.ServerHooks;
 import io.kumki.agent.postgres.programs.Cancellation;
@@ -235,7 +235,7 @@ public final class LocalPostgres implements PostgresServer {
     }
 
     @Override
-    public Future<Prospect> foresee(Upstream remote) {
+    public Future<RemoteFit> foresee(Upstream remote) {
         return call(() -> operations.rejoin().foresee(remote));
     }
 

@@ -2,15 +2,15 @@ package io.kumki.agent.postgres;
 
 import io.kumki.agent.config.BootstrapConfig;
 import io.kumki.agent.config.PostgresConfig;
-import io.kumki.agent.ha.CleanShutdown;
-import io.kumki.agent.ha.ClonePurpose;
-import io.kumki.agent.ha.Divergence;
-import io.kumki.agent.ha.LocalServer;
-import io.kumki.agent.ha.PermanentSlot;
-import io.kumki.agent.ha.Prospect;
-import io.kumki.agent.ha.SlotChange;
-import io.kumki.agent.ha.StandbyTarget;
-import io.kumki.agent.ha.Upstream;
+import io.kumki.agent.ha.model.CleanShutdown;
+import io.kumki.agent.ha.model.ClonePurpose;
+import io.kumki.agent.ha.model.Divergence;
+import io.kumki.agent.ha.model.LocalServer;
+import io.kumki.agent.ha.model.PermanentSlot;
+import io.kumki.agent.ha.model.RemoteFit;
+import io.kumki.agent.ha.model.SlotChange;
+import io.kumki.agent.ha.model.StandbyTarget;
+import io.kumki.agent.ha.model.Upstream;
 import io.kumki.agent.postgres.programs.Cancellation;
 import io.kumki.agent.postgres.programs.OperationResult;
 import io.kumki.agent.postgres.rejoin.CloneProgress;
@@ -156,7 +156,7 @@ public interface PostgresServer {
     Future<Divergence> assess(Upstream leader);
 
     /** What following that remote would mean for the data here; changes nothing. */
-    Future<Prospect> foresee(Upstream remote);
+    Future<RemoteFit> foresee(Upstream remote);
 
     /**
      * Rewinds the stopped (or running: it is stopped first) server to {@code leader} by pg_rewind.

@@ -1,10 +1,10 @@
 package io.kumki.agent.postgres;
 
-import io.kumki.agent.ha.ClonePurpose;
-import io.kumki.agent.ha.Divergence;
-import io.kumki.agent.ha.LocalServer.Postmaster;
-import io.kumki.agent.ha.Prospect;
-import io.kumki.agent.ha.Upstream;
+import io.kumki.agent.ha.model.ClonePurpose;
+import io.kumki.agent.ha.model.Divergence;
+import io.kumki.agent.ha.model.LocalServer.Postmaster;
+import io.kumki.agent.ha.model.RemoteFit;
+import io.kumki.agent.ha.model.Upstream;
 import io.kumki.agent.postgres.PostgresServer.ShutdownListener;
 import io.kumki.agent.postgres.PostgresServer.StopMode;
 import io.kumki.agent.postgres.files.ControlFile;
@@ -106,7 +106,7 @@ final class RejoinOperations {
         return new OperationResult.Done("marked");
     }
 
-    Prospect foresee(Upstream remote) {
+    RemoteFit foresee(Upstream remote) {
         return new RemoteProspect(installation::config, installation.programs(), check).of(remote);
     }
 

@@ -2,11 +2,11 @@ package io.kumki.agent.postgres;
 
 import io.kumki.agent.config.BootstrapConfig;
 import io.kumki.agent.config.PostgresConfig;
-import io.kumki.agent.ha.ClonePurpose;
-import io.kumki.agent.ha.LocalServer;
-import io.kumki.agent.ha.PermanentSlot;
-import io.kumki.agent.ha.StandbyTarget;
-import io.kumki.agent.ha.Upstream;
+import io.kumki.agent.ha.model.ClonePurpose;
+import io.kumki.agent.ha.model.LocalServer;
+import io.kumki.agent.ha.model.PermanentSlot;
+import io.kumki.agent.ha.model.StandbyTarget;
+import io.kumki.agent.ha.model.Upstream;
 import io.kumki.agent.postgres.PostgresServer.ShutdownListener;
 import io.kumki.agent.postgres.PostgresServer.StopMode;
 import io.kumki.agent.postgres.bootstrap.Bootstrapper;

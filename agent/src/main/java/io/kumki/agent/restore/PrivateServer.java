@@ -1,7 +1,7 @@
 package io.kumki.agent.restore;
 
 import io.kumki.agent.config.PostgresConfig;
-import io.kumki.agent.ha.LocalServer;
+import io.kumki.agent.ha.model.LocalServer;
 import io.kumki.agent.postgres.files.AtomicFiles;
 import io.kumki.agent.postgres.files.ControlFile;
 import io.kumki.agent.postgres.files.DataDirectories;

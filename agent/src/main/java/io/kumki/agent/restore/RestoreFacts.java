@@ -1,8 +1,8 @@
 package io.kumki.agent.restore;
 
-import io.kumki.agent.ha.LocalServer;
-import io.kumki.agent.ha.Operation;
-import io.kumki.agent.ha.Situation;
+import io.kumki.agent.ha.model.LocalServer;
+import io.kumki.agent.ha.model.Operation;
+import io.kumki.agent.ha.model.Situation;
 import io.kumki.dcs.cluster.RestoreState.Generation;
 import io.kumki.dcs.cluster.RestoreState.Report;
 import io.kumki.dcs.cluster.RestoreState.Stage;

@@ -1,12 +1,12 @@
 package io.kumki.agent.restore;
 
-import io.kumki.agent.ha.Action;
-import io.kumki.agent.ha.CommandRefusal;
-import io.kumki.agent.ha.Decision;
 import io.kumki.agent.ha.Interlocks;
-import io.kumki.agent.ha.Operation;
 import io.kumki.agent.ha.Rules;
-import io.kumki.agent.ha.Situation;
+import io.kumki.agent.ha.model.Action;
+import io.kumki.agent.ha.model.CommandRefusal;
+import io.kumki.agent.ha.model.Decision;
+import io.kumki.agent.ha.model.Operation;
+import io.kumki.agent.ha.model.Situation;
 import io.kumki.agent.restore.RestoreFacts.Disk;
 import io.kumki.agent.restore.RestoreFacts.Job;
 import io.kumki.dcs.cluster.Member;

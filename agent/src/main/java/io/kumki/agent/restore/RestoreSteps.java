@@ -1,7 +1,7 @@
 package io.kumki.agent.restore;
 
-import io.kumki.agent.ha.LocalServer;
-import io.kumki.agent.ha.Situation;
+import io.kumki.agent.ha.model.LocalServer;
+import io.kumki.agent.ha.model.Situation;
 import io.kumki.agent.restore.RestoreFacts.Job;
 import io.kumki.agent.restore.RestoreFacts.Result;
 import io.kumki.agent.restore.RestoreFacts.Task;

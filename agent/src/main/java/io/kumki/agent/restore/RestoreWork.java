@@ -5,7 +5,7 @@ import io.kumki.agent.config.BackupSettings;
 import io.kumki.agent.config.DynamicConfigCache;
 import io.kumki.agent.config.NodeConfig;
 import io.kumki.agent.config.PostgresConfig;
-import io.kumki.agent.ha.Situation;
+import io.kumki.agent.ha.model.Situation;
 import io.kumki.agent.postgres.files.ControlFile;
 import io.kumki.agent.postgres.programs.Cancellation;
 import io.kumki.agent.postgres.programs.ProgramCall;

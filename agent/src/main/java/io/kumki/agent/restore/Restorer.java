@@ -2,8 +2,8 @@ package io.kumki.agent.restore;
 
 import io.kumki.agent.config.NodeConfig;
 import io.kumki.agent.config.PostgresConfig;
-import io.kumki.agent.ha.Decision;
-import io.kumki.agent.ha.Situation;
+import io.kumki.agent.ha.model.Decision;
+import io.kumki.agent.ha.model.Situation;
 import io.kumki.agent.postgres.files.ControlFile;
 import io.kumki.agent.postgres.programs.Cancellation;
 import io.kumki.agent.postgres.rejoin.ClusterLinks;

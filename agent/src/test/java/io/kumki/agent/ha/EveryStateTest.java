@@ -2,9 +2,16 @@ package io.kumki.agent.ha;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.kumki.agent.ha.LocalServer.ClusterState;
-import io.kumki.agent.ha.LocalServer.DataDirectory;
-import io.kumki.agent.ha.LocalServer.Postmaster;
+import io.kumki.agent.ha.model.Action;
+import io.kumki.agent.ha.model.Decision;
+import io.kumki.agent.ha.model.LifecycleMemory;
+import io.kumki.agent.ha.model.LocalServer;
+import io.kumki.agent.ha.model.LocalServer.ClusterState;
+import io.kumki.agent.ha.model.LocalServer.DataDirectory;
+import io.kumki.agent.ha.model.LocalServer.Postmaster;
+import io.kumki.agent.ha.model.Operation;
+import io.kumki.agent.ha.model.OperatorCommand;
+import io.kumki.agent.ha.model.Situation;
 import io.kumki.dcs.cluster.Lsn;
 import java.time.Duration;
 import java.util.List;

@@ -7,9 +7,11 @@ import static io.kumki.agent.ha.Situations.peer;
 import static io.kumki.agent.ha.Situations.standby;
 import static java.time.Duration.ofSeconds;
 
-import io.kumki.agent.ha.LocalServer.ClusterState;
-import io.kumki.agent.ha.LocalServer.DataDirectory;
-import io.kumki.agent.ha.LocalServer.Postmaster;
+import io.kumki.agent.ha.model.LocalServer.ClusterState;
+import io.kumki.agent.ha.model.LocalServer.DataDirectory;
+import io.kumki.agent.ha.model.LocalServer.Postmaster;
+import io.kumki.agent.ha.model.Operation;
+import io.kumki.agent.ha.model.PeerAnswer;
 import io.kumki.dcs.cluster.MemberName;
 import io.kumki.dcs.cluster.SyncState;
 import io.kumki.dcs.cluster.Tags;

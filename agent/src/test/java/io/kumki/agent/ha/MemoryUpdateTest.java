@@ -6,8 +6,27 @@ import static io.kumki.agent.ha.Situations.standby;
 import static java.time.Duration.ofSeconds;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.kumki.agent.ha.LocalServer.Answer;
-import io.kumki.agent.ha.LocalServer.Postmaster;
+import io.kumki.agent.ha.history.RemoteWatch;
+import io.kumki.agent.ha.lifecycle.Published;
+import io.kumki.agent.ha.model.Action;
+import io.kumki.agent.ha.model.ClonePurpose;
+import io.kumki.agent.ha.model.Decision;
+import io.kumki.agent.ha.model.Divergence;
+import io.kumki.agent.ha.model.Lineage;
+import io.kumki.agent.ha.model.LocalServer;
+import io.kumki.agent.ha.model.LocalServer.Answer;
+import io.kumki.agent.ha.model.LocalServer.Postmaster;
+import io.kumki.agent.ha.model.Memory;
+import io.kumki.agent.ha.model.Operation;
+import io.kumki.agent.ha.model.OperationOutcome;
+import io.kumki.agent.ha.model.Rejoin;
+import io.kumki.agent.ha.model.RemoteSeen;
+import io.kumki.agent.ha.model.Situation;
+import io.kumki.agent.ha.model.StandbyTarget;
+import io.kumki.agent.ha.model.TargetCheck;
+import io.kumki.agent.ha.model.Upstream;
+import io.kumki.agent.ha.slots.SlotPlan;
+import io.kumki.agent.ha.standby.StandstillCheck;
 import io.kumki.dcs.cluster.ClusterStatus;
 import io.kumki.dcs.cluster.Lsn;
 import io.kumki.dcs.cluster.MemberName;
@@ -172,9 +191,9 @@ class MemoryUpdateTest {
                                         it.withRemoteSeen(
                                                 Optional.of(new RemoteSeen(3, Situations.NOW)))))
                         .get();
-        assertThat(RemoteSeen.refresh(proven)).isPresent();
+        assertThat(RemoteWatch.refresh(proven)).isPresent();
 
-        assertThat(RemoteSeen.refresh(proven.withTargetCheck(TargetCheck.UNCHECKED))).isEmpty();
+        assertThat(RemoteWatch.refresh(proven.withTargetCheck(TargetCheck.UNCHECKED))).isEmpty();
     }
 
     /** Its settings name whom it followed before it was copied from the leader. */
@@ -241,8 +260,8 @@ class MemoryUpdateTest {
         Memory later = turn(first, behind, 40);
         assertThat(later.standby().standstill().orElseThrow().sinceNanos()).isEqualTo(NOW);
         Situation now = standby().answers(behind).memory(_ -> later).get();
-        assertThat(Standstill.lasting(now)).hasValue(ofSeconds(40));
-        assertThat(Standstill.lasting(now.withMemory(first)))
+        assertThat(StandstillCheck.lasting(now)).hasValue(ofSeconds(40));
+        assertThat(StandstillCheck.lasting(now.withMemory(first)))
                 .as("seen once")
                 .hasValue(Duration.ZERO);
 

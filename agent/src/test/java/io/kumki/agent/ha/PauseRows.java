@@ -7,8 +7,15 @@ import static io.kumki.agent.ha.Situations.peer;
 import static io.kumki.agent.ha.Situations.standby;
 import static io.kumki.agent.ha.Situations.standbyAnswer;
 
-import io.kumki.agent.ha.LocalServer.Answer;
-import io.kumki.agent.ha.LocalServer.ClusterState;
+import io.kumki.agent.ha.model.Divergence;
+import io.kumki.agent.ha.model.LocalServer;
+import io.kumki.agent.ha.model.LocalServer.Answer;
+import io.kumki.agent.ha.model.LocalServer.ClusterState;
+import io.kumki.agent.ha.model.Memory;
+import io.kumki.agent.ha.model.Operation;
+import io.kumki.agent.ha.model.OperatorCommand;
+import io.kumki.agent.ha.model.PeerAnswer;
+import io.kumki.agent.ha.model.Timelines;
 import io.kumki.dcs.cluster.ClusterStatus;
 import io.kumki.dcs.cluster.Lsn;
 import io.kumki.dcs.cluster.MemberName;

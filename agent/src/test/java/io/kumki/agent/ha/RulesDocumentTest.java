@@ -2,6 +2,9 @@ package io.kumki.agent.ha;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.kumki.agent.ha.model.Action;
+import io.kumki.agent.ha.model.Decision;
+import io.kumki.agent.ha.model.Operation;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -113,7 +116,7 @@ class RulesDocumentTest {
 
     private static SortedSet<String> rulesInTheCode() throws IOException {
         SortedSet<String> rules = new TreeSet<>();
-        try (Stream<Path> files = Files.list(SOURCES)) {
+        try (Stream<Path> files = Files.walk(SOURCES)) {
             for (Path file : files.filter(f -> f.toString().endsWith(".java")).toList()) {
                 Matcher rule = RULE.matcher(Files.readString(file));
                 while (rule.find()) {

@@ -8,10 +8,33 @@ import static java.time.Duration.ofSeconds;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.params.provider.Arguments.argumentSet;
 
-import io.kumki.agent.ha.LifecycleMemory.BootstrapStage;
-import io.kumki.agent.ha.LocalServer.Answer;
-import io.kumki.agent.ha.LocalServer.ClusterState;
-import io.kumki.agent.ha.LocalServer.DataDirectory;
+import io.kumki.agent.ha.election.ElectionRows;
+import io.kumki.agent.ha.election.RollbackRows;
+import io.kumki.agent.ha.election.VoteRows;
+import io.kumki.agent.ha.fencing.FencingRows;
+import io.kumki.agent.ha.fencing.LeaseGapRows;
+import io.kumki.agent.ha.history.EarlierCopyRows;
+import io.kumki.agent.ha.history.TimelineRows;
+import io.kumki.agent.ha.leader.DownLeaderRows;
+import io.kumki.agent.ha.leader.LeaderRows;
+import io.kumki.agent.ha.lifecycle.BootstrapRows;
+import io.kumki.agent.ha.lifecycle.OperatorRows;
+import io.kumki.agent.ha.lifecycle.OrdinaryDayRows;
+import io.kumki.agent.ha.lifecycle.RecoveryRows;
+import io.kumki.agent.ha.model.Action;
+import io.kumki.agent.ha.model.Decision;
+import io.kumki.agent.ha.model.Divergence;
+import io.kumki.agent.ha.model.LifecycleMemory.BootstrapStage;
+import io.kumki.agent.ha.model.Lineage;
+import io.kumki.agent.ha.model.LocalServer.Answer;
+import io.kumki.agent.ha.model.LocalServer.ClusterState;
+import io.kumki.agent.ha.model.LocalServer.DataDirectory;
+import io.kumki.agent.ha.model.Operation;
+import io.kumki.agent.ha.model.OperatorCommand;
+import io.kumki.agent.ha.model.Rejoin;
+import io.kumki.agent.ha.model.StandbyTarget;
+import io.kumki.agent.ha.model.Upstream;
+import io.kumki.agent.ha.standby.FollowerRows;
 import io.kumki.dcs.cluster.Lsn;
 import io.kumki.dcs.cluster.MemberName;
 import io.kumki.dcs.cluster.ScheduledRestart.Conditions;
@@ -35,22 +58,22 @@ import org.junit.jupiter.params.provider.MethodSource;
 
 /** The policy as tables: a situation, and the rule that must decide it. */
 @Timeout(10)
-class RulesTest {
+public class RulesTest {
 
-    static final DataDirectory EMPTY = new DataDirectory.Empty();
-    static final Divergence FITS = new Divergence.None("its log is a prefix");
-    static final Divergence STRANDED = new Divergence.Stranded("its log is gone");
-    static final Divergence DIVERGED = new Divergence.Diverged("the local WAL has diverged");
-    static final Operation ASSESS =
+    public static final DataDirectory EMPTY = new DataDirectory.Empty();
+    public static final Divergence FITS = new Divergence.None("its log is a prefix");
+    public static final Divergence STRANDED = new Divergence.Stranded("its log is gone");
+    public static final Divergence DIVERGED = new Divergence.Diverged("the local WAL has diverged");
+    public static final Operation ASSESS =
             new Operation.Assess(
                     new Upstream(Optional.empty(), "n1", 5432, "postgres", Optional.empty()), 2);
-    static final OperatorCommand END = new OperatorCommand.Shutdown();
-    static final OperatorCommand RESTART = new OperatorCommand.RestartNow(Conditions.NONE);
+    public static final OperatorCommand END = new OperatorCommand.Shutdown();
+    public static final OperatorCommand RESTART = new OperatorCommand.RestartNow(Conditions.NONE);
 
-    static final Answer.Primary PRIMARY =
+    public static final Answer.Primary PRIMARY =
             new Answer.Primary(Situations.INFO, 2, Situations.POSITION, List.of());
-    static final Answer.Standby STALLED = standbyAnswer(1000, false);
-    static final Rejoin.VerdictLeader ON_NEXT =
+    public static final Answer.Standby STALLED = standbyAnswer(1000, false);
+    public static final Rejoin.VerdictLeader ON_NEXT =
             new Rejoin.VerdictLeader(Optional.of(new MemberName("n1")), 3);
 
     @ParameterizedTest
@@ -139,48 +162,48 @@ class RulesTest {
                         VoteRows.all(),
                         PauseRows.all(),
                         RollbackRows.all(),
-                        AbsenceRows.all(),
+                        LeaseGapRows.all(),
                         OrdinaryDayRows.all(),
                         TimelineRows.all(),
                         StandbyClusterRows.all())
                 .flatMap(rows -> rows);
     }
 
-    static Arguments row(String name, Situations given, String rule) {
+    public static Arguments row(String name, Situations given, String rule) {
         return argumentSet(name, given, rule);
     }
 
-    static OperatorCommand restart(String version) {
+    public static OperatorCommand restart(String version) {
         return new OperatorCommand.RestartNow(
                 new Conditions(Optional.empty(), Optional.of(version), OptionalInt.empty(), false));
     }
 
-    static OperatorCommand restartOf(String role) {
+    public static OperatorCommand restartOf(String role) {
         return new OperatorCommand.RestartNow(
                 new Conditions(Optional.of(role), Optional.empty(), OptionalInt.empty(), false));
     }
 
-    static OperatorCommand reinit(boolean force) {
+    public static OperatorCommand reinit(boolean force) {
         return new OperatorCommand.Reinitialize(force, false);
     }
 
-    static Situations formerPrimary() {
+    public static Situations formerPrimary() {
         return standby().stopped(ClusterState.SHUT_DOWN, false);
     }
 
-    static Situations stoppedStandby() {
+    public static Situations stoppedStandby() {
         return standby().stopped(ClusterState.SHUT_DOWN_IN_RECOVERY, true);
     }
 
-    static Situations stoppedLeader() {
+    public static Situations stoppedLeader() {
         return leader().stopped(ClusterState.IN_PRODUCTION, false);
     }
 
-    static Situations asked() {
+    public static Situations asked() {
         return leader().request("n1", "", "").heard("n2", peer(1000)).heard("n3", peer(1000));
     }
 
-    static Situations race() {
+    public static Situations race() {
         return standby().vacant();
     }
 
@@ -200,12 +223,12 @@ class RulesTest {
                         Action.Exit.class, exit -> assertThat(exit.kind()).isEqualTo(kind));
     }
 
-    static Situations synchronous(String leader, String standby) {
+    public static Situations synchronous(String leader, String standby) {
         return standby().set("synchronous_mode", true).sync(0, leader, standby);
     }
 
     /** The stop for a hand-over was ended by its limit. */
-    static Situations cutShort(int syncQuorum, String leader, String... standbys) {
+    public static Situations cutShort(int syncQuorum, String leader, String... standbys) {
         return stoppedLeader()
                 .stopped(ClusterState.IN_PRODUCTION, false)
                 .request("n1", "", "")
@@ -364,14 +387,14 @@ class RulesTest {
                 .endsWith("because it was a standby");
     }
 
-    static Situations stalled(Divergence verdict) {
+    public static Situations stalled(Divergence verdict) {
         return standby()
                 .answers(STALLED)
                 .verdict(verdict)
                 .rejoining(r -> r.withCompareAtNanos(OptionalLong.of(Situations.NOW + 1)));
     }
 
-    static TimelineHistory clusterOnTimeline(int timeline) {
+    public static TimelineHistory clusterOnTimeline(int timeline) {
         return new TimelineHistory(
                 true,
                 List.of(

@@ -1,10 +1,33 @@
 package io.kumki.agent.ha;
 
-import io.kumki.agent.ha.LocalServer.Answer;
-import io.kumki.agent.ha.LocalServer.ClusterState;
-import io.kumki.agent.ha.LocalServer.ControlData;
-import io.kumki.agent.ha.LocalServer.DataDirectory;
-import io.kumki.agent.ha.LocalServer.Postmaster;
+import io.kumki.agent.ha.keys.RollbackMark;
+import io.kumki.agent.ha.model.CleanShutdown;
+import io.kumki.agent.ha.model.Crashes;
+import io.kumki.agent.ha.model.Divergence;
+import io.kumki.agent.ha.model.ElectionMemory;
+import io.kumki.agent.ha.model.Health;
+import io.kumki.agent.ha.model.IgnoredSlot;
+import io.kumki.agent.ha.model.LeaderMemory;
+import io.kumki.agent.ha.model.LifecycleMemory;
+import io.kumki.agent.ha.model.Lineage;
+import io.kumki.agent.ha.model.LocalServer;
+import io.kumki.agent.ha.model.LocalServer.Answer;
+import io.kumki.agent.ha.model.LocalServer.ClusterState;
+import io.kumki.agent.ha.model.LocalServer.ControlData;
+import io.kumki.agent.ha.model.LocalServer.DataDirectory;
+import io.kumki.agent.ha.model.LocalServer.Postmaster;
+import io.kumki.agent.ha.model.Memory;
+import io.kumki.agent.ha.model.Operation;
+import io.kumki.agent.ha.model.OperatorCommand;
+import io.kumki.agent.ha.model.PeerAnswer;
+import io.kumki.agent.ha.model.PermanentSlot;
+import io.kumki.agent.ha.model.PromotionTries;
+import io.kumki.agent.ha.model.Rejoin;
+import io.kumki.agent.ha.model.Self;
+import io.kumki.agent.ha.model.Situation;
+import io.kumki.agent.ha.model.StoreTrust;
+import io.kumki.agent.ha.model.SyncLeave;
+import io.kumki.agent.ha.model.TargetCheck;
 import io.kumki.dcs.cluster.ClusterSettings;
 import io.kumki.dcs.cluster.ClusterStatus;
 import io.kumki.dcs.cluster.ClusterView;
@@ -36,16 +59,16 @@ import java.util.function.UnaryOperator;
  * Situations that state only what differs from a healthy cluster: n1 leads on timeline 2 at
  * position 1000, n2 and n3 stream from it.
  */
-final class Situations {
-    static final String SYSID = "7000000000000000001";
-    static final long NOW = Duration.ofHours(1).toNanos();
+public final class Situations {
+    public static final String SYSID = "7000000000000000001";
+    public static final long NOW = Duration.ofHours(1).toNanos();
     static final Instant WALL = Instant.parse("2026-01-02T03:04:05Z");
-    static final Lsn POSITION = new Lsn(1000);
-    static final long REQUEST_REVISION = 77;
-    static final LocalServer.ServerInfo INFO = info(List.of("n1", "n2", "n3"));
+    public static final Lsn POSITION = new Lsn(1000);
+    public static final long REQUEST_REVISION = 77;
+    public static final LocalServer.ServerInfo INFO = info(List.of("n1", "n2", "n3"));
 
     /** A server to which these members' receivers are connected. */
-    static LocalServer.ServerInfo info(List<String> streaming) {
+    public static LocalServer.ServerInfo info(List<String> streaming) {
         return new LocalServer.ServerInfo(
                 "2026-01-01 00:00:00.000000+00:00",
                 150004,
@@ -122,7 +145,7 @@ final class Situations {
                                     Optional.empty(),
                                     Optional.empty())));
 
-    Situations permanent(String name, PermanentSlot slot) {
+    public Situations permanent(String name, PermanentSlot slot) {
         TreeMap<String, PermanentSlot> permanent = new TreeMap<>(slotPolicy.permanent());
         permanent.put(name, slot);
         slotPolicy = new Self.SlotPolicy(true, permanent, slotPolicy.ignored());
@@ -130,12 +153,12 @@ final class Situations {
     }
 
     /** A permanent logical slot, and whether a promotion here would lose nothing of it. */
-    Situations logicalSlot(String name, boolean ready) {
+    public Situations logicalSlot(String name, boolean ready) {
         slotsReady.put(name, ready);
         return permanent(name, new PermanentSlot.Logical("app", "pgoutput"));
     }
 
-    Situations ignoring(IgnoredSlot ignored) {
+    public Situations ignoring(IgnoredSlot ignored) {
         slotPolicy = new Self.SlotPolicy(true, slotPolicy.permanent(), List.of(ignored));
         return this;
     }
@@ -154,17 +177,18 @@ final class Situations {
     }
 
     /** This member is n1: a primary with the key and 20 s of lease. */
-    static Situations leader() {
+    public static Situations leader() {
         return new Situations("n1", new Answer.Primary(INFO, 2, POSITION, List.of()), false)
                 .leaseLeft(Duration.ofSeconds(20));
     }
 
     /** This member is n2: a standby that streams from n1. */
-    static Situations standby() {
+    public static Situations standby() {
         return new Situations("n2", standbyAnswer(1000, true), true);
     }
 
-    static Answer.Standby standbyAnswer(long position, boolean streams, LocalServer.Slot... slots) {
+    public static Answer.Standby standbyAnswer(
+            long position, boolean streams, LocalServer.Slot... slots) {
         Optional<LocalServer.Receiver> receiver =
                 streams
                         ? Optional.of(
@@ -184,7 +208,7 @@ final class Situations {
     }
 
     /** One that applies what it gets only later, and gets nothing now. */
-    static Answer.Standby delayedAnswer() {
+    public static Answer.Standby delayedAnswer() {
         return new Answer.Standby(
                 INFO,
                 2,
@@ -203,11 +227,11 @@ final class Situations {
                 SYSID, state, 1, POSITION, Lsn.ZERO, 0, standbySignal, false, false, true);
     }
 
-    static PeerAnswer.Reached peer(long position) {
+    public static PeerAnswer.Reached peer(long position) {
         return peer(false, position, 2, Tags.NONE);
     }
 
-    static PeerAnswer.Reached peerWithReady(Tags tags, String... slots) {
+    public static PeerAnswer.Reached peerWithReady(Tags tags, String... slots) {
         return new PeerAnswer.Reached(
                 false,
                 "running",
@@ -221,7 +245,7 @@ final class Situations {
     }
 
     /** Started a moment ago: it may have more than it has replayed. */
-    static PeerAnswer.Reached restartedPeer(long position) {
+    public static PeerAnswer.Reached restartedPeer(long position) {
         return new PeerAnswer.Reached(
                 false,
                 "running",
@@ -234,12 +258,12 @@ final class Situations {
                 Optional.empty());
     }
 
-    static PeerAnswer.Reached peer(boolean primary, long position, int timeline, Tags tags) {
+    public static PeerAnswer.Reached peer(boolean primary, long position, int timeline, Tags tags) {
         return new PeerAnswer.Reached(primary, "running", new Lsn(position), timeline, tags, false);
     }
 
     /** A standby that runs and receives nothing, or is on this timeline. */
-    Situations streams(String name, Optional<String> replicationState, int timeline) {
+    public Situations streams(String name, Optional<String> replicationState, int timeline) {
         Member member = Objects.requireNonNull(members.get(new MemberName(name)));
         members.put(
                 member.name(),
@@ -258,7 +282,7 @@ final class Situations {
         return this;
     }
 
-    Situations member(String name, String role, Tags memberTags) {
+    public Situations member(String name, String role, Tags memberTags) {
         MemberName key = new MemberName(name);
         Member.Addresses addresses =
                 new Member.Addresses(
@@ -285,7 +309,7 @@ final class Situations {
     }
 
     /** A member that publishes the state of a base backup. */
-    Situations copying(String name) {
+    public Situations copying(String name) {
         return change(
                 name,
                 old ->
@@ -298,100 +322,100 @@ final class Situations {
                                 old.leaseId()));
     }
 
-    Situations change(String name, UnaryOperator<Member> change) {
+    public Situations change(String name, UnaryOperator<Member> change) {
         members.computeIfPresent(new MemberName(name), (_, old) -> change.apply(old));
         return this;
     }
 
-    Situations without(String name) {
+    public Situations without(String name) {
         members.remove(new MemberName(name));
         return this;
     }
 
     /** This member is another one, and leads. */
-    Situations named(String name) {
+    public Situations named(String name) {
         me = new MemberName(name);
         return held(name);
     }
 
-    Situations held(String name) {
+    public Situations held(String name) {
         leadership = new Leadership.Held(new MemberName(name), 5, 6, 7);
         return this;
     }
 
     /** The leader key is free, and this member has confirmed that one in failsafe mode. */
-    Situations promisedTo(String name) {
+    public Situations promisedTo(String name) {
         leadership = new Leadership.Held(new MemberName(name), 0, 0, 0);
         return this;
     }
 
     /** Another instant than {@link #NOW}. */
-    Situations at(long nanos) {
+    public Situations at(long nanos) {
         now = nanos;
         return this;
     }
 
-    Situations vacant() {
+    public Situations vacant() {
         return vacantFor(Duration.ofSeconds(1));
     }
 
-    Situations silent() {
+    public Situations silent() {
         leadership = new Leadership.Unknown("etcd silent", true);
         return this;
     }
 
     /** The store answered, and what it said leaves the lead in doubt. */
-    Situations inDoubt(String why) {
+    public Situations inDoubt(String why) {
         leadership = new Leadership.Unknown(why, false);
         return this;
     }
 
-    Situations paused() {
+    public Situations paused() {
         return set("pause", true);
     }
 
-    Situations set(String key, Object value) {
+    public Situations set(String key, Object value) {
         settings.put(key, value);
         return this;
     }
 
-    Situations initialize(String text) {
+    public Situations initialize(String text) {
         initialize = Optional.of(text);
         return this;
     }
 
-    Situations noCluster() {
+    public Situations noCluster() {
         initialize = Optional.empty();
         return this;
     }
 
     /** etcd has no key that a leader wrote. */
-    Situations neverLed() {
+    public Situations neverLed() {
         config = Optional.empty();
         history = TimelineHistory.UNKNOWN;
         return status(ClusterStatus.NONE);
     }
 
     /** An agent started this primary's data as a standby. */
-    Situations demoted() {
+    public Situations demoted() {
         data =
                 new DataDirectory.Initialized(
                         ((DataDirectory.Initialized) data).control().asDemoted());
         return this;
     }
 
-    Situations history(TimelineHistory other) {
+    public Situations history(TimelineHistory other) {
         history = other;
         return this;
     }
 
-    Situations status(ClusterStatus other) {
+    public Situations status(ClusterStatus other) {
         status = other;
         return vacantSince(other.leaderLsn());
     }
 
     /** It has told the leader so long ago that it goes. */
-    Situations leavingFor(Duration time) {
+    public Situations leavingFor(Duration time) {
         return memory(m ->
                 m.inSync(it ->
                         it.withLeave(
@@ -401,7 +425,7 @@ final class Situations {
     }
 
     /** The key has let go of it so long ago. */
-    Situations freeFor(Duration time) {
+    public Situations freeFor(Duration time) {
         return memory(m ->
                 m.inSync(it ->
                         it.withLeave(
@@ -411,12 +435,12 @@ final class Situations {
                                                 OptionalLong.of(NOW - time.toNanos()))))));
     }
 
-    Situations clientsHeldOff() {
+    public Situations clientsHeldOff() {
         clientsHeldOff = true;
         return this;
     }
 
-    Situations sync(int syncQuorum, String leader, String... standbys) {
+    public Situations sync(int syncQuorum, String leader, String... standbys) {
         List<MemberName> names = new ArrayList<>();
         for (String name : standbys) {
             names.add(new MemberName(name));
@@ -425,12 +449,12 @@ final class Situations {
         return this;
     }
 
-    Situations sync(SyncState state) {
+    public Situations sync(SyncState state) {
         sync = state;
         return this;
     }
 
-    Situations failsafe(String... names) {
+    public Situations failsafe(String... names) {
         SortedMap<MemberName, String> map = new TreeMap<>();
         for (String name : names) {
             map.put(new MemberName(name), "http://" + name);
@@ -440,7 +464,7 @@ final class Situations {
     }
 
     /** {@code leader} and {@code candidate} may be empty, {@code at} too. */
-    Situations request(String leader, String candidate, String at) {
+    public Situations request(String leader, String candidate, String at) {
         failover =
                 new FailoverRequest(
                         name(leader),
@@ -450,7 +474,7 @@ final class Situations {
         return this;
     }
 
-    Situations requestedAt(long revision) {
+    public Situations requestedAt(long revision) {
         failover =
                 new FailoverRequest(
                         failover.leader(), failover.candidate(), failover.scheduledAt(), revision);
@@ -458,12 +482,12 @@ final class Situations {
     }
 
     /** A later revision was seen, and a later sync key. */
-    Situations setBack() {
+    public Situations setBack() {
         return setBack(new SyncState(Optional.of(new MemberName("n1")), 0, List.of(), 60));
     }
 
     /** A later revision was seen, and no sync key. */
-    Situations setBackAsynchronous() {
+    public Situations setBackAsynchronous() {
         return setBack(SyncState.NONE);
     }
 
@@ -481,7 +505,7 @@ final class Situations {
     }
 
     /** All agents have known since so long that the store was set back. */
-    Situations setBackSince(Duration time, boolean commitsWaited) {
+    public Situations setBackSince(Duration time, boolean commitsWaited) {
         return memory(m ->
                 m.inHistory(it ->
                         it.withStoreTrust(
@@ -498,7 +522,7 @@ final class Situations {
     }
 
     /** Somebody has noticed, and these were members. */
-    Situations marked(long revision, String... names) {
+    public Situations marked(long revision, String... names) {
         SortedSet<MemberName> all = new TreeSet<>();
         for (String name : names) {
             all.add(new MemberName(name));
@@ -509,7 +533,7 @@ final class Situations {
     }
 
     /** Nothing is known of what was before. */
-    Situations newAgent() {
+    public Situations newAgent() {
         return memory(m -> m.inLeader(it -> it.withLeadLapsed(true)));
     }
 
@@ -517,38 +541,39 @@ final class Situations {
         return text.isEmpty() ? Optional.empty() : Optional.of(new MemberName(text));
     }
 
-    Situations tagged(Map<String, ?> values) {
+    public Situations tagged(Map<String, ?> values) {
         tags = Tags.of(values);
         return this;
     }
 
     /** A replica method needs no leader. */
-    Situations customBootstrap() {
+    public Situations customBootstrap() {
         customBootstrap = true;
         return this;
     }
 
-    Situations clonesWithoutSource() {
+    public Situations clonesWithoutSource() {
         clonesWithoutSource = true;
         return this;
     }
 
-    Situations mayNotBootstrap() {
+    public Situations mayNotBootstrap() {
         mayBootstrap = false;
         return this;
     }
 
-    Situations rejoin(boolean canRewind, boolean cloneAfterRewind, boolean cloneWhenDiverged) {
+    public Situations rejoin(
+            boolean canRewind, boolean cloneAfterRewind, boolean cloneWhenDiverged) {
         rejoin = new Self.RejoinPolicy(canRewind, cloneAfterRewind, cloneWhenDiverged);
         return this;
     }
 
-    Situations data(DataDirectory other) {
+    public Situations data(DataDirectory other) {
         data = other;
         return this;
     }
 
-    Situations stopped(ClusterState state, boolean standbySignal) {
+    public Situations stopped(ClusterState state, boolean standbySignal) {
         postmaster = Postmaster.STOPPED;
         answer = Optional.empty();
         data = new DataDirectory.Initialized(control(state, standbySignal));
@@ -556,7 +581,7 @@ final class Situations {
     }
 
     /** Its data are a backup that was restored by hand. */
-    Situations restored() {
+    public Situations restored() {
         stopped(ClusterState.IN_PRODUCTION, true);
         data =
                 new DataDirectory.Initialized(
@@ -565,20 +590,20 @@ final class Situations {
     }
 
     /** What it replayed last, as the control file has it. */
-    Situations recoveredOn(int timeline) {
+    public Situations recoveredOn(int timeline) {
         ControlData known = ((DataDirectory.Initialized) data).control();
         return control(timeline, known.standbySignal(), known.alone(), known.backupLabel());
     }
 
     /** The data directory has the marker of an earlier copy. */
-    Situations markedAsCopy() {
+    public Situations markedAsCopy() {
         data =
                 new DataDirectory.Initialized(
                         ((DataDirectory.Initialized) data).control().asEarlierCopy());
         return this;
     }
 
-    Situations backupLabel() {
+    public Situations backupLabel() {
         ControlData known = ((DataDirectory.Initialized) data).control();
         return control(known.minRecoveryEndTimeline(), known.standbySignal(), known.alone(), true);
     }
@@ -602,7 +627,7 @@ final class Situations {
         return this;
     }
 
-    Situations without(DataDirectory directory) {
+    public Situations without(DataDirectory directory) {
         postmaster = Postmaster.STOPPED;
         answer = Optional.empty();
         data = directory;
@@ -610,7 +635,7 @@ final class Situations {
     }
 
     /** So much room on the WAL volume. */
-    Situations walRoom(long freeBytes) {
+    public Situations walRoom(long freeBytes) {
         health =
                 new Health(
                         new Volumes(
@@ -621,13 +646,13 @@ final class Situations {
     }
 
     /** What the server died of. */
-    Situations diedOf(Health.Cause.Kind kind, String text) {
+    public Situations diedOf(Health.Cause.Kind kind, String text) {
         health = new Health(health.volumes(), Optional.of(new Health.Cause(kind, text)));
         return this;
     }
 
     /** Crashes so long ago each. */
-    Situations crashes(int count, Duration ago) {
+    public Situations crashes(int count, Duration ago) {
         return memory(m ->
                 m.inLeader(it ->
                         it.withCrashes(
@@ -637,30 +662,30 @@ final class Situations {
                                         false))));
     }
 
-    Situations mute(Postmaster state) {
+    public Situations mute(Postmaster state) {
         postmaster = state;
         answer = Optional.empty();
         return this;
     }
 
-    Situations promotionAsked() {
+    public Situations promotionAsked() {
         promotionAsked = true;
         return this;
     }
 
     /** It runs, and answers with an error of its own. */
-    Situations refuses() {
+    public Situations refuses() {
         refuses = true;
         return mute(Postmaster.RUNNING);
     }
 
-    Situations answers(Answer other) {
+    public Situations answers(Answer other) {
         answer = Optional.of(other);
         return this;
     }
 
     /** A standby that has stopped confirming commits. */
-    Situations voted() {
+    public Situations voted() {
         return answers(
                 new Answer.Standby(
                         INFO,
@@ -676,12 +701,12 @@ final class Situations {
                         false));
     }
 
-    Situations followsAnother() {
+    public Situations followsAnother() {
         targetCheck = TargetCheck.DIFFERS;
         return this;
     }
 
-    Situations leaseLeft(Duration left) {
+    public Situations leaseLeft(Duration left) {
         lease =
                 new Situation.Lease(
                         OptionalLong.of(7),
@@ -690,16 +715,16 @@ final class Situations {
         return this;
     }
 
-    Situations noLease() {
+    public Situations noLease() {
         lease = Situation.Lease.NONE;
         return this;
     }
 
-    Situations doing(Operation operation) {
+    public Situations doing(Operation operation) {
         return doing(operation, null);
     }
 
-    Situations doing(Operation operation, @org.jspecify.annotations.Nullable Lsn shutdown) {
+    public Situations doing(Operation operation, @org.jspecify.annotations.Nullable Lsn shutdown) {
         ongoing =
                 Optional.of(
                         new Situation.Ongoing(
@@ -710,19 +735,19 @@ final class Situations {
         return this;
     }
 
-    Situations doingFor(Duration time, Operation operation) {
+    public Situations doingFor(Duration time, Operation operation) {
         ongoing =
                 Optional.of(
                         new Situation.Ongoing(operation, NOW - time.toNanos(), Optional.empty()));
         return this;
     }
 
-    Situations command(OperatorCommand other) {
+    public Situations command(OperatorCommand other) {
         command = Optional.of(other);
         return this;
     }
 
-    Situations heard(String name, PeerAnswer said) {
+    public Situations heard(String name, PeerAnswer said) {
         SortedMap<MemberName, PeerAnswer> all = new TreeMap<>(peers.orElse(new TreeMap<>()));
         all.put(new MemberName(name), said);
         peers = Optional.of(all);
@@ -730,42 +755,42 @@ final class Situations {
     }
 
     /** Everybody was asked, and nobody answered. */
-    Situations heardNobody() {
+    public Situations heardNobody() {
         peers = Optional.of(new TreeMap<>());
         return this;
     }
 
-    Situations memory(UnaryOperator<Memory> change) {
+    public Situations memory(UnaryOperator<Memory> change) {
         memory = change.apply(memory);
         return this;
     }
 
-    Situations stage(LifecycleMemory.BootstrapStage stage) {
+    public Situations stage(LifecycleMemory.BootstrapStage stage) {
         return memory(m -> m.inLifecycle(it -> it.withBootstrap(stage)));
     }
 
-    Situations rejoining(UnaryOperator<Rejoin> change) {
+    public Situations rejoining(UnaryOperator<Rejoin> change) {
         return memory(m -> m.withRejoin(change.apply(m.rejoin())));
     }
 
-    Situations yields(Duration left) {
+    public Situations yields(Duration left) {
         return memory(m ->
                 m.inElection(it -> it.withYieldUntilNanos(OptionalLong.of(NOW + left.toNanos()))));
     }
 
-    Situations crashedFor(Duration time) {
+    public Situations crashedFor(Duration time) {
         return memory(
                 m -> m.inLeader(it -> it.withCrashedSince(OptionalLong.of(NOW - time.toNanos()))));
     }
 
-    Situations stalledFor(Duration time) {
+    public Situations stalledFor(Duration time) {
         return rejoining(r ->
                 r.withStalledSince(OptionalLong.of(NOW - time.toNanos()))
                         .withReplayedLast(POSITION));
     }
 
     /** Who wrote the log of a timeline, as far as it is remembered. */
-    Situations wrote(String member, int timeline) {
+    public Situations wrote(String member, int timeline) {
         return memory(m ->
                 m.inHistory(it ->
                         it.withLineage(
@@ -773,7 +798,7 @@ final class Situations {
     }
 
     /** The last one 5 s ago. */
-    Situations promotionsFailed(int times) {
+    public Situations promotionsFailed(int times) {
         return memory(m -> {
             PromotionTries tries = m.leader().promotions();
             for (int i = 0; i < times; i++) {
@@ -786,7 +811,7 @@ final class Situations {
     }
 
     /** It was elected by this key, and has replaced it since. */
-    Situations replaced(SyncState key) {
+    public Situations replaced(SyncState key) {
         return memory(m ->
                 m.inLeader(it ->
                         it.withPromotions(
@@ -805,16 +830,16 @@ final class Situations {
     }
 
     /** The recovery configuration names nobody to stream from. */
-    Situations alone() {
+    public Situations alone() {
         ControlData known = ((DataDirectory.Initialized) data).control();
         return control(known.minRecoveryEndTimeline(), true, true, known.backupLabel());
     }
 
-    Situations vacantFor(Duration time) {
+    public Situations vacantFor(Duration time) {
         return vacantFor(time, POSITION);
     }
 
-    Situations vacantFor(Duration time, Lsn receivedAtStart) {
+    public Situations vacantFor(Duration time, Lsn receivedAtStart) {
         leadership = new Leadership.Vacant();
         ElectionMemory.Vacancy vacancy =
                 new ElectionMemory.Vacancy(
@@ -823,7 +848,7 @@ final class Situations {
     }
 
     /** The position that the key {@code status} had when the vacancy was first seen. */
-    Situations vacantSince(Optional<Lsn> leaderLsn) {
+    public Situations vacantSince(Optional<Lsn> leaderLsn) {
         return memory(m ->
                 m.inElection(it ->
                         it.withVacancy(
@@ -836,7 +861,7 @@ final class Situations {
                                                         leaderLsn)))));
     }
 
-    Situations verdict(Divergence divergence) {
+    public Situations verdict(Divergence divergence) {
         return rejoining(r ->
                 r.withVerdict(
                         divergence,
@@ -844,7 +869,7 @@ final class Situations {
     }
 
     /** Who led when a leader was last seen; the members were those of now. */
-    Situations ledBy(String name) {
+    public Situations ledBy(String name) {
         return memory(m ->
                 m.inElection(it ->
                         it.withLastLocked(
@@ -854,11 +879,12 @@ final class Situations {
     }
 
     /** A planned hand-over began; the last record is known since {@code known}, if at all. */
-    Situations steppingDown(Optional<Duration> known, Optional<String> failure) {
+    public Situations steppingDown(Optional<Duration> known, Optional<String> failure) {
         return steppingDown(POSITION, known, failure);
     }
 
-    Situations steppingDown(Lsn checkpoint, Optional<Duration> known, Optional<String> failure) {
+    public Situations steppingDown(
+            Lsn checkpoint, Optional<Duration> known, Optional<String> failure) {
         CleanShutdown end = new CleanShutdown(checkpoint, checkpoint);
         Optional<LeaderMemory.StepDown.Shutdown> shutdown =
                 known.map(since -> new LeaderMemory.StepDown.Shutdown(end, NOW - since.toNanos()));
@@ -871,31 +897,31 @@ final class Situations {
     }
 
     /** Why it must not be promoted. */
-    Situations unfit(String why) {
+    public Situations unfit(String why) {
         unfit = Optional.of(why);
         return this;
     }
 
     /** The leader key has this member's name, and a lease that isn't of this machine. */
-    Situations namesakeLeads() {
+    public Situations namesakeLeads() {
         leadership = new Leadership.Namesake(70);
         return this;
     }
 
     /** There is another agent of this name. */
-    Situations namesake(String sign) {
+    public Situations namesake(String sign) {
         namesake = Optional.of(sign);
         return this;
     }
 
     /** Why its server must not go on as a primary, and so it must not be promoted. */
-    Situations unguarded(String why) {
+    public Situations unguarded(String why) {
         unguarded = Optional.of(why);
         return unfit(why);
     }
 
     /** The watchdog counted so long from the last renewal and has this left. */
-    Situations resetIn(Duration left, Duration counts) {
+    public Situations resetIn(Duration left, Duration counts) {
         lease =
                 new Situation.Lease(
                                 lease.leaseId(),
@@ -919,7 +945,7 @@ final class Situations {
                 revision);
     }
 
-    Situation get() {
+    public Situation get() {
         ClusterView view = view(leadership, sync, 100);
         Member.Addresses addresses =
                 Optional.ofNullable(members.get(me))

@@ -8,10 +8,13 @@ import static io.kumki.agent.ha.Situations.standbyAnswer;
 import static java.time.Duration.ofMillis;
 import static java.time.Duration.ofSeconds;
 
-import io.kumki.agent.ha.LifecycleMemory.BootstrapStage;
-import io.kumki.agent.ha.LocalServer.ClusterState;
-import io.kumki.agent.ha.LocalServer.DataDirectory;
-import io.kumki.agent.ha.LocalServer.Postmaster;
+import io.kumki.agent.ha.model.Divergence;
+import io.kumki.agent.ha.model.LifecycleMemory.BootstrapStage;
+import io.kumki.agent.ha.model.LocalServer.ClusterState;
+import io.kumki.agent.ha.model.LocalServer.DataDirectory;
+import io.kumki.agent.ha.model.LocalServer.Postmaster;
+import io.kumki.agent.ha.model.OperatorCommand;
+import io.kumki.agent.ha.model.Rejoin;
 import io.kumki.dcs.cluster.ClusterStatus;
 import io.kumki.dcs.cluster.Lsn;
 import io.kumki.dcs.cluster.Member;
@@ -28,7 +31,7 @@ import org.junit.jupiter.params.provider.Arguments;
 /**
  * The rows of {@link RulesTest} on standby clusters: n1 follows the remote, n2 and n3 follow n1.
  */
-final class StandbyClusterRows {
+public final class StandbyClusterRows {
 
     private static final Divergence FITS = new Divergence.None("its log is a prefix");
     private static final Divergence DIVERGED =
@@ -42,7 +45,7 @@ final class StandbyClusterRows {
                 .flatMap(rows -> rows);
     }
 
-    static Situations of(Situations given) {
+    public static Situations of(Situations given) {
         return ofNewRemote(given)
                 .status(
                         new ClusterStatus(

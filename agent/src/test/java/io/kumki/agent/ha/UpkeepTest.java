@@ -5,8 +5,14 @@ import static io.kumki.agent.ha.Situations.standby;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.params.provider.Arguments.argumentSet;
 
-import io.kumki.agent.ha.LocalServer.Answer;
-import io.kumki.agent.ha.LocalServer.ServerInfo;
+import io.kumki.agent.ha.model.Action;
+import io.kumki.agent.ha.model.LocalServer.Answer;
+import io.kumki.agent.ha.model.LocalServer.ServerInfo;
+import io.kumki.agent.ha.model.Memory;
+import io.kumki.agent.ha.model.Operation;
+import io.kumki.agent.ha.model.OperatorCommand;
+import io.kumki.agent.ha.model.Situation;
+import io.kumki.agent.ha.sync.SyncPlan;
 import io.kumki.dcs.cluster.Lsn;
 import io.kumki.dcs.cluster.Tags;
 import io.kumki.dcs.cluster.TimelineHistory;

@@ -2,7 +2,7 @@ package io.kumki.agent.lease;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.kumki.agent.ha.Situation;
+import io.kumki.agent.ha.model.Situation;
 import io.kumki.agent.node.ActionPerformerTest;
 import io.kumki.agent.node.PlainSelf;
 import io.kumki.agent.node.PlainSituation;

@@ -2,14 +2,14 @@ package io.kumki.agent.node;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.kumki.agent.ha.Action;
-import io.kumki.agent.ha.ClonePurpose;
-import io.kumki.agent.ha.Decision;
-import io.kumki.agent.ha.LocalServer;
-import io.kumki.agent.ha.Operation;
-import io.kumki.agent.ha.Situation;
-import io.kumki.agent.ha.SlotChange;
-import io.kumki.agent.ha.Upstream;
+import io.kumki.agent.ha.model.Action;
+import io.kumki.agent.ha.model.ClonePurpose;
+import io.kumki.agent.ha.model.Decision;
+import io.kumki.agent.ha.model.LocalServer;
+import io.kumki.agent.ha.model.Operation;
+import io.kumki.agent.ha.model.Situation;
+import io.kumki.agent.ha.model.SlotChange;
+import io.kumki.agent.ha.model.Upstream;
 import io.kumki.agent.lease.Guard;
 import io.kumki.agent.peers.Peers;
 import io.kumki.agent.postgres.PostgresServer;

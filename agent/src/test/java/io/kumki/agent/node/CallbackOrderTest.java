@@ -2,9 +2,9 @@ package io.kumki.agent.node;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.kumki.agent.ha.Operation;
-import io.kumki.agent.ha.OperationOutcome;
-import io.kumki.agent.ha.StandbyTarget;
+import io.kumki.agent.ha.model.Operation;
+import io.kumki.agent.ha.model.OperationOutcome;
+import io.kumki.agent.ha.model.StandbyTarget;
 import io.kumki.agent.postgres.PostgresServer;
 import java.lang.reflect.Proxy;
 import java.time.Duration;

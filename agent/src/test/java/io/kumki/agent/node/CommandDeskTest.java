@@ -2,11 +2,11 @@ package io.kumki.agent.node;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.kumki.agent.ha.ClonePurpose;
-import io.kumki.agent.ha.CommandRefusal;
-import io.kumki.agent.ha.Operation;
-import io.kumki.agent.ha.OperationOutcome;
-import io.kumki.agent.ha.OperatorCommand;
+import io.kumki.agent.ha.model.ClonePurpose;
+import io.kumki.agent.ha.model.CommandRefusal;
+import io.kumki.agent.ha.model.Operation;
+import io.kumki.agent.ha.model.OperationOutcome;
+import io.kumki.agent.ha.model.OperatorCommand;
 import io.kumki.dcs.cluster.ScheduledRestart;
 import io.kumki.restapi.NodeControl.ReinitializeResult;
 import io.kumki.restapi.NodeControl.RestartResult;

@@ -2,9 +2,9 @@ package io.kumki.agent.node;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.kumki.agent.ha.Action;
-import io.kumki.agent.ha.Decision;
-import io.kumki.agent.ha.Memory;
+import io.kumki.agent.ha.model.Action;
+import io.kumki.agent.ha.model.Decision;
+import io.kumki.agent.ha.model.Memory;
 import io.kumki.dcs.cluster.MemberName;
 import io.kumki.restapi.NodeSnapshot.Rejoin;
 import java.time.Instant;

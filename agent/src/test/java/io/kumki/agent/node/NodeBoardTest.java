@@ -2,8 +2,8 @@ package io.kumki.agent.node;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.kumki.agent.ha.LocalServer;
-import io.kumki.agent.ha.Situation;
+import io.kumki.agent.ha.model.LocalServer;
+import io.kumki.agent.ha.model.Situation;
 import io.kumki.dcs.cluster.ClusterSettings;
 import io.kumki.dcs.cluster.ClusterView;
 import io.kumki.dcs.cluster.DynamicConfig;

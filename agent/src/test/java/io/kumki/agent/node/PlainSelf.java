@@ -1,6 +1,6 @@
 package io.kumki.agent.node;
 
-import io.kumki.agent.ha.Self;
+import io.kumki.agent.ha.model.Self;
 import io.kumki.dcs.cluster.Member;
 import io.kumki.dcs.cluster.MemberName;
 import io.kumki.dcs.cluster.Tags;

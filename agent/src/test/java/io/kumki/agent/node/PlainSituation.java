@@ -1,10 +1,10 @@
 package io.kumki.agent.node;
 
-import io.kumki.agent.ha.LocalServer;
-import io.kumki.agent.ha.Memory;
-import io.kumki.agent.ha.Self;
-import io.kumki.agent.ha.Situation;
-import io.kumki.agent.ha.TargetCheck;
+import io.kumki.agent.ha.model.LocalServer;
+import io.kumki.agent.ha.model.Memory;
+import io.kumki.agent.ha.model.Self;
+import io.kumki.agent.ha.model.Situation;
+import io.kumki.agent.ha.model.TargetCheck;
 import io.kumki.dcs.cluster.ClusterSettings;
 import io.kumki.dcs.cluster.ClusterView;
 import java.time.Instant;

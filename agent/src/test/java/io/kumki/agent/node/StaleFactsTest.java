@@ -3,8 +3,8 @@ package io.kumki.agent.node;
 import static io.kumki.agent.node.ActionPerformerTest.answering;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.kumki.agent.ha.LocalServer;
 import io.kumki.agent.ha.Rules;
+import io.kumki.agent.ha.model.LocalServer;
 import io.kumki.agent.lease.Guard;
 import io.kumki.agent.lease.LeaseKeeper;
 import io.kumki.agent.peers.Peers;

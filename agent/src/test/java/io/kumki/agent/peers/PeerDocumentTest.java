@@ -2,7 +2,7 @@ package io.kumki.agent.peers;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.kumki.agent.ha.PeerAnswer;
+import io.kumki.agent.ha.model.PeerAnswer;
 import io.kumki.dcs.fuzz.Mutations;
 import java.util.Random;
 import org.junit.jupiter.api.Test;

@@ -4,7 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.kumki.agent.config.CtlSettings;
-import io.kumki.agent.ha.PeerAnswer;
+import io.kumki.agent.ha.model.PeerAnswer;
 import io.kumki.agent.postgres.TestKeys;
 import io.kumki.agent.time.LoopClock;
 import io.kumki.agent.time.VertxClock;

@@ -5,9 +5,9 @@ import static io.kumki.agent.postgres.ServerFixture.await;
 import static io.kumki.agent.postgres.ServerFixture.expectDone;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.kumki.agent.ha.ClonePurpose;
-import io.kumki.agent.ha.LocalServer.DataDirectory;
-import io.kumki.agent.ha.LocalServer.Postmaster;
+import io.kumki.agent.ha.model.ClonePurpose;
+import io.kumki.agent.ha.model.LocalServer.DataDirectory;
+import io.kumki.agent.ha.model.LocalServer.Postmaster;
 import io.kumki.agent.postgres.PostgresServer.ShutdownListener;
 import io.kumki.agent.postgres.PostgresServer.StopMode;
 import io.kumki.agent.postgres.files.CoveredServerMarker;

@@ -3,7 +3,7 @@ package io.kumki.agent.postgres;
 import static io.kumki.agent.postgres.ServerFixture.expectDone;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.kumki.agent.ha.LocalServer.DataDirectory;
+import io.kumki.agent.ha.model.LocalServer.DataDirectory;
 import io.kumki.agent.postgres.PostgresServer.ShutdownListener;
 import io.kumki.agent.postgres.PostgresServer.StopMode;
 import java.nio.file.Files;

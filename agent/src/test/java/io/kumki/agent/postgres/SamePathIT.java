@@ -4,7 +4,7 @@ import static io.kumki.agent.postgres.ServerFixture.expectDone;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
-import io.kumki.agent.ha.LocalServer.Postmaster;
+import io.kumki.agent.ha.model.LocalServer.Postmaster;
 import io.kumki.agent.postgres.PostgresServer.ShutdownListener;
 import io.kumki.agent.postgres.PostgresServer.StopMode;
 import io.kumki.agent.postgres.files.PostmasterPid;

@@ -1,15 +1,15 @@
 package io.kumki.agent.sim;
 
-import io.kumki.agent.ha.Action;
-import io.kumki.agent.ha.ClonePurpose;
-import io.kumki.agent.ha.Decision;
-import io.kumki.agent.ha.Following;
-import io.kumki.agent.ha.LocalServer;
-import io.kumki.agent.ha.LocalServer.UnfinishedWork;
-import io.kumki.agent.ha.Operation;
-import io.kumki.agent.ha.PeerAnswer;
 import io.kumki.agent.ha.Rules;
-import io.kumki.agent.ha.Situation;
+import io.kumki.agent.ha.history.Following;
+import io.kumki.agent.ha.model.Action;
+import io.kumki.agent.ha.model.ClonePurpose;
+import io.kumki.agent.ha.model.Decision;
+import io.kumki.agent.ha.model.LocalServer;
+import io.kumki.agent.ha.model.LocalServer.UnfinishedWork;
+import io.kumki.agent.ha.model.Operation;
+import io.kumki.agent.ha.model.PeerAnswer;
+import io.kumki.agent.ha.model.Situation;
 import io.kumki.dcs.cluster.ClusterStatus;
 import io.kumki.dcs.cluster.ClusterView;
 import io.kumki.dcs.cluster.Leadership;

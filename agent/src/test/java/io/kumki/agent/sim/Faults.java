@@ -1,6 +1,6 @@
 package io.kumki.agent.sim;
 
-import io.kumki.agent.ha.OperatorCommand;
+import io.kumki.agent.ha.model.OperatorCommand;
 import io.kumki.dcs.cluster.DynamicConfig;
 import io.kumki.dcs.cluster.FailoverRequest;
 import io.kumki.dcs.cluster.MemberName;

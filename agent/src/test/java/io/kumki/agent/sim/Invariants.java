@@ -1,6 +1,6 @@
 package io.kumki.agent.sim;
 
-import io.kumki.agent.ha.LocalServer.ClusterState;
+import io.kumki.agent.ha.model.LocalServer.ClusterState;
 import io.kumki.dcs.cluster.ClusterSettings.SynchronousMode;
 import io.kumki.dcs.cluster.FailoverRequest;
 import io.kumki.dcs.cluster.SyncState;

@@ -1,9 +1,9 @@
 package io.kumki.agent.sim;
 
-import io.kumki.agent.ha.Health;
-import io.kumki.agent.ha.LocalServer;
-import io.kumki.agent.ha.LocalServer.Answer;
-import io.kumki.agent.ha.LocalServer.DataDirectory;
+import io.kumki.agent.ha.model.Health;
+import io.kumki.agent.ha.model.LocalServer;
+import io.kumki.agent.ha.model.LocalServer.Answer;
+import io.kumki.agent.ha.model.LocalServer.DataDirectory;
 import io.kumki.agent.sim.SimServer.Phase;
 import io.kumki.dcs.cluster.Lsn;
 import io.kumki.dcs.cluster.Volumes;

@@ -1,10 +1,10 @@
 package io.kumki.agent.sim;
 
-import io.kumki.agent.ha.ClonePurpose;
-import io.kumki.agent.ha.Divergence;
-import io.kumki.agent.ha.LocalServer.ClusterState;
-import io.kumki.agent.ha.LocalServer.UnfinishedWork;
-import io.kumki.agent.ha.Upstream;
+import io.kumki.agent.ha.model.ClonePurpose;
+import io.kumki.agent.ha.model.Divergence;
+import io.kumki.agent.ha.model.LocalServer.ClusterState;
+import io.kumki.agent.ha.model.LocalServer.UnfinishedWork;
+import io.kumki.agent.ha.model.Upstream;
 import io.kumki.agent.postgres.programs.Cancellation;
 import io.kumki.agent.postgres.programs.OperationResult;
 import io.kumki.agent.sim.SimServer.Phase;

@@ -1,6 +1,6 @@
 package io.kumki.agent.sim;
 
-import io.kumki.agent.ha.LocalServer.UnfinishedWork;
+import io.kumki.agent.ha.model.LocalServer.UnfinishedWork;
 import io.kumki.agent.postgres.programs.OperationResult;
 import io.vertx.core.Future;
 import io.vertx.core.Promise;

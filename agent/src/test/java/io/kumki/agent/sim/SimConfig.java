@@ -1,7 +1,7 @@
 package io.kumki.agent.sim;
 
 import io.kumki.agent.config.BootstrapConfig;
-import io.kumki.agent.ha.Self;
+import io.kumki.agent.ha.model.Self;
 import io.kumki.agent.node.ConfigurationSource;
 import io.kumki.dcs.cluster.ClusterSettings;
 import io.kumki.dcs.cluster.DynamicConfig;

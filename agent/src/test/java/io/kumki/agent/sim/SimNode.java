@@ -1,7 +1,7 @@
 package io.kumki.agent.sim;
 
-import io.kumki.agent.ha.Decision;
-import io.kumki.agent.ha.Situation;
+import io.kumki.agent.ha.model.Decision;
+import io.kumki.agent.ha.model.Situation;
 import io.kumki.agent.lease.Guard;
 import io.kumki.agent.lease.Guards;
 import io.kumki.agent.lease.LeaseNotes;

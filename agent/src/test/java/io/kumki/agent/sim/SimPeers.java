@@ -1,6 +1,6 @@
 package io.kumki.agent.sim;
 
-import io.kumki.agent.ha.PeerAnswer;
+import io.kumki.agent.ha.model.PeerAnswer;
 import io.kumki.agent.node.HaLoop;
 import io.kumki.agent.peers.Peers;
 import io.kumki.dcs.cluster.Lsn;

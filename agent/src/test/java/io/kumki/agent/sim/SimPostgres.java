@@ -2,13 +2,13 @@ package io.kumki.agent.sim;
 
 import io.kumki.agent.config.BootstrapConfig;
 import io.kumki.agent.config.PostgresConfig;
-import io.kumki.agent.ha.CleanShutdown;
-import io.kumki.agent.ha.ClonePurpose;
-import io.kumki.agent.ha.Divergence;
-import io.kumki.agent.ha.LocalServer;
-import io.kumki.agent.ha.SlotChange;
-import io.kumki.agent.ha.StandbyTarget;
-import io.kumki.agent.ha.Upstream;
+import io.kumki.agent.ha.model.CleanShutdown;
+import io.kumki.agent.ha.model.ClonePurpose;
+import io.kumki.agent.ha.model.Divergence;
+import io.kumki.agent.ha.model.LocalServer;
+import io.kumki.agent.ha.model.SlotChange;
+import io.kumki.agent.ha.model.StandbyTarget;
+import io.kumki.agent.ha.model.Upstream;
 import io.kumki.agent.postgres.PostgresServer;
 import io.kumki.agent.postgres.programs.Cancellation;
 import io.kumki.agent.postgres.programs.OperationResult;
@@ -501,7 +501,7 @@ final class SimPostgres implements PostgresServer {
     }
 
     @Override
-    public Future<io.kumki.agent.ha.Prospect> foresee(Upstream remote) {
+    public Future<io.kumki.agent.ha.model.RemoteFit> foresee(Upstream remote) {
         throw new AssertionError("nobody asks by REST here");
     }
 
@@ -563,8 +563,8 @@ final class SimPostgres implements PostgresServer {
 
     @Override
     public Future<OperationResult> copySlots(
-            io.kumki.agent.ha.Upstream primary,
-            java.util.SortedMap<String, io.kumki.agent.ha.PermanentSlot.Logical> wanted,
+            io.kumki.agent.ha.model.Upstream primary,
+            java.util.SortedMap<String, io.kumki.agent.ha.model.PermanentSlot.Logical> wanted,
             StandbyTarget target,
             Duration limit,
             Cancellation cancellation) {

@@ -1,7 +1,7 @@
 package io.kumki.agent.sim;
 
-import io.kumki.agent.ha.LocalServer.ClusterState;
-import io.kumki.agent.ha.LocalServer.UnfinishedWork;
+import io.kumki.agent.ha.model.LocalServer.ClusterState;
+import io.kumki.agent.ha.model.LocalServer.UnfinishedWork;
 import io.kumki.dcs.cluster.Lsn;
 import java.util.ArrayList;
 import java.util.List;

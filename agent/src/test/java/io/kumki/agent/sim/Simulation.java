@@ -1,8 +1,8 @@
 package io.kumki.agent.sim;
 
-import io.kumki.agent.ha.Decision;
 import io.kumki.agent.ha.Rules;
-import io.kumki.agent.ha.Situation;
+import io.kumki.agent.ha.model.Decision;
+import io.kumki.agent.ha.model.Situation;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;

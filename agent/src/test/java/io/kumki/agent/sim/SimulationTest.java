@@ -3,8 +3,8 @@ package io.kumki.agent.sim;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.params.provider.Arguments.argumentSet;
 
-import io.kumki.agent.ha.Decision;
-import io.kumki.agent.ha.Situation;
+import io.kumki.agent.ha.model.Decision;
+import io.kumki.agent.ha.model.Situation;
 import io.kumki.agent.sim.Simulation.Mode;
 import java.util.List;
 import java.util.concurrent.TimeUnit;

@@ -1,7 +1,7 @@
 package io.kumki.agent.postgres.files;
 
-import io.kumki.agent.ha.LocalServer.ClusterState;
-import io.kumki.agent.ha.LocalServer.ControlData;
+import io.kumki.agent.ha.model.LocalServer.ClusterState;
+import io.kumki.agent.ha.model.LocalServer.ControlData;
 import io.kumki.agent.postgres.programs.PgPrograms;
 import io.kumki.agent.postgres.programs.ProgramRun;
 import io.kumki.agent.postgres.programs.Programs;

@@ -1,7 +1,7 @@
 package io.kumki.agent.postgres.health;
 
-import io.kumki.agent.ha.Health;
-import io.kumki.agent.ha.LocalServer;
+import io.kumki.agent.ha.model.Health;
+import io.kumki.agent.ha.model.LocalServer;
 import io.kumki.agent.postgres.files.ArchiveBacklog;
 import io.kumki.agent.postgres.settings.Installation;
 import java.time.Duration;

@@ -1,6 +1,6 @@
 package io.kumki.agent.postgres.health;
 
-import io.kumki.agent.ha.Health.Cause;
+import io.kumki.agent.ha.model.Health.Cause;
 import io.kumki.agent.postgres.process.ServerProcess;
 import java.io.IOException;
 import java.io.RandomAccessFile;

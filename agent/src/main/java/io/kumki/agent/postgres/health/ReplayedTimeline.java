@@ -1,7 +1,7 @@
 package io.kumki.agent.postgres.health;
 
-import io.kumki.agent.ha.LocalServer.Answer;
-import io.kumki.agent.ha.LocalServer.Receiver;
+import io.kumki.agent.ha.model.LocalServer.Answer;
+import io.kumki.agent.ha.model.LocalServer.Receiver;
 import io.kumki.agent.postgres.files.ProcessIdentity;
 import io.kumki.agent.postgres.settings.Installation;
 import io.kumki.agent.postgres.sql.PgConnections;

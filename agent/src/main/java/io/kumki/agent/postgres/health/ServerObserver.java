@@ -1,11 +1,11 @@
 package io.kumki.agent.postgres.health;
 
-import io.kumki.agent.ha.LocalServer;
-import io.kumki.agent.ha.LocalServer.Answer;
-import io.kumki.agent.ha.LocalServer.ControlData;
-import io.kumki.agent.ha.LocalServer.DataDirectory;
-import io.kumki.agent.ha.LocalServer.Postmaster;
-import io.kumki.agent.ha.LocalServer.UnfinishedWork;
+import io.kumki.agent.ha.model.LocalServer;
+import io.kumki.agent.ha.model.LocalServer.Answer;
+import io.kumki.agent.ha.model.LocalServer.ControlData;
+import io.kumki.agent.ha.model.LocalServer.DataDirectory;
+import io.kumki.agent.ha.model.LocalServer.Postmaster;
+import io.kumki.agent.ha.model.LocalServer.UnfinishedWork;
 import io.kumki.agent.postgres.files.CheckpointSegment;
 import io.kumki.agent.postgres.files.ControlFile;
 import io.kumki.agent.postgres.files.CoveredServerMarker;

@@ -1,6 +1,6 @@
 package io.kumki.agent.postgres.process;
 
-import io.kumki.agent.ha.LocalServer.ClusterState;
+import io.kumki.agent.ha.model.LocalServer.ClusterState;
 import io.kumki.agent.postgres.files.ControlFile;
 import io.kumki.agent.postgres.files.ProcessIdentity;
 import io.kumki.agent.postgres.settings.Installation;

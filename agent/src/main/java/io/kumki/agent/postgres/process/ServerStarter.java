@@ -1,6 +1,6 @@
 package io.kumki.agent.postgres.process;
 
-import io.kumki.agent.ha.LocalServer.UnfinishedWork;
+import io.kumki.agent.ha.model.LocalServer.UnfinishedWork;
 import io.kumki.agent.postgres.files.ControlFile;
 import io.kumki.agent.postgres.files.CoveredServerMarker;
 import io.kumki.agent.postgres.files.DataDirectories;

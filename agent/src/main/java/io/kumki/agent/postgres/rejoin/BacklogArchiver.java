@@ -1,7 +1,7 @@
 package io.kumki.agent.postgres.rejoin;
 
 import io.kumki.agent.config.PostgresConfig;
-import io.kumki.agent.ha.LocalServer;
+import io.kumki.agent.ha.model.LocalServer;
 import io.kumki.agent.postgres.files.ArchiveBacklog;
 import io.kumki.agent.postgres.files.StandbySignal;
 import io.kumki.agent.postgres.programs.Cancellation;

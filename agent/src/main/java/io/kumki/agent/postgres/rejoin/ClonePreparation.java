@@ -1,8 +1,8 @@
 package io.kumki.agent.postgres.rejoin;
 
 import io.kumki.agent.config.PostgresConfig;
-import io.kumki.agent.ha.ClonePurpose;
-import io.kumki.agent.ha.Upstream;
+import io.kumki.agent.ha.model.ClonePurpose;
+import io.kumki.agent.ha.model.Upstream;
 import io.kumki.agent.postgres.files.CoveredServerMarker;
 import io.kumki.agent.postgres.rejoin.Source.Sizes;
 import java.io.IOException;

@@ -1,7 +1,7 @@
 package io.kumki.agent.postgres.rejoin;
 
 import io.kumki.agent.config.PostgresConfig;
-import io.kumki.agent.ha.LocalServer.ClusterState;
+import io.kumki.agent.ha.model.LocalServer.ClusterState;
 import io.kumki.agent.postgres.files.CheckpointSegment;
 import io.kumki.agent.postgres.files.ControlFile;
 import io.kumki.agent.postgres.programs.Cancellation;

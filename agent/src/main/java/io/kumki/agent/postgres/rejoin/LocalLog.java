@@ -1,6 +1,6 @@
 package io.kumki.agent.postgres.rejoin;
 
-import io.kumki.agent.ha.LocalServer.ClusterState;
+import io.kumki.agent.ha.model.LocalServer.ClusterState;
 import io.kumki.agent.postgres.files.ControlFile;
 import io.kumki.dcs.cluster.Lsn;
 import java.util.Optional;

@@ -1,6 +1,6 @@
 package io.kumki.agent.postgres.rejoin;
 
-import io.kumki.agent.ha.Divergence;
+import io.kumki.agent.ha.model.Divergence;
 import io.kumki.dcs.cluster.Lsn;
 import io.kumki.dcs.cluster.TimelineHistory.Entry;
 import java.util.List;

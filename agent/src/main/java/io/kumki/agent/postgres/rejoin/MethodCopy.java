@@ -1,8 +1,8 @@
 package io.kumki.agent.postgres.rejoin;
 
 import io.kumki.agent.config.PostgresConfig;
-import io.kumki.agent.ha.RejoinStep;
-import io.kumki.agent.ha.Upstream;
+import io.kumki.agent.ha.model.Upstream;
+import io.kumki.agent.ha.standby.RejoinStep;
 import io.kumki.agent.postgres.files.AtomicFiles;
 import io.kumki.agent.postgres.files.CoveredServerMarker;
 import io.kumki.agent.postgres.files.EarlierCopyMarker;

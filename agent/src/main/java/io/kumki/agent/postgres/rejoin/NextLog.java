@@ -1,7 +1,7 @@
 package io.kumki.agent.postgres.rejoin;
 
 import io.kumki.agent.config.PostgresConfig;
-import io.kumki.agent.ha.Divergence;
+import io.kumki.agent.ha.model.Divergence;
 import io.kumki.agent.postgres.files.ControlFile;
 import io.kumki.agent.postgres.programs.PgPrograms;
 import io.kumki.agent.postgres.programs.ProgramCall;

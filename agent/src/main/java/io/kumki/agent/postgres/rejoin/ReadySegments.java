@@ -1,6 +1,6 @@
 package io.kumki.agent.postgres.rejoin;
 
-import io.kumki.agent.ha.Durations;
+import io.kumki.agent.ha.model.Durations;
 import io.kumki.agent.postgres.files.ArchiveBacklog;
 import io.kumki.agent.postgres.files.AtomicFiles;
 import io.kumki.agent.postgres.programs.Cancellation;

@@ -1,9 +1,9 @@
 package io.kumki.agent.postgres.rejoin;
 
 import io.kumki.agent.config.PostgresConfig;
-import io.kumki.agent.ha.Divergence;
-import io.kumki.agent.ha.Prospect;
-import io.kumki.agent.ha.Upstream;
+import io.kumki.agent.ha.model.Divergence;
+import io.kumki.agent.ha.model.RemoteFit;
+import io.kumki.agent.ha.model.Upstream;
 import io.kumki.agent.postgres.files.ControlFile;
 import io.kumki.agent.postgres.programs.PgPrograms;
 import io.kumki.dcs.cluster.Lsn;
@@ -35,28 +35,28 @@ public final class RemoteProspect {
         this.check = check;
     }
 
-    public Prospect of(Upstream remote) {
+    public RemoteFit of(Upstream remote) {
         LocalLog mine;
         Source.Identity own;
         try {
             mine = DivergenceCheck.running(config.get());
             own = Source.localWithHistory(config.get());
         } catch (SQLException e) {
-            return new Prospect.Unknown("the local server doesn't answer: " + e.getMessage());
+            return new RemoteFit.Unknown("the local server doesn't answer: " + e.getMessage());
         }
         try {
             return compare(mine, own, remote);
         } catch (SQLException e) {
-            return new Prospect.Impossible(remote + " doesn't answer: " + e.getMessage());
+            return new RemoteFit.Impossible(remote + " doesn't answer: " + e.getMessage());
         }
     }
 
-    private Prospect compare(LocalLog mine, Source.Identity own, Upstream remote)
+    private RemoteFit compare(LocalLog mine, Source.Identity own, Upstream remote)
             throws SQLException {
         Source source = Source.ofPrimary(config.get(), remote);
         Source.Identity theirs = source.identify(0);
         if (!theirs.systemIdentifier().equals(own.systemIdentifier())) {
-            return new Prospect.Impossible(
+            return new RemoteFit.Impossible(
                     remote
                             + " belongs to another cluster: its system identifier is "
                             + theirs.systemIdentifier()
@@ -64,21 +64,21 @@ public final class RemoteProspect {
                             + own.systemIdentifier());
         }
         if (source.inRecovery()) {
-            return new Prospect.Fits(remote + " is a standby: it is compared once it is promoted");
+            return new RemoteFit.Fits(remote + " is a standby: it is compared once it is promoted");
         }
         if (theirs.timeline() == own.timeline()) {
             return check.assess(remote) instanceof Divergence.Diverged(String why, _)
-                    ? new Prospect.Impossible(why + ", and pg_rewind can't tell them apart")
-                    : new Prospect.Fits("both are on timeline " + own.timeline());
+                    ? new RemoteFit.Impossible(why + ", and pg_rewind can't tell them apart")
+                    : new RemoteFit.Fits("both are on timeline " + own.timeline());
         }
         Lsn parted = parted(own, theirs);
         long lost = mine.end().bytes() - parted.bytes();
         if (lost <= 0) {
-            return new Prospect.Fits("the remote has all WAL up to " + mine.end());
+            return new RemoteFit.Fits("the remote has all WAL up to " + mine.end());
         }
         return walIsHere(own, parted)
-                ? new Prospect.Loses(parted, lost)
-                : new Prospect.Impossible(
+                ? new RemoteFit.Loses(parted, lost)
+                : new RemoteFit.Impossible(
                         "the WAL diverges at "
                                 + parted
                                 + ", and the WAL from there on isn't here any more, so pg_rewind can't be used");

@@ -2,7 +2,7 @@ package io.kumki.agent.postgres.rejoin;
 
 import io.kumki.agent.config.PostgresConfig;
 import io.kumki.agent.config.PostgresConfig.Credentials;
-import io.kumki.agent.ha.Upstream;
+import io.kumki.agent.ha.model.Upstream;
 import io.kumki.agent.postgres.sql.ConnInfo;
 import io.kumki.agent.postgres.sql.PgConnections;
 import io.kumki.agent.postgres.sql.PgConnections.Target;

@@ -1,6 +1,6 @@
 package io.kumki.agent.postgres.rejoin;
 
-import io.kumki.agent.ha.LocalServer.UnfinishedWork;
+import io.kumki.agent.ha.model.LocalServer.UnfinishedWork;
 import io.kumki.agent.postgres.files.AtomicFiles;
 import io.kumki.agent.postgres.programs.ProgramCall;
 import io.kumki.agent.postgres.programs.ProgramRun;

@@ -1,8 +1,8 @@
 package io.kumki.agent.postgres.settings;
 
 import io.kumki.agent.config.PostgresConfig;
-import io.kumki.agent.ha.StandbyTarget;
-import io.kumki.agent.ha.Upstream;
+import io.kumki.agent.ha.model.StandbyTarget;
+import io.kumki.agent.ha.model.Upstream;
 import io.kumki.agent.postgres.health.MonitoringQuery;
 import io.kumki.agent.postgres.sql.ConnInfo;
 import io.kumki.agent.postgres.sql.PgPass;

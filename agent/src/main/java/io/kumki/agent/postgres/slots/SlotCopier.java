@@ -1,7 +1,7 @@
 package io.kumki.agent.postgres.slots;
 
-import io.kumki.agent.ha.PermanentSlot;
-import io.kumki.agent.ha.Upstream;
+import io.kumki.agent.ha.model.PermanentSlot;
+import io.kumki.agent.ha.model.Upstream;
 import io.kumki.agent.postgres.settings.Installation;
 import io.kumki.agent.postgres.sql.PgConnections;
 import io.kumki.dcs.cluster.Lsn;

@@ -1,6 +1,6 @@
 package io.kumki.agent.postgres.slots;
 
-import io.kumki.agent.ha.SlotChange;
+import io.kumki.agent.ha.model.SlotChange;
 import io.kumki.agent.postgres.files.ProcessIdentity;
 import io.kumki.agent.postgres.process.Heartbeat;
 import io.kumki.agent.postgres.process.ServerProcess;

@@ -2,8 +2,8 @@ package io.kumki.agent.postgres.files;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.kumki.agent.ha.LocalServer.ClusterState;
-import io.kumki.agent.ha.LocalServer.ControlData;
+import io.kumki.agent.ha.model.LocalServer.ClusterState;
+import io.kumki.agent.ha.model.LocalServer.ControlData;
 import io.kumki.dcs.cluster.Lsn;
 import java.io.IOException;
 import java.nio.ByteBuffer;

@@ -2,7 +2,7 @@ package io.kumki.agent.postgres.files;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.kumki.agent.ha.LocalServer.ClusterState;
+import io.kumki.agent.ha.model.LocalServer.ClusterState;
 import io.kumki.dcs.cluster.Lsn;
 import org.junit.jupiter.api.Test;
 

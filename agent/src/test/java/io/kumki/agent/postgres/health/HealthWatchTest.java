@@ -2,8 +2,8 @@ package io.kumki.agent.postgres.health;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.kumki.agent.ha.LocalServer;
-import io.kumki.agent.ha.LocalServer.ClusterState;
+import io.kumki.agent.ha.model.LocalServer;
+import io.kumki.agent.ha.model.LocalServer.ClusterState;
 import io.kumki.agent.postgres.ServerFixture;
 import io.kumki.agent.postgres.settings.Installation;
 import io.kumki.dcs.cluster.Lsn;

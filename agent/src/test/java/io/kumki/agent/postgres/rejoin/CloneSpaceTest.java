@@ -3,7 +3,7 @@ package io.kumki.agent.postgres.rejoin;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.kumki.agent.ha.ClonePurpose;
+import io.kumki.agent.ha.model.ClonePurpose;
 import java.io.IOException;
 import java.io.RandomAccessFile;
 import java.nio.file.Files;

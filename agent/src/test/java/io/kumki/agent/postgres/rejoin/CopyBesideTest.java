@@ -4,7 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.kumki.agent.config.PostgresConfig;
-import io.kumki.agent.ha.LocalServer.UnfinishedWork;
+import io.kumki.agent.ha.model.LocalServer.UnfinishedWork;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.ByteOrder;

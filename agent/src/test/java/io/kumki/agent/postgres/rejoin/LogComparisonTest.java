@@ -3,7 +3,7 @@ package io.kumki.agent.postgres.rejoin;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.params.provider.Arguments.argumentSet;
 
-import io.kumki.agent.ha.Divergence;
+import io.kumki.agent.ha.model.Divergence;
 import io.kumki.agent.postgres.rejoin.LogComparison.RecordEnd;
 import io.kumki.dcs.cluster.Lsn;
 import io.kumki.dcs.cluster.TimelineHistory.Entry;

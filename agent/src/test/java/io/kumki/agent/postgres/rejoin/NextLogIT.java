@@ -2,7 +2,7 @@ package io.kumki.agent.postgres.rejoin;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.kumki.agent.ha.Divergence;
+import io.kumki.agent.ha.model.Divergence;
 import io.kumki.agent.postgres.programs.Cancellation;
 import io.kumki.dcs.cluster.Lsn;
 import java.io.IOException;

@@ -2,10 +2,10 @@ package io.kumki.agent.postgres.rejoin;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.kumki.agent.ha.Divergence;
-import io.kumki.agent.ha.LocalServer.ClusterState;
-import io.kumki.agent.ha.LocalServer.UnfinishedWork;
-import io.kumki.agent.ha.Upstream;
+import io.kumki.agent.ha.model.Divergence;
+import io.kumki.agent.ha.model.LocalServer.ClusterState;
+import io.kumki.agent.ha.model.LocalServer.UnfinishedWork;
+import io.kumki.agent.ha.model.Upstream;
 import io.kumki.agent.postgres.files.DataDirectories;
 import io.kumki.agent.postgres.programs.Cancellation;
 import io.kumki.agent.postgres.programs.OperationResult;

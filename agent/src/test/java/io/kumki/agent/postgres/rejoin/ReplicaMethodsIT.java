@@ -4,8 +4,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.kumki.agent.config.PostgresConfig;
-import io.kumki.agent.ha.ClonePurpose;
-import io.kumki.agent.ha.Upstream;
+import io.kumki.agent.ha.model.ClonePurpose;
+import io.kumki.agent.ha.model.Upstream;
 import io.kumki.agent.postgres.files.CoveredServerMarker;
 import io.kumki.agent.postgres.files.EarlierCopyMarker;
 import io.kumki.agent.postgres.programs.Cancellation;

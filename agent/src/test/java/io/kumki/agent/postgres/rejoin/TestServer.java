@@ -2,8 +2,8 @@ package io.kumki.agent.postgres.rejoin;
 
 import io.kumki.agent.config.PostgresConfig;
 import io.kumki.agent.config.PostgresConfig.Credentials;
-import io.kumki.agent.ha.LocalServer.Postmaster;
-import io.kumki.agent.ha.Upstream;
+import io.kumki.agent.ha.model.LocalServer.Postmaster;
+import io.kumki.agent.ha.model.Upstream;
 import io.kumki.agent.postgres.files.ControlFile;
 import io.kumki.agent.postgres.programs.OperationResult;
 import io.kumki.agent.postgres.programs.PgPrograms;

@@ -3,7 +3,7 @@ package io.kumki.agent.postgres.rejoin;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.kumki.agent.ha.LocalServer.UnfinishedWork;
+import io.kumki.agent.ha.model.LocalServer.UnfinishedWork;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;

@@ -8,7 +8,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
 import io.kumki.agent.config.PostgresConfig;
-import io.kumki.agent.ha.StandbyTarget;
+import io.kumki.agent.ha.model.StandbyTarget;
 import io.kumki.agent.postgres.LocalPostgres;
 import io.kumki.agent.postgres.PostgresServer.ShutdownListener;
 import io.kumki.agent.postgres.PostgresServer.StopMode;

@@ -5,7 +5,7 @@ import static io.kumki.agent.postgres.ServerFixture.expectDone;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
-import io.kumki.agent.ha.StandbyTarget;
+import io.kumki.agent.ha.model.StandbyTarget;
 import io.kumki.agent.postgres.ServerFixture;
 import io.kumki.agent.postgres.files.AtomicFiles;
 import io.kumki.agent.postgres.files.ProcessIdentity;

@@ -6,10 +6,10 @@ import static io.kumki.agent.postgres.ServerFixture.expectDone;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
-import io.kumki.agent.ha.LocalServer;
-import io.kumki.agent.ha.PermanentSlot;
-import io.kumki.agent.ha.SlotChange;
-import io.kumki.agent.ha.StandbyTarget;
+import io.kumki.agent.ha.model.LocalServer;
+import io.kumki.agent.ha.model.PermanentSlot;
+import io.kumki.agent.ha.model.SlotChange;
+import io.kumki.agent.ha.model.StandbyTarget;
 import io.kumki.agent.postgres.PostgresServer.ShutdownListener;
 import io.kumki.agent.postgres.PostgresServer.StopMode;
 import io.kumki.agent.postgres.ServerFixture;

@@ -7,11 +7,11 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
-import io.kumki.agent.ha.LocalServer.Answer;
-import io.kumki.agent.ha.LocalServer.Slot;
-import io.kumki.agent.ha.PermanentSlot;
-import io.kumki.agent.ha.SlotChange;
-import io.kumki.agent.ha.StandbyTarget;
+import io.kumki.agent.ha.model.LocalServer.Answer;
+import io.kumki.agent.ha.model.LocalServer.Slot;
+import io.kumki.agent.ha.model.PermanentSlot;
+import io.kumki.agent.ha.model.SlotChange;
+import io.kumki.agent.ha.model.StandbyTarget;
 import io.kumki.agent.postgres.PostgresServer.ShutdownListener;
 import io.kumki.agent.postgres.PostgresServer.StopMode;
 import io.kumki.agent.postgres.ServerFixture;

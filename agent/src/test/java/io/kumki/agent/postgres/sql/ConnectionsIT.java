@@ -10,7 +10,7 @@ import io.kumki.agent.config.PostgresConfig;
 import io.kumki.agent.config.PostgresConfig.Credentials;
 import io.kumki.agent.config.PostgresConfig.Listen;
 import io.kumki.agent.config.PostgresConfig.Sockets;
-import io.kumki.agent.ha.LocalServer;
+import io.kumki.agent.ha.model.LocalServer;
 import io.kumki.agent.postgres.ServerFixture;
 import io.kumki.agent.postgres.TestKeys;
 import io.kumki.agent.postgres.programs.Cancellation;

@@ -1,0 +1,86 @@
+package io.kumki.agent.ha.election;
+
+import static io.kumki.agent.ha.election.Election.ask;
+import static io.kumki.agent.ha.election.Election.electorate;
+import static io.kumki.agent.ha.election.Election.take;
+import static io.kumki.agent.ha.keys.OtherMembers.answers;
+
+import io.kumki.agent.ha.history.LeaderKeyAdoption;
+import io.kumki.agent.ha.history.StaleData;
+import io.kumki.agent.ha.keys.Requests;
+import io.kumki.agent.ha.keys.RollbackMark;
+import io.kumki.agent.ha.model.Action;
+import io.kumki.agent.ha.model.Decision;
+import io.kumki.agent.ha.model.LocalServer;
+import io.kumki.agent.ha.model.PeerAnswer;
+import io.kumki.agent.ha.model.Situation;
+import io.kumki.agent.ha.sync.SyncTakeover;
+import io.kumki.dcs.cluster.Member;
+import io.kumki.dcs.cluster.MemberName;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+
+/** The leader key is free, and the local server is a primary: it takes the key or stops. */
+final class PrimaryElection {
+
+    private PrimaryElection() {}
+
+    /** A primary without a key: it led, and the key vanished; or its agent is new. */
+    static Decision decide(Situation s, LocalServer.Answer.Primary primary) {
+        if (s.paused()) {
+            return PausedPrimary.decide(s, primary, electorate(s));
+        }
+        int clusterTimeline = s.cluster().history().clusterTimeline();
+        if (primary.timeline() < clusterTimeline) {
+            return fence(
+                    s,
+                    "election.stale-primary-stops",
+                    "this primary is on timeline "
+                            + primary.timeline()
+                            + ", the cluster on "
+                            + clusterTimeline);
+        }
+        Optional<String> stale =
+                StaleData.begunByAnother(s, primary.timeline()).filter(_ -> !mayBeRenamedLeader(s));
+        if (stale.isPresent() && !Requests.askedForByHand(s)) {
+            return fence(s, "election.stale-primary-stops", stale.get());
+        }
+        boolean onlyMarked = RollbackMark.is(s.cluster().sync()) && s.leadsByClock();
+        if (!onlyMarked && !SyncTakeover.hasEveryCommit(s)) {
+            return fence(s, "election.primary-not-synchronous", SyncTakeover.whyItMayLack(s));
+        }
+        List<Member> others = electorate(s);
+        if (s.peers().isEmpty() && !others.isEmpty()) {
+            return ask(
+                    s,
+                    "election.primary-asks",
+                    "the leader key is free, and the local server is a primary",
+                    others);
+        }
+        for (Map.Entry<MemberName, PeerAnswer> answer : answers(s).entrySet()) {
+            if (answer.getValue() instanceof PeerAnswer.Reached reached
+                    && (reached.primary()
+                            || reached.timeline() > primary.timeline()
+                                    && reached.foreignTimeline().isEmpty())) {
+                return fence(
+                        s,
+                        "election.primary-meets-newer",
+                        answer.getKey()
+                                + (reached.primary()
+                                        ? " is a primary too"
+                                        : " is on timeline " + reached.timeline()));
+            }
+        }
+        return take(s, "election.primary-takes-key-back", "no member has seen another primary");
+    }
+
+    /** The history keeps the name that a leader had at its promotion. */
+    private static boolean mayBeRenamedLeader(Situation s) {
+        return StaleData.ledLast(s) || LeaderKeyAdoption.feedsMember(s) || electorate(s).isEmpty();
+    }
+
+    private static Decision fence(Situation s, String rule, String reason) {
+        return Decision.of(rule, reason, s.memory(), new Action.Fence()).atOnce();
+    }
+}

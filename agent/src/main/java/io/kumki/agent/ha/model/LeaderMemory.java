@@ -1,0 +1,90 @@
+package io.kumki.agent.ha.model;
+
+import io.kumki.dcs.cluster.MemberName;
+import io.soabase.recordbuilder.core.RecordBuilder;
+import java.time.Duration;
+import java.util.Optional;
+import java.util.OptionalLong;
+
+/**
+ * What a member remembers of its own leadership.
+ *
+ * @param stepDown a planned hand-over by this leader
+ * @param crashedSinceNanos when this leader's server failed or stopped answering
+ * @param startLimit how long this holder's server may take to start after a restart that asked for
+ *     it; empty: {@code primary_start_timeout}
+ * @param crashes how often the server ended unexpectedly while this member led
+ * @param checkpointedTimeline the timeline on which this primary has completed a checkpoint; 0 for
+ *     none
+ * @param leadLapsed whether leadership was ever in doubt since this server was a primary that led:
+ *     the lease ran out, etcd named another leader or none, or the agent is new
+ * @param leaseGap whether this leader couldn't reach etcd until after its lease ended
+ * @param promotions what came of the last tries
+ * @param archiveChecked whether this leader has kept its standby off later timelines in the archive
+ */
+@RecordBuilder
+public record LeaderMemory(
+        Optional<StepDown> stepDown,
+        OptionalLong crashedSinceNanos,
+        Optional<Duration> startLimit,
+        Crashes crashes,
+        int checkpointedTimeline,
+        boolean leadLapsed,
+        LeaseGap leaseGap,
+        PromotionTries promotions,
+        boolean archiveChecked)
+        implements LeaderMemoryBuilder.With {
+
+    static final LeaderMemory FRESH =
+            new LeaderMemory(
+                    Optional.empty(),
+                    OptionalLong.empty(),
+                    Optional.empty(),
+                    Crashes.NONE,
+                    0,
+                    true,
+                    LeaseGap.NONE,
+                    PromotionTries.NONE,
+                    false);
+
+    /**
+     * A planned hand-over.
+     *
+     * @param requestRevision revision of the request that it serves
+     * @param candidate the member to take over; empty for any
+     * @param startedNanos when it began
+     * @param shutdown the end of the WAL, once no commit can follow
+     * @param failure why the server could not be stopped
+     */
+    @RecordBuilder
+    public record StepDown(
+            long requestRevision,
+            Optional<MemberName> candidate,
+            long startedNanos,
+            Optional<Shutdown> shutdown,
+            Optional<String> failure)
+            implements LeaderMemoryStepDownBuilder.With {
+
+        /** The end of the WAL, and when it was known. */
+        public record Shutdown(CleanShutdown end, long knownNanos) {}
+
+        /** A hand-over without a request, to any member that can take over. */
+        public static StepDown unasked(long nowNanos) {
+            return new StepDown(0, Optional.empty(), nowNanos, Optional.empty(), Optional.empty());
+        }
+    }
+
+    /** The limit of a start ends when the server is up. */
+    public LeaderMemory withCrashedSince(OptionalLong nanos) {
+        return withCrashedSinceNanos(nanos)
+                .withStartLimit(nanos.isEmpty() ? Optional.empty() : startLimit);
+    }
+
+    /** Records the end of the WAL for a hand-over, as soon as an operation has reported it. */
+    public LeaderMemory withShutdown(Optional<CleanShutdown> reported, long nowNanos) {
+        Optional<StepDown.Shutdown> known =
+                reported.map(end -> new StepDown.Shutdown(end, nowNanos));
+        return withStepDown(
+                stepDown.map(step -> step.withShutdown(step.shutdown().or(() -> known))));
+    }
+}

@@ -1,0 +1,27 @@
+package io.kumki.agent.ha.model;
+
+import io.soabase.recordbuilder.core.RecordBuilder;
+import java.util.Collections;
+import java.util.OptionalLong;
+import java.util.SortedMap;
+import java.util.TreeMap;
+
+/**
+ * What a member remembers of replication slots.
+ *
+ * @param seenNanos slot name to when its member was last seen, on the leader
+ * @param use which slots had an owner, and which are unused
+ * @param copyAgainNanos until then no logical slots are copied again
+ */
+@RecordBuilder
+public record SlotsMemory(
+        SortedMap<String, Long> seenNanos, SlotUse use, OptionalLong copyAgainNanos)
+        implements SlotsMemoryBuilder.With {
+
+    static final SlotsMemory FRESH =
+            new SlotsMemory(new TreeMap<>(), SlotUse.NOTHING, OptionalLong.empty());
+
+    public SlotsMemory {
+        seenNanos = Collections.unmodifiableSortedMap(new TreeMap<>(seenNanos));
+    }
+}

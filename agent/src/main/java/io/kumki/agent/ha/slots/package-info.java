@@ -1,0 +1,5 @@
+/** Which replication slots must exist. */
+@NullMarked
+package io.kumki.agent.ha.slots;
+
+import org.jspecify.annotations.NullMarked;

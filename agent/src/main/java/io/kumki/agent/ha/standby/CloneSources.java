@@ -1,0 +1,56 @@
+package io.kumki.agent.ha.standby;
+
+import io.kumki.agent.ha.history.Following;
+import io.kumki.agent.ha.keys.OtherMembers;
+import io.kumki.agent.ha.model.Situation;
+import io.kumki.agent.ha.model.Upstream;
+import io.kumki.dcs.cluster.Member;
+import java.util.List;
+import java.util.Optional;
+
+/** The server from which a base backup is taken, and the one that it will follow. */
+public final class CloneSources {
+
+    private CloneSources() {}
+
+    /**
+     * The remote as a source for a standby cluster without a leader. The remote manages its slots.
+     */
+    public static Optional<Upstream> remoteSource(Situation s) {
+        return s.followsRemote()
+                        && Following.longWithoutLeader(s)
+                        && s.cluster().systemIdentifier().isPresent()
+                ? Following.reference(s)
+                : Optional.empty();
+    }
+
+    /** The future upstream of the copy, where its slot is reserved before the copy starts. */
+    public static Optional<Upstream> follows(Situation s) {
+        return Following.target(s).upstream();
+    }
+
+    /**
+     * A standby tagged {@code clonefrom}, a different one for each try, or else the leader. It must
+     * stream on the leader's timeline, because a copy of a stranded standby is stranded too.
+     */
+    public static Optional<Upstream> cloneSource(Situation s) {
+        int timeline = s.cluster().leaderMember().map(leader -> leader.wal().timeline()).orElse(0);
+        List<Member> offering =
+                s.cluster().members().values().stream()
+                        .filter(member -> member.tags().clonefrom())
+                        .filter(member -> member.status().state().equals("running"))
+                        .filter(OtherMembers::streams)
+                        .filter(member -> timeline == 0 || member.wal().timeline() == timeline)
+                        .filter(member -> !member.name().equals(s.me()))
+                        .filter(member -> !s.cluster().leadership().heldBy(member.name()))
+                        .filter(member -> Following.upstream(s.self(), member).isPresent())
+                        .toList();
+        if (offering.isEmpty() || s.memory().rejoin().cloneFailures() > offering.size()) {
+            return Following.leader(s.self(), s.cluster());
+        }
+        int spread =
+                Math.floorMod(
+                        s.me().hashCode() + s.memory().rejoin().cloneFailures(), offering.size());
+        return Following.upstream(s.self(), offering.get(spread));
+    }
+}

@@ -1,0 +1,194 @@
+package io.kumki.agent.ha.standby;
+
+import io.kumki.agent.ha.history.Comparison;
+import io.kumki.agent.ha.history.SiteData;
+import io.kumki.agent.ha.history.WalOrigin;
+import io.kumki.agent.ha.keys.OtherMembers;
+import io.kumki.agent.ha.model.Action;
+import io.kumki.agent.ha.model.ClonePurpose;
+import io.kumki.agent.ha.model.Decision;
+import io.kumki.agent.ha.model.Operation;
+import io.kumki.agent.ha.model.Self;
+import io.kumki.agent.ha.model.Situation;
+import io.kumki.agent.ha.model.Upstream;
+import io.kumki.agent.ha.sync.SyncLeaveRules;
+import io.kumki.dcs.cluster.ClusterSettings;
+import io.kumki.dcs.cluster.Leadership;
+import java.time.Duration;
+import java.util.Optional;
+
+/**
+ * The steps of {@link RejoinRules} that change a diverged data directory. It is rewound, or else
+ * replaced with a base backup if a setting allows that.
+ */
+public final class Repair {
+
+    private static final Duration SOON = Duration.ofMillis(200);
+
+    private Repair() {}
+
+    /** Rewind, else clone; empty if neither is possible and allowed. */
+    static Optional<Decision> rewindOrClone(Situation s, Upstream leader, String why) {
+        int failures = s.memory().rejoin().rewindFailures();
+        Optional<Decision> kept = kept(s, why);
+        if (kept.isPresent()) {
+            return kept;
+        }
+        if (s.paused() && rewindIsNext(s)) {
+            return Optional.of(
+                    Decision.of(
+                            "rejoin.not-in-pause",
+                            why
+                                    + "; in maintenance mode no data directory is rewound: \"kumkictl"
+                                    + " resume\" lets that happen, "
+                                    + s.self().command("reinit")
+                                    + " makes a new base backup now",
+                            s.memory()));
+        }
+        if (!s.reached(s.memory().rejoin().retryAtNanos())) {
+            return Optional.of(
+                    Decision.of("rejoin.waits-to-retry", why, s.memory()).after(s.untilRetry()));
+        }
+        if (rewindIsNext(s)) {
+            boolean checkpointDue =
+                    s.cluster()
+                            .leaderMember()
+                            .filter(member -> member.status().checkpointAfterPromoteDue())
+                            .isPresent();
+            return Optional.of(
+                    checkpointDue
+                            ? Decision.of(
+                                            "rejoin.waits-for-checkpoint",
+                                            "the leader hasn't completed a checkpoint on its timeline yet",
+                                            s.memory())
+                                    .after(SOON)
+                            : Decision.of(
+                                    "rejoin.rewinds",
+                                    RejoinStep.REWIND.because(why + tried(failures)),
+                                    WalOrigin.copies(s, s.memory(), Optional.of(leader)),
+                                    new Action.Start(new Operation.Rewind(leader))));
+        }
+        return clone(
+                s, why + (failures > 0 ? "; pg_rewind didn't help" : "; pg_rewind can't be used"));
+    }
+
+    /** Keeps local data that may be the last copy of something, instead of rejoining. */
+    private static Optional<Decision> kept(Situation s, String why) {
+        if (s.cluster().leadership() instanceof Leadership.Held held && held.isByFailsafeCall()) {
+            return Optional.of(
+                    Decision.of(
+                            "rejoin.waits-for-leader",
+                            why
+                                    + "; "
+                                    + held.holder()
+                                    + " was only confirmed in failsafe mode, and etcd doesn't show that it leads",
+                            s.memory()));
+        }
+
+        return s.followsRemote()
+                ? SiteData.keptBecause(s).map(because -> SiteData.keeps(s, why + "; " + because))
+                : keepsNewerWal(s, why);
+    }
+
+    /**
+     * Where commits wait for standbys no election lets a leader win that is on an earlier timeline
+     * than a member. So an operator chose it, or something went wrong, and this member may have the
+     * last copy of acknowledged commits.
+     */
+    private static Optional<Decision> keepsNewerWal(Situation s, String why) {
+        int own = Math.max(s.timeline(), Comparison.newestTimeline(s));
+        int leaders = Comparison.leaderTimeline(s);
+        boolean newer =
+                s.synchronousMode() != ClusterSettings.SynchronousMode.OFF
+                        && !s.followsRemote()
+                        && leaders > 0
+                        && own > leaders
+                        && !s.memory().history().timelines().begunByNoLeader(own);
+        return newer
+                ? Optional.of(
+                        Decision.of(
+                                "rejoin.keeps-newer-timeline",
+                                why
+                                        + "; this server is on timeline "
+                                        + own
+                                        + ", the leader only on "
+                                        + leaders
+                                        + ", so this may be the last copy of acknowledged commits, and"
+                                        + " it is kept. If it isn't needed, run "
+                                        + s.self().command("reinit"),
+                                s.memory()))
+                : Optional.empty();
+    }
+
+    /** pg_rewind compares numbers only: with the leader's number it would change nothing. */
+    static boolean rewindIsNext(Situation s) {
+        boolean sameNumber =
+                Comparison.localTimeline(s)
+                        == Comparison.leaderTimeline(s); // a remote's isn't known here
+        return s.self().rejoin().canRewind()
+                && s.memory().rejoin().rewindFailures() < RejoinRules.REWIND_TRIES
+                && !sameNumber;
+    }
+
+    private static String tried(int failures) {
+        return failures > 0
+                ? "; nothing streamed after the last try, this is number "
+                        + (failures + 1)
+                        + " of "
+                        + RejoinRules.REWIND_TRIES
+                : "";
+    }
+
+    /** A new base backup in place of the data directory, where that is allowed. */
+    public static Optional<Decision> clone(Situation s, String why) {
+        Optional<Decision> kept = kept(s, why);
+        if (kept.isPresent()) {
+            return kept;
+        }
+        Self.RejoinPolicy policy = s.self().rejoin();
+        boolean mayClone =
+                !s.paused()
+                        && !s.iHoldKey()
+                        && (policy.cloneWhenDiverged() && !s.followsRemote()
+                                || policy.cloneAfterFailedRewind()
+                                        && s.memory().rejoin().rewindFailures() > 0);
+        if (mayClone && SyncLeaveRules.named(s)) {
+            return Optional.of(
+                    Decision.of(
+                                    "rejoin.waits-to-leave-duty",
+                                    why
+                                            + "; until the leader has taken this member off the key \"sync\" a new base backup could be promoted",
+                                    s.memory())
+                            .after(SOON));
+        }
+        if (!mayClone) {
+            return Optional.empty();
+        }
+        return CopyAnnouncement.first(s, CopyAnnouncement.AUTOMATIC)
+                .filter(_ -> anotherStreams(s))
+                .or(() -> Optional.of(clones(s, why)));
+    }
+
+    private static Decision clones(Situation s, String why) {
+        Optional<Upstream> source = CloneSources.cloneSource(s);
+        ClonePurpose purpose =
+                CopyAnnouncement.isPublished(s) && anotherStreams(s)
+                        ? ClonePurpose.REPLACE
+                        : ClonePurpose.REPLACE_LAST_STANDBY;
+        return Decision.of(
+                "rejoin.clones",
+                RejoinStep.CLONE.because(why),
+                WalOrigin.copies(s, s.memory(), source),
+                new Action.Start(
+                        new Operation.Clone(source, CloneSources.follows(s), false, purpose)));
+    }
+
+    /** Whether another standby has an up-to-date copy. */
+    public static boolean anotherStreams(Situation s) {
+        return s.cluster().members().values().stream()
+                .filter(member -> !member.name().equals(s.me()))
+                .filter(member -> !s.cluster().leadership().heldBy(member.name()))
+                .filter(member -> member.status().state().equals("running"))
+                .anyMatch(OtherMembers::streams);
+    }
+}

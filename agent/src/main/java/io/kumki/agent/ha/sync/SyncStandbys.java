@@ -1,0 +1,310 @@
+package io.kumki.agent.ha.sync;
+
+import io.kumki.agent.ha.model.LocalServer.Answer;
+import io.kumki.agent.ha.model.LocalServer.Sender;
+import io.kumki.agent.ha.model.Situation;
+import io.kumki.agent.ha.model.SlotNames;
+import io.kumki.agent.ha.model.SyncSilence;
+import io.kumki.dcs.cluster.ApplicationNames;
+import io.kumki.dcs.cluster.ClusterSettings.SynchronousMode;
+import io.kumki.dcs.cluster.Lsn;
+import io.kumki.dcs.cluster.Member;
+import io.kumki.dcs.cluster.MemberName;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Optional;
+
+/**
+ * Whose confirmation commits should wait for.
+ *
+ * <p>PostgreSQL identifies a standby only by {@code application_name}, which any client can set. So
+ * a member counts only while exactly one connection has its name. That connection must use the
+ * member's slot or, without slots, come from its address.
+ */
+public final class SyncStandbys {
+
+    private SyncStandbys() {}
+
+    /**
+     * @param confirmed up to where commits don't wait for it
+     */
+    private record Candidate(Member member, Sender sender, Lsn confirmed) {}
+
+    /** What the server should demand. */
+    static SyncDemand wanted(Situation s, Answer.Primary primary) {
+        boolean votes = s.synchronousMode() == SynchronousMode.QUORUM;
+        SyncDemand.Kind kind = votes ? SyncDemand.Kind.ANY : SyncDemand.Kind.FIRST;
+        int count = s.settings().synchronousNodeCount();
+        List<Candidate> eligible = count > 0 ? eligible(s, primary) : List.of();
+        List<String> names = new ArrayList<>();
+        for (Candidate candidate : eligible) {
+            boolean enough = names.size() >= count;
+            if (votes ? !enough || !candidate.member().tags().nofailover() : !enough) {
+                names.add(candidate.member().name().value());
+            }
+        }
+        if (!names.isEmpty()) {
+            return SyncDemand.of(kind, Math.min(count, names.size()), names);
+        }
+        return s.settings().synchronousModeStrict()
+                ? SyncDemand.anyStandby(kind)
+                : SyncDemand.NOBODY;
+    }
+
+    /** The value of {@code synchronous_standby_names} for a demand. */
+    static String setting(Situation s, SyncDemand demand) {
+        return demand.textAmong(demand.wildcard() ? otherMembers(s) : List.of());
+    }
+
+    /**
+     * What the server demands, in the members' full names. A name that no connection can have is
+     * left out.
+     */
+    static SyncDemand inForce(Situation s, Answer.Primary primary) {
+        SyncDemand demand = SyncDemand.parse(primary.info().sync().inForce());
+        List<MemberName> known = new ArrayList<>(s.cluster().sync().standbys());
+        known.addAll(s.cluster().members().keySet());
+        List<String> names =
+                demand.names().stream()
+                        .filter(name -> ApplicationNames.of(name).equals(name))
+                        .map(name ->
+                                known.stream()
+                                        .filter(member -> same(member, name))
+                                        .map(MemberName::value)
+                                        .findFirst()
+                                        .orElse(name))
+                        .toList();
+        return demand.wildcard() ? demand : SyncDemand.of(demand.kind(), demand.count(), names);
+    }
+
+    /** For a primary's log: which names don't identify one member, and what to do. */
+    public static List<String> nameProblems(Situation s, Answer.Primary primary) {
+        List<String> problems = new ArrayList<>();
+        ApplicationNames.clashes(s.cluster().members().keySet())
+                .forEach(clash -> problems.add(clash + ". Rename all but one"));
+        if (s.synchronousMode() == SynchronousMode.OFF) {
+            return problems;
+        }
+        for (MemberName name : s.cluster().members().keySet()) {
+            for (Sender sender : doubtful(s, primary, name)) {
+                problems.add(
+                        "the connection from %s has the name of %s, but can't be identified as that member by its %s. The member can't be synchronous meanwhile. If it is another client, change its application_name"
+                                .formatted(
+                                        sender.clientAddr().orElse("a unix socket"),
+                                        name,
+                                        s.self().slots().used() ? "slot" : "address"));
+            }
+        }
+        return problems;
+    }
+
+    /**
+     * The connections that could confirm commits under a member's name without being that member.
+     */
+    private static List<Sender> doubtful(Situation s, Answer.Primary primary, MemberName name) {
+        Member member = s.cluster().members().getOrDefault(name, Member.nameOnly(name));
+        List<Sender> receiving =
+                named(primary, name).stream()
+                        .filter(sender -> List.of("streaming", "catchup").contains(sender.state()))
+                        .toList();
+        List<Sender> others =
+                receiving.stream().filter(sender -> !comesFrom(s, member, sender)).toList();
+        return receiving.size() - others.size() > 1 ? receiving : others;
+    }
+
+    private static List<MemberName> otherMembers(Situation s) {
+        List<MemberName> names = new ArrayList<>(s.cluster().members().keySet());
+        if (s.server().answer().orElse(null) instanceof Answer.Primary primary) {
+            primary.info()
+                    .senders()
+                    .forEach(sender -> knownStandby(s, primary, sender).ifPresent(names::add));
+            names.removeIf(name -> !doubtful(s, primary, name).isEmpty());
+        }
+        names.removeIf(name -> same(name, s.me().value()));
+        return names;
+    }
+
+    /**
+     * A standby whose agent is down has no member key. It counts if it is listed already, or uses
+     * its retained slot.
+     */
+    private static Optional<MemberName> knownStandby(
+            Situation s, Answer.Primary primary, Sender sender) {
+        String slot = sender.slotName();
+        boolean logical =
+                primary.slots().stream().anyMatch(one -> one.logical() && one.name().equals(slot));
+        if (logical
+                || sender.applicationName().isBlank()
+                || sender.applicationName().contains("/")) {
+            return Optional.empty();
+        }
+        MemberName name = new MemberName(sender.applicationName());
+        boolean retained =
+                SlotNames.of(name).equals(slot)
+                        && s.cluster().status().retainSlots().contains(slot);
+        return retained || SyncDemand.lists(primary.info().sync().inForce(), name)
+                ? Optional.of(name)
+                : Optional.empty();
+    }
+
+    /**
+     * Best first. A synchronous standby keeps its place, unless it has stopped confirming and
+     * another confirms.
+     */
+    private static List<Candidate> eligible(Situation s, Answer.Primary primary) {
+        List<Candidate> connected = new ArrayList<>();
+        for (Member member : s.cluster().members().values()) {
+            candidate(s, member, primary).ifPresent(connected::add);
+        }
+        Lsn best =
+                connected.size() == 1
+                        ? primary.flushedLsn()
+                        : connected.stream()
+                                .map(Candidate::confirmed)
+                                .max(Lsn::compareTo)
+                                .orElse(Lsn.ZERO);
+        long limit = s.settings().maximumLagOnSyncnode();
+        List<Candidate> eligible =
+                connected.stream()
+                        .filter(one -> !cascades(one.member(), connected))
+                        .filter(one -> limit <= 0 || best.bytesBeyond(one.confirmed()) <= limit)
+                        .toList();
+        return eligible.stream()
+                .sorted(
+                        Comparator.comparing((Candidate one) -> isSilent(s, one, eligible))
+                                .thenComparing(ORDER))
+                .toList();
+    }
+
+    /** Another one must have as much, or commits would wait for that one instead. */
+    private static boolean isSilent(Situation s, Candidate one, List<Candidate> eligible) {
+        SyncSilence silence = s.memory().sync().progress().silence();
+        return silence.silent(one.sender(), s.nowNanos())
+                && eligible.stream()
+                        .filter(other -> !silence.silent(other.sender(), s.nowNanos()))
+                        .anyMatch(other -> other.confirmed().compareTo(one.confirmed()) >= 0);
+    }
+
+    /** The states sort in reverse alphabetical order: sync, quorum, potential, async. */
+    private static final Comparator<Candidate> ORDER =
+            Comparator.comparing((Candidate one) -> one.member().tags().nofailover())
+                    .thenComparing(
+                            one -> one.member().tags().syncPriority(), Comparator.reverseOrder())
+                    .thenComparing(one -> one.sender().syncState(), Comparator.reverseOrder())
+                    .thenComparing(Candidate::confirmed, Comparator.reverseOrder())
+                    .thenComparing(one -> one.member().name());
+
+    private static Optional<Candidate> candidate(
+            Situation s, Member member, Answer.Primary primary) {
+        boolean may =
+                !same(member.name(), s.me().value())
+                        && member.status().state().equals("running")
+                        && !member.tags().nosync()
+                        && !member.tags().nostream()
+                        && namesakes(s, member) == 1;
+        return may
+                ? sender(s, member, primary)
+                        .map(one ->
+                                new Candidate(
+                                        member, one, primary.info().sync().confirmation().by(one)))
+                : Optional.empty();
+    }
+
+    /** PostgreSQL ignores case and the end of a long name. */
+    private static long namesakes(Situation s, Member member) {
+        long count = 0;
+        for (MemberName name : s.cluster().members().keySet()) {
+            count += same(name, member.name().value()) ? 1 : 0;
+        }
+        return count;
+    }
+
+    private static boolean same(MemberName name, String other) {
+        return ApplicationNames.same(name, other);
+    }
+
+    private static Optional<Sender> sender(Situation s, Member member, Answer.Primary primary) {
+        List<Sender> named = named(primary, member.name());
+        return named.size() == 1
+                ? Optional.of(named.getFirst())
+                        .filter(one -> one.state().equals("streaming"))
+                        .filter(one -> !one.flushedLsn().isZero())
+                        .filter(one -> comesFrom(s, member, one))
+                : Optional.empty();
+    }
+
+    private static List<Sender> named(Answer.Primary primary, MemberName name) {
+        List<Sender> named = new ArrayList<>();
+        for (Sender sender : primary.info().senders()) {
+            if (same(name, sender.applicationName())) {
+                named.add(sender);
+            }
+        }
+        return named;
+    }
+
+    /** A slot serves one connection at a time, and only its member is configured to use it. */
+    private static boolean comesFrom(Situation s, Member member, Sender sender) {
+        if (s.self().slots().used()) {
+            return sender.slotName().equals(SlotNames.of(member.name()));
+        }
+        Optional<String> address = member.addresses().connUrl().flatMap(SyncStandbys::addressIn);
+        return address.isEmpty()
+                || sender.clientAddr().isEmpty()
+                || address.equals(sender.clientAddr());
+    }
+
+    /** The address in a connection URL if it is a number; a host name can't be compared. */
+    private static Optional<String> addressIn(String url) {
+        int begin = url.indexOf("://");
+        if (begin < 0) {
+            return Optional.empty();
+        }
+        String rest = url.substring(begin + 3);
+        String host =
+                rest.startsWith("[")
+                        ? rest.substring(1, Math.max(1, rest.indexOf(']')))
+                        : rest.split("[:/?]", 2)[0];
+        boolean number = host.contains(":") || host.matches("[0-9]{1,3}(\\.[0-9]{1,3}){3}");
+        return number ? Optional.of(host) : Optional.empty();
+    }
+
+    /** It should stream from another eligible one: here it is only for the time being. */
+    private static boolean cascades(Member member, List<Candidate> connected) {
+        return member.tags()
+                .replicatefrom()
+                .filter(from ->
+                        connected.stream()
+                                .anyMatch(other ->
+                                        !other.member().name().equals(member.name())
+                                                && same(from, other.member().name().value())))
+                .isPresent();
+    }
+
+    /** How many of those demanded have everything up to there. */
+    static long having(SyncDemand demand, Lsn position, Answer.Primary primary) {
+        return demand.names().stream()
+                .map(MemberName::new)
+                .filter(name -> {
+                    List<Sender> named = named(primary, name);
+                    return named.size() == 1
+                            && named.getFirst().flushedLsn().compareTo(position) >= 0;
+                })
+                .count();
+    }
+
+    /** Whether every WAL sender has reloaded the setting. */
+    static boolean knownToSenders(SyncDemand demand, Answer.Primary primary) {
+        return primary.info().senders().stream()
+                .filter(sender -> sender.state().equals("streaming"))
+                .allMatch(sender ->
+                        sender.syncPriority() > 0
+                                == (demand.wildcard()
+                                        || demand.names().stream()
+                                                .map(ApplicationNames::of)
+                                                .anyMatch(
+                                                        sender.applicationName()
+                                                                ::equalsIgnoreCase)));
+    }
+}
