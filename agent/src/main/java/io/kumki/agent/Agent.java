@@ -155,6 +155,8 @@ public final class Agent {
         keepCrashes();
         keepLeases();
         citus.ifPresent(loop::accompany);
+        loop.accompany(new NameWarnings());
+        loop.accompany(new RewindGrants(configuration::postgres));
         loop.accompany(restorer::afterTurn);
         loop.accompany(backups::afterTurn);
         loop.accompany(_ -> endWithoutConfiguration());
