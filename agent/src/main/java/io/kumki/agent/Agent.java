@@ -35,6 +35,7 @@ import io.kumki.agent.postgres.LocalPostgres;
 import io.kumki.agent.postgres.files.VolumeLock;
 import io.kumki.agent.postgres.process.ServerHooks;
 import io.kumki.agent.restore.Restorer;
+import io.kumki.agent.roles.RoleAnnouncer;
 import io.kumki.agent.time.LagMeter;
 import io.kumki.agent.time.LoopClock;
 import io.kumki.agent.time.VertxClock;
@@ -57,6 +58,7 @@ import io.vertx.core.Vertx;
 import io.vertx.core.net.ClientSSLOptions;
 import java.io.IOException;
 import java.nio.file.Path;
+import java.sql.SQLException;
 import java.time.Duration;
 import java.util.Optional;
 import java.util.concurrent.TimeoutException;
@@ -131,11 +133,9 @@ public final class Agent {
         this.peers =
                 new HttpPeers(
                         vertx, clock, () -> Mapping.authorization(this.node), () -> this.peerTls);
-        this.citus = node.citus().map(this::citus);
-        this.server =
-                new LocalPostgres(
-                        configuration.postgres(),
-                        citus.isPresent() ? citus.get() : ServerHooks.NONE);
+        this.citus = node.citus().map(this::citusNode);
+        RoleAnnouncer roles = new RoleAnnouncer(citus.stream().toList(), clock);
+        this.server = new LocalPostgres(configuration.postgres(), hooks(roles));
         configuration.onPostgresChange(this::applyPostgres);
         this.watchdog = watchdog(node.watchdog());
         this.backups = new Backups(this::backupSettings, configuration::postgres, clock);
@@ -155,6 +155,7 @@ public final class Agent {
         keepCrashes();
         keepLeases();
         citus.ifPresent(loop::accompany);
+        loop.accompany(roles);
         loop.accompany(new NameWarnings());
         loop.accompany(new RewindGrants(configuration::postgres));
         loop.accompany(restorer::afterTurn);
@@ -184,9 +185,24 @@ public final class Agent {
         return restorer;
     }
 
-    private CitusNode citus(CitusSettings settings) {
-        return CitusNode.of(
-                settings, configuration::postgres, store, peers::notifyCoordinator, clock);
+    private ServerHooks hooks(RoleAnnouncer roles) {
+        return new ServerHooks() {
+            @Override
+            public void created() throws SQLException {
+                if (citus.isPresent()) {
+                    citus.get().created();
+                }
+            }
+
+            @Override
+            public void beforePlannedStop(Duration limit) throws InterruptedException {
+                roles.beforePlannedStop(limit);
+            }
+        };
+    }
+
+    private CitusNode citusNode(CitusSettings settings) {
+        return CitusNode.of(settings, configuration::postgres, store, peers::notifyCoordinator);
     }
 
     private Optional<ImageDuties> prepareImage() throws RefusedConfigException {

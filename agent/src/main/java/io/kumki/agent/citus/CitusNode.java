@@ -3,17 +3,17 @@ package io.kumki.agent.citus;
 import io.kumki.agent.config.CitusSettings;
 import io.kumki.agent.config.PostgresConfig;
 import io.kumki.agent.node.Companion;
-import io.kumki.agent.postgres.process.ServerHooks;
-import io.kumki.agent.time.LoopClock;
+import io.kumki.agent.roles.RoleListener;
 import io.kumki.dcs.GroupStore;
 import io.kumki.restapi.CitusEvent;
 import io.kumki.restapi.CitusStatus;
 import io.vertx.core.Future;
+import java.sql.SQLException;
 import java.time.Duration;
 import java.util.function.Supplier;
 
 /** The Citus duties of one node. They accompany the loop and never influence which member leads. */
-public sealed interface CitusNode extends Companion, ServerHooks
+public sealed interface CitusNode extends Companion, RoleListener
         permits CoordinatorNode, WorkerNode {
 
     /** The coordinator's group number. */
@@ -32,13 +32,15 @@ public sealed interface CitusNode extends Companion, ServerHooks
             CitusSettings settings,
             Supplier<PostgresConfig> config,
             GroupStore store,
-            Messenger messenger,
-            LoopClock clock) {
+            Messenger messenger) {
         CitusDatabase database = new CitusDatabase(settings.database(), config);
         return settings.group() == COORDINATOR
                 ? new CoordinatorNode(database, store)
-                : new WorkerNode(settings.group(), database, store, messenger, clock);
+                : new WorkerNode(settings.group(), database, store, messenger);
     }
+
+    /** Creates the database and the extension on a new cluster's primary. Blocks. */
+    void created() throws SQLException;
 
     /** From memory, on any thread. */
     CitusStatus status();

@@ -81,6 +81,18 @@ final class CoordinatorNode implements CitusNode {
         leaderIs(leads ? Optional.of(s.me()) : Optional.empty());
     }
 
+    /** No other server holds queries back for the coordinator. */
+    @Override
+    public Future<Void> beforePlannedStop(Duration limit) {
+        return Future.succeededFuture();
+    }
+
+    @Override
+    public Future<Void> primaryChanged(MemberName primary) {
+        wakeUps.release();
+        return Future.succeededFuture();
+    }
+
     void leaderIs(Optional<MemberName> self) {
         leader = self;
         wakeUps.release();

@@ -1,11 +1,10 @@
 package io.kumki.agent.citus;
 
-import io.kumki.agent.ha.model.Durations;
 import io.kumki.agent.ha.model.Operation;
 import io.kumki.agent.ha.model.Situation;
-import io.kumki.agent.time.LoopClock;
 import io.kumki.dcs.GroupStore;
 import io.kumki.dcs.cluster.ClusterView;
+import io.kumki.dcs.cluster.MemberName;
 import io.kumki.restapi.CitusEvent;
 import io.kumki.restapi.CitusStatus;
 import io.vertx.core.Future;
@@ -16,8 +15,6 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.SortedMap;
 import java.util.TreeMap;
-import java.util.concurrent.CountDownLatch;
-import java.util.concurrent.TimeUnit;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -38,7 +35,6 @@ final class WorkerNode implements CitusNode {
     private final CitusDatabase database;
     private final GroupStore store;
     private final Messenger messenger;
-    private final LoopClock clock;
 
     private volatile Optional<Situation> last = Optional.empty();
     private volatile CitusStatus status;
@@ -51,17 +47,12 @@ final class WorkerNode implements CitusNode {
     /** Events are chained, so that none overtakes another. */
     private Future<Void> sent = Future.succeededFuture();
 
-    WorkerNode(
-            int group,
-            CitusDatabase database,
-            GroupStore store,
-            Messenger messenger,
-            LoopClock clock) {
+    WorkerNode(int group, CitusDatabase database, GroupStore store, Messenger messenger) {
         this.group = group;
         this.database = database;
         this.store = store;
         this.messenger = messenger;
-        this.clock = clock;
+
         this.status = statusWith(Map.of());
     }
 
@@ -80,29 +71,20 @@ final class WorkerNode implements CitusNode {
                 .filter(work -> work.operation() instanceof Operation.Promote)
                 .isPresent()) {
             report(CitusEvent.Type.BEFORE_PROMOTE, s, QUICK_LIMIT);
-        } else if (s.ongoing().isEmpty() && s.server().primary() && !s.server().clientsHeldOff()) {
-            report(CitusEvent.Type.AFTER_PROMOTE, s, QUICK_LIMIT);
         }
     }
 
     @Override
-    public void beforePlannedStop(Duration limit) throws InterruptedException {
-        Optional<Situation> leading = last.filter(s -> s.iHoldKey() && s.couldWrite());
-        if (leading.isEmpty()) {
-            return;
-        }
-        Duration wait = Durations.shorter(limit, leading.get().settings().timing().ttl());
-        CountDownLatch answered = new CountDownLatch(1);
-        clock.execute(() -> {
-            report(CitusEvent.Type.BEFORE_DEMOTE, leading.get(), wait);
-            sent.onComplete(_ -> answered.countDown());
-        });
-        if (!answered.await(wait.toMillis(), TimeUnit.MILLISECONDS)) {
-            LOG.atWarn()
-                    .addKeyValue("group", group)
-                    .log(
-                            "the Citus coordinator didn't hold queries back in time; stopping the primary anyway");
-        }
+    public Future<Void> beforePlannedStop(Duration limit) {
+        last.ifPresent(s -> report(CitusEvent.Type.BEFORE_DEMOTE, s, limit));
+        return sent;
+    }
+
+    @Override
+    public Future<Void> primaryChanged(MemberName primary) {
+        last.filter(s -> s.me().equals(primary))
+                .ifPresent(s -> report(CitusEvent.Type.AFTER_PROMOTE, s, QUICK_LIMIT));
+        return sent;
     }
 
     private void report(CitusEvent.Type type, Situation s, Duration limit) {
