@@ -168,22 +168,23 @@ final class AgentControl implements NodeControl {
 
     @Override
     public Future<RestartResult> restart(ScheduledRestart.Conditions conditions) {
-        return onLoop(() -> loop.restart(conditions));
+        return onLoop(() -> loop.requests().restart(conditions));
     }
 
     @Override
     public Future<Boolean> scheduleRestart(ScheduledRestart restart) {
-        return onLoop(() -> Future.succeededFuture(loop.schedule(restart)));
+        return onLoop(() -> Future.succeededFuture(loop.requests().schedule(restart)));
     }
 
     @Override
     public Future<Boolean> deleteScheduledRestart() {
-        return onLoop(() -> Future.succeededFuture(loop.unschedule()));
+        return onLoop(() -> Future.succeededFuture(loop.requests().unschedule()));
     }
 
     @Override
     public Future<ReinitializeResult> reinitialize(boolean force, boolean fromLeader) {
-        return onLoop(() -> loop.reinitialize(new OperatorCommand.Reinitialize(force, fromLeader)));
+        return onLoop(() ->
+                loop.requests().reinitialize(new OperatorCommand.Reinitialize(force, fromLeader)));
     }
 
     @Override
@@ -198,7 +199,7 @@ final class AgentControl implements NodeControl {
 
     @Override
     public Future<FailsafeAnswer> failsafe(FailsafeCall call) {
-        return onLoop(() -> loop.failsafe(call));
+        return onLoop(() -> loop.requests().failsafe(call));
     }
 
     private <T> Future<T> onLoop(Supplier<Future<T>> work) {

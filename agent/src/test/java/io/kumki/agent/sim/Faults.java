@@ -372,7 +372,10 @@ final class Faults {
                 world.after(
                         chance.millis(1, 50),
                         node.agent(),
-                        () -> loop.reinitialize(new OperatorCommand.Reinitialize(false, false)));
+                        () ->
+                                loop.requests()
+                                        .reinitialize(
+                                                new OperatorCommand.Reinitialize(false, false)));
             }
         }
     }

@@ -120,7 +120,7 @@ final class Maintainer {
             world.after(
                     chance.millis(1, 50),
                     node.agent(),
-                    () -> loop.restart(ScheduledRestart.Conditions.NONE));
+                    () -> loop.requests().restart(ScheduledRestart.Conditions.NONE));
         }
     }
 

@@ -104,7 +104,7 @@ final class SimPeers implements Peers {
         for (MemberName member : members.keySet()) {
             ask(
                     member.value(),
-                    loop -> loop.failsafe(call),
+                    loop -> loop.requests().failsafe(call),
                     answer -> {
                         replies.put(member, reply(answer));
                         if (replies.size() == members.size()) {
