@@ -1,0 +1,296 @@
+package io.kumki.agent;
+
+import io.kumki.agent.backup.Backups;
+import io.kumki.agent.changes.LeaderChangeRecorder;
+import io.kumki.agent.citus.CitusNode;
+import io.kumki.agent.config.BackupSettings;
+import io.kumki.agent.config.CitusSettings;
+import io.kumki.agent.config.NodeConfig;
+import io.kumki.agent.config.RefusedConfigException;
+import io.kumki.agent.config.WatchdogSettings;
+import io.kumki.agent.ha.model.Action;
+import io.kumki.agent.host.CrashFile;
+import io.kumki.agent.host.DataDirectoryLock;
+import io.kumki.agent.host.RuntimeDirectory;
+import io.kumki.agent.image.ImageDuties;
+import io.kumki.agent.image.ImageVolume;
+import io.kumki.agent.lease.Guard;
+import io.kumki.agent.lease.Guards;
+import io.kumki.agent.lease.LeaseFile;
+import io.kumki.agent.lease.LeaseGuard;
+import io.kumki.agent.node.HaLoop;
+import io.kumki.agent.node.LoopParts;
+import io.kumki.agent.peers.HttpPeers;
+import io.kumki.agent.peers.PeerTls;
+import io.kumki.agent.postgres.LocalPostgres;
+import io.kumki.agent.postgres.files.VolumeLock;
+import io.kumki.agent.postgres.process.ServerHooks;
+import io.kumki.agent.restore.Restorer;
+import io.kumki.agent.roles.RoleAnnouncer;
+import io.kumki.agent.time.LoopClock;
+import io.kumki.agent.time.VertxClock;
+import io.kumki.agent.watchdog.Watchdog;
+import io.kumki.dcs.OperatorStore;
+import io.kumki.dcs.cluster.MemberName;
+import io.kumki.dcs.environment.ImageFiles;
+import io.kumki.dcs.etcd.EtcdClusterStore;
+import io.kumki.dcs.etcd.FileClusterStore;
+import io.vertx.core.Context;
+import io.vertx.core.Vertx;
+import io.vertx.core.net.ClientSSLOptions;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.sql.SQLException;
+import java.time.Duration;
+import java.util.Optional;
+import java.util.function.Consumer;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/** The composition root: builds the parts of one agent, and connects them. */
+final class AgentParts {
+
+    private static final Logger LOG = LoggerFactory.getLogger(AgentParts.class);
+
+    final LoopClock clock;
+    final AgentConfiguration configuration;
+    final OperatorStore store;
+    final LocalPostgres server;
+    final HttpPeers peers;
+    final Optional<CitusNode> citus;
+    final Backups backups;
+    final HaLoop loop;
+    final LoopParts ofLoop;
+    final Optional<DataDirectoryLock> lock;
+    final Optional<VolumeLock> volume;
+    final Watchdog watchdog;
+    private NodeConfig node;
+    private ClientSSLOptions peerTls;
+
+    private final Vertx vertx;
+
+    /**
+     * @throws RefusedConfigException if the configuration or the machine can't be used
+     */
+    AgentParts(Vertx vertx, NodeConfig node, Consumer<Action.Exit> onExit)
+            throws RefusedConfigException {
+        this.vertx = vertx;
+        this.node = node;
+        Context context = vertx.getOrCreateContext();
+        this.clock = new VertxClock(vertx, context);
+        this.configuration =
+                new AgentConfiguration(node, Mapping.rest(node.rest()).advertisedUrl());
+        this.lock = StartChecks.lock(configuration.postgres().files().dataDir());
+        StartChecks.refuseUnfit(configuration);
+        if (node.citus().isPresent()) {
+            StartChecks.requireCitus(configuration.postgres());
+        }
+        this.volume = StartChecks.lockVolume(configuration.postgres().files().dataDir());
+        Optional<ImageDuties> image = prepareImage();
+        this.store = node.standalone() ? openFile() : openEtcd();
+        this.peerTls = peerTls(node);
+        this.peers =
+                new HttpPeers(
+                        vertx, clock, () -> Mapping.authorization(this.node), () -> this.peerTls);
+        this.citus = node.citus().map(this::citusNode);
+        RoleAnnouncer roles = new RoleAnnouncer(citus.stream().toList(), clock);
+        this.server = new LocalPostgres(configuration.postgres(), hooks(roles));
+        configuration.onPostgresChange(this::applyPostgres);
+        this.watchdog = watchdog(node.watchdog());
+        this.backups = new Backups(this::backupSettings, configuration::postgres, clock);
+        Restorer restorer = restorer();
+        this.ofLoop =
+                new LoopParts(
+                        node.scope(),
+                        configuration,
+                        store,
+                        server,
+                        peers,
+                        new Guards(guard(), watchdog),
+                        clock,
+                        new LeaderChangeRecorder(store).watching(restorer::decide),
+                        onExit);
+        this.loop = new HaLoop(ofLoop);
+        keepCrashes();
+        keepLeases();
+        citus.ifPresent(loop::accompany);
+        loop.accompany(roles);
+        loop.accompany(new NameWarnings());
+        loop.accompany(new RewindGrants(configuration::postgres));
+        loop.accompany(restorer::afterTurn);
+        loop.accompany(backups::afterTurn);
+        image.ifPresent(duties -> loop.accompany(duties::afterTurn));
+    }
+
+    NodeConfig node() {
+        return node;
+    }
+
+    ClientSSLOptions peerTls() {
+        return peerTls;
+    }
+
+    /** Applies a local configuration that was read again. */
+    void reconfigure(NodeConfig fresh, ClientSSLOptions freshTls) {
+        node = fresh;
+        peerTls = freshTls;
+        configuration.reload(fresh);
+        watchdog.configure(fresh.watchdog());
+    }
+
+    /**
+     * Empty while a restore reads the repository, because a new backup could expire what it needs.
+     */
+    private Optional<BackupSettings> backupSettings() {
+        boolean restoring =
+                loop.lastGoodView().flatMap(view -> view.restore().started()).isPresent();
+        return restoring ? Optional.empty() : node.backup();
+    }
+
+    private Restorer restorer() {
+        Restorer restorer =
+                new Restorer(
+                        () -> node,
+                        configuration::postgres,
+                        store,
+                        () -> clock.execute(loop::wake));
+        server.alsoObserve(restorer::look);
+        return restorer;
+    }
+
+    private ServerHooks hooks(RoleAnnouncer roles) {
+        return new ServerHooks() {
+            @Override
+            public void created() throws SQLException {
+                if (citus.isPresent()) {
+                    citus.get().created();
+                }
+            }
+
+            @Override
+            public void beforePlannedStop(Duration limit) throws InterruptedException {
+                roles.beforePlannedStop(limit);
+            }
+        };
+    }
+
+    private CitusNode citusNode(CitusSettings settings) {
+        return CitusNode.of(settings, configuration::postgres, store, peers::notifyCoordinator);
+    }
+
+    private Optional<ImageDuties> prepareImage() throws RefusedConfigException {
+        if (node.image().isEmpty()) {
+            return Optional.empty();
+        }
+        try {
+            ImageVolume.prepare(node, configuration.postgres());
+            return Optional.of(
+                    new ImageDuties(
+                            node.image().get(),
+                            configuration::postgres,
+                            RuntimeDirectory.of(
+                                    StartChecks.runtimeBase(),
+                                    configuration.postgres().files().dataDir())));
+        } catch (IOException e) {
+            throw new RefusedConfigException("can't prepare the container's volume: " + e);
+        }
+    }
+
+    private OperatorStore openEtcd() {
+        EtcdClusterStore etcd =
+                EtcdClusterStore.open(
+                        vertx, Mapping.etcd(node.etcd()), Mapping.path(node), clock::nanos);
+        etcd.limitMembers(new MemberName(node.name()));
+        etcd.refuseTooLargeConfig(configuration.previousDynamicConfig());
+        return etcd;
+    }
+
+    private OperatorStore openFile() throws RefusedConfigException {
+        FileClusterStore file =
+                FileClusterStore.open(
+                        vertx, Path.of(ImageFiles.STORE), Mapping.path(node), clock::nanos);
+        try {
+            file.restart(
+                    Restorer.systemIdentifier(configuration.postgres().files().dataDir()),
+                    configuration.ownDynamicConfig());
+            return file;
+        } catch (IOException e) {
+            throw new RefusedConfigException("can't open the server's state: " + e);
+        }
+    }
+
+    private void keepCrashes() {
+        try {
+            loop.keepCrashes(
+                    new CrashFile(
+                            RuntimeDirectory.of(
+                                    StartChecks.runtimeBase(),
+                                    configuration.postgres().files().dataDir())));
+        } catch (IOException e) {
+            LOG.atWarn()
+                    .addKeyValue("error", e.getMessage())
+                    .log(
+                            "can't save the crash count, so it starts from zero when this agent restarts");
+        }
+    }
+
+    private void keepLeases() {
+        try {
+            loop.keepLeases(
+                    new LeaseFile(
+                            RuntimeDirectory.of(
+                                    StartChecks.runtimeBase(),
+                                    configuration.postgres().files().dataDir())));
+        } catch (IOException e) {
+            LOG.atWarn()
+                    .addKeyValue("error", e.getMessage())
+                    .log(
+                            "can't save the lease: if this agent is killed, the next one takes its"
+                                    + " leadership over only when the lease has ended");
+        }
+    }
+
+    private Guard guard() throws RefusedConfigException {
+        try {
+            return LeaseGuard.of(
+                    node.leaseGuard(),
+                    Optional.ofNullable(System.getProperty("kumki.lease-guard"))
+                            .filter(path -> !path.isEmpty())
+                            .map(Path::of),
+                    StartChecks.runtimeBase(),
+                    configuration.postgres().files().dataDir(),
+                    clock);
+        } catch (IOException e) {
+            throw new RefusedConfigException(String.valueOf(e.getMessage()));
+        }
+    }
+
+    private void applyPostgres(io.kumki.agent.config.PostgresConfig postgres) {
+        server.applyConfiguration(postgres)
+                .onSuccess(_ -> loop.wake())
+                .onFailure(failure ->
+                        LOG.atError()
+                                .addKeyValue("error", failure.getMessage())
+                                .log("the new configuration could not be applied"));
+    }
+
+    private static ClientSSLOptions peerTls(NodeConfig node) throws RefusedConfigException {
+        try {
+            return PeerTls.options(node.ctl());
+        } catch (IllegalArgumentException e) {
+            throw new RefusedConfigException(String.valueOf(e.getMessage()));
+        }
+    }
+
+    private Watchdog watchdog(WatchdogSettings settings) throws RefusedConfigException {
+        if (settings.mode() == WatchdogSettings.Mode.REQUIRED
+                && Watchdog.device(settings).isEmpty()) {
+            throw new RefusedConfigException(
+                    "watchdog.driver = "
+                            + settings.driver()
+                            + ": there is no such driver, and watchdog.mode is required; leave"
+                            + " watchdog.driver out, or set watchdog.mode: automatic");
+        }
+        return new Watchdog(settings, Watchdog::device, clock::nanos, clock::schedule);
+    }
+}
