@@ -40,6 +40,7 @@ class PlannedStopIT {
 
     private static void resumesAsPrimary(TestCluster cluster, TestNode node) throws Exception {
         node.execute("CREATE UNLOGGED TABLE scratch AS SELECT 1");
+        node.execute("REVOKE ALL ON FUNCTION pg_read_binary_file(text) FROM rewinder");
         node.stop();
         node.start();
         cluster.awaitLeader(LIMIT);
@@ -47,6 +48,14 @@ class PlannedStopIT {
         assertThat(node.query("SELECT count(*) FROM scratch")).isEqualTo("1");
         assertThat(node.query("SELECT pg_walfile_name(pg_current_wal_lsn())"))
                 .startsWith("00000001");
+        Await.until(
+                "the rewind role's grant",
+                LIMIT,
+                () ->
+                        node.query(
+                                        "SELECT has_function_privilege('rewinder', 'pg_read_binary_file(text)', 'EXECUTE')")
+                                .equals("t"),
+                cluster::describe);
     }
 
     /**
