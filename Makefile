@@ -2,9 +2,9 @@
 # missing packages with tools/install-deps, so a bare Debian with a JDK 25 is enough.
 SHELL := /bin/bash
 .DEFAULT_GOAL := help
-.PHONY: help build packages package-check test demo bench sim chaos containers day backup-check citus-check watchdog-vm systemd-check lint format clean
+.PHONY: help build packages package-check check digest rule-map test demo bench sim chaos containers day backup-check citus-check watchdog-vm systemd-check lint format clean
 
-ifneq ($(filter build packages package-check test demo bench sim chaos containers day backup-check citus-check watchdog-vm systemd-check lint format clean,$(MAKECMDGOALS)),)
+ifneq ($(filter build packages package-check check digest rule-map test demo bench sim chaos containers day backup-check citus-check watchdog-vm systemd-check lint format clean,$(MAKECMDGOALS)),)
 export JAVA_HOME := $(shell . packaging/lib/find-java && find_java jdk)
 ifeq ($(JAVA_HOME),)
 $(error no JDK 25, see above)
@@ -38,6 +38,16 @@ packages: ## a .deb and a tarball in target/packages, each with its own Java run
 package-check: packages ## follow the manual on fresh Debian hosts: install, upgrade, remove; as root; SUITES="bookworm trixie"
 	tools/install-deps package-check
 	for suite in $(or $(SUITES),bookworm trixie); do tools/package-check $$suite || exit; done
+
+check: ## before each commit: format, unit tests and a few seeds of the simulation
+	tools/install-deps build
+	tools/run-check
+
+digest: ## checksums of the simulation's decisions; a change that only moves code keeps them
+	tools/run-simulation --digest 10 --mode all
+
+rule-map: ## generate docs/dev/rule-map.md
+	$(MVN) -q -Dquick -pl agent -am test -Dtest=RuleMapTest -Dkumki.write-rules=true -Dsurefire.failIfNoSpecifiedTests=false
 
 test: ## all tests of all modules, with real etcd and PostgreSQL; what CI runs
 	tools/install-deps test
