@@ -244,7 +244,7 @@ final class OperationRunner {
                                                             STANDBY_START_LIMIT,
                                                             run.cancellation)
                                                     : Future.succeededFuture(cloned)));
-            case Operation.StartPrimary(Duration limit) ->
+            case Operation.StartPrimary(Duration limit, _) ->
                     result(server.startAsPrimary(limit, run.cancellation));
             case Operation.RecoverBackup() -> result(server.recoverBackup(run.cancellation));
             case Operation.StartStandby(var target, var last) ->

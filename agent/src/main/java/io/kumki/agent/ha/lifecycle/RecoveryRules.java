@@ -187,7 +187,8 @@ public final class RecoveryRules {
                         ? "the primary was stopped cleanly, and this member holds the leader key"
                         : "the primary is down; this member still holds the leader key, so no other member was promoted",
                 new Operation.StartPrimary(
-                        left.compareTo(MINIMUM_START) > 0 ? left : MINIMUM_START));
+                        left.compareTo(MINIMUM_START) > 0 ? left : MINIMUM_START,
+                        !control.isShutDownPrimary()));
     }
 
     /**

@@ -23,7 +23,8 @@ public sealed interface Operation {
                                     ? "bootstrap from leader"
                                     : "bootstrap without leader";
             case CloneRemote _ -> "bootstrap standby leader";
-            case StartPrimary _ -> "start as primary";
+            case StartPrimary start ->
+                    start.afterCrash() ? "start after crash" : "start as primary";
             case RecoverBackup _ -> "recover restored backup";
             case StartStandby _ -> "start as standby";
             case Restart _ -> "restart";
@@ -102,7 +103,11 @@ public sealed interface Operation {
     record CloneRemote(StandbyTarget target) implements Operation {}
 
     /** Start as the primary it was, on the same timeline. */
-    record StartPrimary(Duration limit) implements Operation {}
+    record StartPrimary(Duration limit, boolean afterCrash) implements Operation {
+        public StartPrimary(Duration limit) {
+            this(limit, true);
+        }
+    }
 
     /** A backup that was restored by hand recovers as it is meant to, and becomes the primary. */
     record RecoverBackup() implements Operation {}
