@@ -8,6 +8,7 @@ import io.kumki.agent.config.CitusSettings;
 import io.kumki.agent.config.NodeConfig;
 import io.kumki.agent.config.RefusedConfigException;
 import io.kumki.agent.config.WatchdogSettings;
+import io.kumki.agent.ha.Rules;
 import io.kumki.agent.ha.model.Action;
 import io.kumki.agent.host.CrashFile;
 import io.kumki.agent.host.DataDirectoryLock;
@@ -25,6 +26,7 @@ import io.kumki.agent.peers.PeerTls;
 import io.kumki.agent.postgres.LocalPostgres;
 import io.kumki.agent.postgres.files.VolumeLock;
 import io.kumki.agent.postgres.process.ServerHooks;
+import io.kumki.agent.restore.LocalRestoreJobs;
 import io.kumki.agent.restore.Restorer;
 import io.kumki.agent.roles.RoleAnnouncer;
 import io.kumki.agent.time.LoopClock;
@@ -98,7 +100,7 @@ final class AgentParts {
         configuration.onPostgresChange(this::applyPostgres);
         this.watchdog = watchdog(node.watchdog());
         this.backups = new Backups(this::backupSettings, configuration::postgres, clock);
-        Restorer restorer = restorer();
+
         this.ofLoop =
                 new LoopParts(
                         node.scope(),
@@ -108,7 +110,7 @@ final class AgentParts {
                         peers,
                         new Guards(guard(), watchdog),
                         clock,
-                        new LeaderChangeRecorder(store).watching(restorer::decide),
+                        new LeaderChangeRecorder(store).watching(Rules::decide),
                         onExit);
         this.loop = new HaLoop(ofLoop);
         keepCrashes();
@@ -117,7 +119,7 @@ final class AgentParts {
         loop.accompany(roles);
         loop.accompany(new NameWarnings());
         loop.accompany(new RewindGrants(configuration::postgres));
-        loop.accompany(restorer::afterTurn);
+        loop.takePartIn(restorer());
         loop.accompany(backups::afterTurn);
         image.ifPresent(duties -> loop.accompany(duties::afterTurn));
     }
@@ -148,14 +150,9 @@ final class AgentParts {
     }
 
     private Restorer restorer() {
-        Restorer restorer =
-                new Restorer(
-                        () -> node,
-                        configuration::postgres,
-                        store,
-                        () -> clock.execute(loop::wake));
-        server.alsoObserve(restorer::look);
-        return restorer;
+        LocalRestoreJobs jobs = new LocalRestoreJobs(() -> node, configuration::postgres);
+        server.alsoObserve(jobs::look);
+        return new Restorer(jobs, store::putRestore, () -> clock.execute(loop::wake));
     }
 
     private ServerHooks hooks(RoleAnnouncer roles) {

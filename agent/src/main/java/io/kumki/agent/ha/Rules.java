@@ -19,6 +19,7 @@ import io.kumki.agent.ha.lifecycle.StoreSilenceRules;
 import io.kumki.agent.ha.model.Decision;
 import io.kumki.agent.ha.model.Rule;
 import io.kumki.agent.ha.model.Situation;
+import io.kumki.agent.ha.procedure.ProcedureRules;
 import io.kumki.agent.ha.standby.CopyAnnouncement;
 import io.kumki.agent.ha.standby.FollowerRules;
 import java.util.List;
@@ -38,9 +39,13 @@ public final class Rules {
                     FencingRules::stopsWhenAnotherLeads,
                     FencingRules::stopsInheritedPromotion,
                     EarlierCopyRules::stops,
-                    StoreSilenceRules::decide,
+                    StoreSilenceRules::ofWriter,
                     // whose data is this
                     IdentityRules::leavesForeignCluster,
+                    // a procedure: no rule above starts a server or takes the leader key
+                    ProcedureRules::decide,
+                    // etcd is unreachable, or has no cluster
+                    StoreSilenceRules::decide,
                     IdentityRules::recordsMissingIdentifier,
                     // work under way
                     BootstrapRules::decide,
@@ -75,6 +80,7 @@ public final class Rules {
                                         "wait.no-rule-applies",
                                         "nothing to do in this state",
                                         s.memory()));
-        return CopyAnnouncement.endedUnlessRepeated(decision);
+        return CopyAnnouncement.endedUnlessRepeated(
+                ProcedureRules.withoutBarredSources(s, decision));
     }
 }

@@ -110,6 +110,14 @@ public final class HaLoop {
         companions.add(whileRunning(companion));
     }
 
+    /**
+     * Before {@link #start}: shows a procedure to the rules, and runs its driver after each turn.
+     */
+    public void takePartIn(ProcedureDriver driver) {
+        knowledge.takesPartIn(driver);
+        accompany(driver);
+    }
+
     private Companion whileRunning(Companion companion) {
         return s -> {
             if (running) {

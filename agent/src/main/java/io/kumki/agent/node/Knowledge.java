@@ -18,6 +18,8 @@ import io.kumki.dcs.cluster.Leadership;
 import io.kumki.dcs.cluster.Lsn;
 import io.kumki.dcs.cluster.Member;
 import io.kumki.dcs.cluster.MemberName;
+import java.util.ArrayList;
+import java.util.List;
 import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.SortedMap;
@@ -32,6 +34,7 @@ final class Knowledge {
     private final LoopParts parts;
     private final LoopClock clock;
     private final Commitments own;
+    private final List<ProcedureDriver> drivers = new ArrayList<>();
 
     private ClusterView view = ClusterView.EMPTY.silent();
     private volatile Optional<NodeBoard.LastGood> lastGood = Optional.empty();
@@ -97,10 +100,15 @@ final class Knowledge {
                 own.lease().facts().withResetAt(parts.guard().resetAtNanos()),
                 own.operations().ongoing(),
                 own.commands().waiting(),
+                drivers.stream().map(ProcedureDriver::now).toList(),
                 peers,
                 known,
                 now,
                 clock.wall());
+    }
+
+    void takesPartIn(ProcedureDriver driver) {
+        drivers.add(driver);
     }
 
     ClusterView view() {

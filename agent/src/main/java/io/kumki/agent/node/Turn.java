@@ -1,6 +1,6 @@
 package io.kumki.agent.node;
 
-import io.kumki.agent.ha.Interlocks;
+import io.kumki.agent.ha.MemoryUpdate;
 import io.kumki.agent.ha.Upkeep;
 import io.kumki.agent.ha.model.Action;
 import io.kumki.agent.ha.model.Decision;
@@ -199,8 +199,7 @@ final class Turn {
                             outcome instanceof ActionPerformer.Outcome.Done
                                     && decision.questions().isEmpty();
                     // the next turn may no longer see what this one saw, such as a rollback of etcd
-                    knowledge.remember(
-                            complete ? decision.memory() : Interlocks.refreshed(s).memory());
+                    knowledge.remember(complete ? decision.memory() : MemoryUpdate.refresh(s));
                     String leader = knowledge.view().leader().map(MemberName::value).orElse("");
                     publisher.note(s, decision, outcome, leader);
                     publisher.publish();

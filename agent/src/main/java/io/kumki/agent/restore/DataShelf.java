@@ -1,5 +1,6 @@
 package io.kumki.agent.restore;
 
+import io.kumki.agent.ha.restore.RestoreFacts.Disk;
 import io.kumki.agent.postgres.files.AtomicFiles;
 import io.kumki.agent.postgres.files.ControlFile;
 import io.kumki.agent.postgres.files.CoveredServerMarker;
@@ -8,7 +9,6 @@ import io.kumki.agent.postgres.files.PostmasterPid;
 import io.kumki.agent.postgres.rejoin.ClusterLinks;
 import io.kumki.agent.postgres.rejoin.DataRemoval;
 import io.kumki.agent.postgres.rejoin.UnfinishedMarker;
-import io.kumki.agent.restore.RestoreFacts.Disk;
 import java.io.IOException;
 import java.nio.file.AtomicMoveNotSupportedException;
 import java.nio.file.FileSystemException;
@@ -35,10 +35,6 @@ import java.util.regex.Pattern;
  */
 record DataShelf(Path dataDir, Path live, Path shelf) {
 
-    static final String SUFFIX = ".kumki-restore";
-    static final String PREPARED = "prepared";
-    static final String KEPT = "generation-";
-
     /** An empty file. The number is in the name, so that no copy can have half of it. */
     static final String MARK = "kumki.generation.";
 
@@ -57,15 +53,15 @@ record DataShelf(Path dataDir, Path live, Path shelf) {
         if (Files.isDirectory(parent)) {
             live = parent.toRealPath().resolve(ClusterLinks.name(live));
         }
-        return new DataShelf(dataDir, live, live.resolveSibling(live.getFileName() + SUFFIX));
+        return new DataShelf(dataDir, live, live.resolveSibling(live.getFileName() + Disk.SUFFIX));
     }
 
     Path prepared() {
-        return shelf.resolve(PREPARED);
+        return shelf.resolve(Disk.PREPARED);
     }
 
     Path kept(long number) {
-        return shelf.resolve(KEPT + number);
+        return shelf.resolve(Disk.KEPT + number);
     }
 
     Disk look() throws IOException {
@@ -222,7 +218,9 @@ record DataShelf(Path dataDir, Path live, Path shelf) {
         boolean unfinished = UnfinishedMarker.moveInside(dataDir);
         OptionalLong number = unfinished ? OptionalLong.empty() : generation(live);
         Path place =
-                number.isPresent() ? kept(number.getAsLong()) : shelf.resolve(KEPT + "incomplete");
+                number.isPresent()
+                        ? kept(number.getAsLong())
+                        : shelf.resolve(Disk.KEPT + "incomplete");
         if (Files.exists(place)) {
             rename(place, Files.createTempDirectory(shelf, place.getFileName() + "."));
         }

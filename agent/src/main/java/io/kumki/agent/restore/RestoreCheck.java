@@ -3,6 +3,7 @@ package io.kumki.agent.restore;
 import io.kumki.agent.backup.PgBackRest;
 import io.kumki.agent.config.PostgresConfig;
 import io.kumki.agent.ha.model.Situation;
+import io.kumki.agent.ha.restore.RestoreSteps;
 import io.kumki.agent.postgres.files.ControlFile;
 import io.kumki.agent.postgres.rejoin.ClusterLinks;
 import io.kumki.agent.postgres.rejoin.HistoryFile;

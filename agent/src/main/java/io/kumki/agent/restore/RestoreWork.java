@@ -6,6 +6,9 @@ import io.kumki.agent.config.DynamicConfigCache;
 import io.kumki.agent.config.NodeConfig;
 import io.kumki.agent.config.PostgresConfig;
 import io.kumki.agent.ha.model.Situation;
+import io.kumki.agent.ha.restore.RestoreFacts;
+import io.kumki.agent.ha.restore.RestoreFacts.Disk;
+import io.kumki.agent.ha.restore.RestoreFacts.Job;
 import io.kumki.agent.postgres.files.ControlFile;
 import io.kumki.agent.postgres.programs.Cancellation;
 import io.kumki.agent.postgres.programs.ProgramCall;
@@ -14,7 +17,6 @@ import io.kumki.agent.postgres.programs.Programs;
 import io.kumki.agent.postgres.rejoin.HistoryFile;
 import io.kumki.agent.postgres.rejoin.StrayCopies;
 import io.kumki.agent.postgres.sql.PgConnections;
-import io.kumki.agent.restore.RestoreFacts.Job;
 import io.kumki.dcs.cluster.RestoreState.Generation;
 import io.kumki.dcs.cluster.RestoreState.Request;
 import java.io.IOException;
@@ -60,7 +62,7 @@ record RestoreWork(
             case FOLLOW -> follow(shelf);
             case DISCARD -> discard(shelf);
             case DELETE -> {
-                shelf.delete(DataShelf.KEPT);
+                shelf.delete(Disk.KEPT);
                 yield "the kept data is deleted";
             }
         };
@@ -253,7 +255,7 @@ record RestoreWork(
     private String discard(DataShelf shelf) throws IOException {
         StrayCopies.end(shelf.prepared());
         new PrivateServer(postgres, shelf.prepared()).stopLeftover();
-        shelf.delete(DataShelf.PREPARED);
+        shelf.delete(Disk.PREPARED);
         return "the unused restored data is deleted";
     }
 }

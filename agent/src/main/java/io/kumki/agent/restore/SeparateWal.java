@@ -1,5 +1,6 @@
 package io.kumki.agent.restore;
 
+import io.kumki.agent.ha.restore.RestoreFacts.Disk;
 import io.kumki.agent.postgres.files.AtomicFiles;
 import io.kumki.agent.postgres.rejoin.ClusterLinks;
 import io.kumki.agent.postgres.rejoin.DataRemoval;
@@ -39,8 +40,8 @@ record SeparateWal(Path link, Path target, DataShelf home) {
         Path target = DataShelf.of(link).live();
         String parent = String.valueOf(target.getParent());
         Path usual =
-                parent.endsWith(DataShelf.SUFFIX)
-                        ? Path.of(parent.substring(0, parent.length() - DataShelf.SUFFIX.length()))
+                parent.endsWith(Disk.SUFFIX)
+                        ? Path.of(parent.substring(0, parent.length() - Disk.SUFFIX.length()))
                         : target;
         return Optional.of(new SeparateWal(link, target, DataShelf.of(usual)));
     }

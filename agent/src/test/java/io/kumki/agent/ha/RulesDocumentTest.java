@@ -2,6 +2,7 @@ package io.kumki.agent.ha;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.kumki.agent.ha.restore.RestoreDecisionsTest;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.util.Objects;
@@ -9,6 +10,7 @@ import java.util.SortedSet;
 import java.util.TreeSet;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 
 /** Each rule has a row in {@link RulesTest}, and a sentence in {@code docs/rules.md}. */
@@ -21,9 +23,7 @@ class RulesDocumentTest {
 
     @Test
     void theDocumentExplainsExactlyTheRules() throws IOException {
-        SortedSet<String> restore = new TreeSet<>(RuleSources.in("restore").keySet());
-        restore.removeIf(name -> !name.startsWith("restore."));
-        SortedSet<String> possible = new TreeSet<>(restore);
+        SortedSet<String> possible = new TreeSet<>();
         RuleSources.in("ha")
                 .keySet()
                 .forEach(rule -> RuleSources.ENDINGS.forEach(end -> possible.add(rule + end)));
@@ -34,7 +34,6 @@ class RulesDocumentTest {
                                 .map(row -> row.group(1)))
                 .doesNotHaveDuplicates()
                 .containsAll(tested())
-                .containsAll(restore)
                 .isSubsetOf(possible);
     }
 
@@ -49,10 +48,12 @@ class RulesDocumentTest {
     }
 
     private static SortedSet<String> tested() {
-        return RulesTest.all()
-                .map(row ->
-                        Rules.decide(Objects.requireNonNull((Situations) row.get()[0]).get())
-                                .rule())
+        return Stream.concat(
+                        RulesTest.all()
+                                .map(row ->
+                                        Objects.requireNonNull((Situations) row.get()[0]).get()),
+                        RestoreDecisionsTest.situations())
+                .map(s -> Rules.decide(s).rule())
                 .collect(Collectors.toCollection(TreeSet::new));
     }
 }

@@ -981,6 +981,7 @@ public final class Situations {
                 lease,
                 ongoing,
                 command,
+                List.of(),
                 peers,
                 memory,
                 now,

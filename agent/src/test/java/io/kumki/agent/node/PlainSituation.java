@@ -8,6 +8,7 @@ import io.kumki.agent.ha.model.TargetCheck;
 import io.kumki.dcs.cluster.ClusterSettings;
 import io.kumki.dcs.cluster.ClusterView;
 import java.time.Instant;
+import java.util.List;
 import java.util.Optional;
 import java.util.TreeMap;
 
@@ -40,6 +41,7 @@ public final class PlainSituation {
                 Situation.Lease.NONE,
                 Optional.empty(),
                 Optional.empty(),
+                List.of(),
                 Optional.empty(),
                 Memory.FRESH,
                 nowNanos,

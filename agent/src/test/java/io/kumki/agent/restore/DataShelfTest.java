@@ -3,6 +3,7 @@ package io.kumki.agent.restore;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.kumki.agent.ha.restore.RestoreFacts.Disk;
 import io.kumki.agent.postgres.files.CoveredServerMarker;
 import io.kumki.agent.postgres.rejoin.ClusterLinks;
 import io.kumki.agent.postgres.rejoin.UnfinishedMarker;
@@ -95,7 +96,7 @@ class DataShelfTest {
         assertThat(shelf.look().missing()).isTrue();
 
         shelf.install(shelf.kept(0));
-        shelf.delete(DataShelf.PREPARED);
+        shelf.delete(Disk.PREPARED);
 
         assertHolds(dataDir, "old");
         assertThat(ClusterLinks.entries(home)).containsExactly(dataDir, shelf.live(), wal);

@@ -350,18 +350,6 @@ final class BrokenRules {
             ClusterView cluster,
             LocalServer server,
             Optional<SortedMap<MemberName, PeerAnswer>> peers) {
-        return new Situation(
-                s.self(),
-                cluster,
-                s.settings(),
-                server,
-                s.targetCheck(),
-                s.lease(),
-                s.ongoing(),
-                s.command(),
-                peers,
-                s.memory(),
-                s.nowNanos(),
-                s.wallClock());
+        return s.withCluster(cluster).withServer(server).withPeers(peers);
     }
 }

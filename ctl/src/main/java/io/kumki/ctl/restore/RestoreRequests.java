@@ -8,6 +8,7 @@ import io.kumki.ctl.session.Waiting;
 import io.kumki.dcs.WriteOutcome;
 import io.kumki.dcs.cluster.ClusterView;
 import io.kumki.dcs.cluster.MemberName;
+import io.kumki.dcs.cluster.ProcedureStatus;
 import io.kumki.dcs.cluster.RestoreState;
 import io.kumki.dcs.cluster.RestoreState.Generation;
 import io.kumki.dcs.cluster.RestoreState.Phase;
@@ -97,13 +98,10 @@ public record RestoreRequests(Session session, ClusterAccess cluster) {
     public void cancel() {
         update(view ->
                 view.restore()
-                        .with(
-                                view.restore()
-                                        .started()
-                                        .orElseThrow(() ->
-                                                new CtlException(
-                                                        "there is nothing to cancel. If a restore has taken effect, use --undo"))
-                                        .at(Phase.FAILED, "an operator cancelled it")));
+                        .cancelled()
+                        .orElseThrow(() ->
+                                new CtlException(
+                                        "there is nothing to cancel. If a restore has taken effect, use --undo")));
     }
 
     /** Writes only if the key is unchanged since the operator saw it. */
@@ -152,7 +150,8 @@ public record RestoreRequests(Session session, ClusterAccess cluster) {
                                     + " failed, and no data was replaced: "
                                     + failed.get().detail());
                 }
-                Optional<String> activity = status.activity();
+                Optional<String> activity =
+                        status.view().procedure().map(ProcedureStatus::activity);
                 if (activity.isEmpty()) {
                     session.console().print(status.summary());
                     return status.current();

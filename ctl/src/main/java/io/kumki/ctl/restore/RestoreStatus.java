@@ -4,16 +4,14 @@ import io.kumki.ctl.output.Timestamps;
 import io.kumki.ctl.session.Groups;
 import io.kumki.dcs.cluster.ClusterSettings;
 import io.kumki.dcs.cluster.ClusterView;
-import io.kumki.dcs.cluster.Member;
 import io.kumki.dcs.cluster.MemberName;
+import io.kumki.dcs.cluster.ProcedureStatus;
 import io.kumki.dcs.cluster.RestoreState.Generation;
-import io.kumki.dcs.cluster.RestoreState.Phase;
 import io.kumki.dcs.cluster.RestoreState.Request;
 import io.kumki.dcs.cluster.RestoreState.Stage;
 import java.time.ZoneOffset;
 import java.util.List;
 import java.util.Optional;
-import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /** What the cluster's keys mean for a restore, in words for the operator. Pure. */
@@ -33,7 +31,7 @@ public record RestoreStatus(ClusterView view) {
                                 "the members still keep the data that the last restore or undo replaced. kumkictl restore shows what you can do"))
                 .or(() ->
                         when(
-                                !hasPrimary(),
+                                !view.hasRunningPrimary(),
                                 "the cluster has no running primary. Start one, or restore into a new cluster"));
     }
 
@@ -53,7 +51,7 @@ public record RestoreStatus(ClusterView view) {
 
     /** An undo that has left no primary can be repeated with the data of another member. */
     private boolean canBeUndone(Generation last) {
-        return last.stage() != Stage.CONFIRMED && !(last.undoes() && hasPrimary());
+        return last.stage() != Stage.CONFIRMED && !(last.undoes() && view.hasRunningPrimary());
     }
 
     public Optional<MemberName> undoMember(Optional<MemberName> chosen) {
@@ -67,7 +65,7 @@ public record RestoreStatus(ClusterView view) {
                                 "there is no finished restore or undo to confirm"))
                 .or(() ->
                         when(
-                                !hasPrimary(),
+                                !view.hasRunningPrimary(),
                                 "the cluster has no running primary, so the kept data may be the last good copy"));
     }
 
@@ -85,16 +83,8 @@ public record RestoreStatus(ClusterView view) {
 
     private Optional<String> busy() {
         return when(
-                view.restore().started().isPresent(),
+                view.procedure().filter(ProcedureStatus::cancellable).isPresent(),
                 "a restore or undo is in progress. Follow it with kumkictl restore, or end it with kumkictl restore --cancel");
-    }
-
-    private boolean hasPrimary() {
-        return view.leaderMember()
-                .map(Member::status)
-                .filter(status ->
-                        status.role().equals("primary") && status.state().equals("running"))
-                .isPresent();
     }
 
     /** The running members that haven't answered a request. */
@@ -103,55 +93,6 @@ public record RestoreStatus(ClusterView view) {
                 .distinct()
                 .filter(name -> !request.reports().containsKey(name))
                 .toList();
-    }
-
-    /** What the agents are doing; empty if they are done. */
-    Optional<String> activity() {
-        return view.restore()
-                .started()
-                .map(request ->
-                        request.phase() == Phase.STOPPING
-                                ? "Stopping the primary"
-                                : request.member()
-                                        + " is "
-                                        + (request.detail().isEmpty()
-                                                ? "preparing the data"
-                                                : request.detail()))
-                .or(() -> current().flatMap(this::activity));
-    }
-
-    private Optional<String> activity(Generation current) {
-        if (current.stage() == Stage.SWITCHING) {
-            return Optional.of(
-                    view.member(current.member()).isPresent()
-                            ? "Starting "
-                                    + current.member()
-                                    + " with the "
-                                    + (current.undoes() ? "kept" : "restored")
-                                    + " data"
-                                    + (current.undoes() && !current.detail().isEmpty()
-                                            ? ", after this error: " + current.detail()
-                                            : "")
-                            : current.member()
-                                    + " is down. Start it, or run kumkictl restore --undo --member NAME");
-        }
-        String behind =
-                view.members().values().stream()
-                        .filter(member -> !follows(member, current))
-                        .map(member -> member.name().value())
-                        .collect(Collectors.joining(", "));
-        return when(
-                current.stage() == Stage.KEPT && (!hasPrimary() || !behind.isEmpty()),
-                hasPrimary()
-                        ? "The primary is running. Waiting for " + behind
-                        : "Waiting for a primary");
-    }
-
-    private boolean follows(Member member, Generation current) {
-        return member.wal().timeline() >= current.timeline()
-                && (view.leadership().heldBy(member.name())
-                        || member.tags().nostream()
-                        || member.wal().replicationState().equals(Optional.of("streaming")));
     }
 
     /** Which data the cluster has, and what the operator can do next. */

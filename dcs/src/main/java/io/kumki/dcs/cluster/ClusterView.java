@@ -132,4 +132,18 @@ public record ClusterView(
         }
         return text.length() >= IDENTIFIER_DIGITS;
     }
+
+    /** Whether the leader's member key shows a running primary. */
+    public boolean hasRunningPrimary() {
+        return leaderMember()
+                .map(Member::status)
+                .filter(status ->
+                        status.role().equals("primary") && status.state().equals("running"))
+                .isPresent();
+    }
+
+    /** The cluster-wide operation that the agents are working on, of any kind. */
+    public Optional<ProcedureStatus> procedure() {
+        return new RestoreProgress(this).status();
+    }
 }

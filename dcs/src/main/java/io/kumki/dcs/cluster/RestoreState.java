@@ -161,4 +161,9 @@ public record RestoreState(
     public RestoreState withoutRequest() {
         return new RestoreState(current, Optional.empty(), modRevision);
     }
+
+    /** The key after an operator's cancellation; empty if no request is in progress. */
+    public Optional<RestoreState> cancelled() {
+        return started().map(open -> with(open.at(Phase.FAILED, "an operator cancelled it")));
+    }
 }

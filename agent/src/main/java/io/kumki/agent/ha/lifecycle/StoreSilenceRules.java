@@ -21,6 +21,11 @@ public final class StoreSilenceRules {
 
     private StoreSilenceRules() {}
 
+    /** The part that stops a primary in time. It never starts a server. */
+    public static Optional<Decision> ofWriter(Situation s) {
+        return s.couldWrite() ? decide(s) : Optional.empty();
+    }
+
     public static Optional<Decision> decide(Situation s) {
         if (!s.etcdSilent()) {
             return Optional.empty();

@@ -8,6 +8,7 @@ import io.kumki.dcs.cluster.MemberName;
 import io.soabase.recordbuilder.core.RecordBuilder;
 import java.time.Duration;
 import java.time.Instant;
+import java.util.List;
 import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.SortedMap;
@@ -22,6 +23,7 @@ import java.util.SortedMap;
  * @param lease the local lease
  * @param ongoing the operation that runs
  * @param command what an operator waits for
+ * @param procedures this member's part in each kind of cluster-wide operation
  * @param peers answers of other members, if they were asked in this turn
  * @param memory of earlier turns
  * @param nowNanos monotonic now
@@ -37,6 +39,7 @@ public record Situation(
         Lease lease,
         Optional<Ongoing> ongoing,
         Optional<OperatorCommand> command,
+        List<Procedure> procedures,
         Optional<SortedMap<MemberName, PeerAnswer>> peers,
         Memory memory,
         long nowNanos,

@@ -1,48 +1,23 @@
-package io.kumki.agent.ha;
+package io.kumki.agent.ha.procedure;
 
 import io.kumki.agent.ha.election.Election;
 import io.kumki.agent.ha.fencing.FailsafeRules;
-import io.kumki.agent.ha.fencing.FencingRules;
-import io.kumki.agent.ha.fencing.IdentityRules;
 import io.kumki.agent.ha.keys.EtcdRollback;
 import io.kumki.agent.ha.keys.OtherMembers;
-import io.kumki.agent.ha.lifecycle.ShutdownRules;
-import io.kumki.agent.ha.lifecycle.StoreSilenceRules;
 import io.kumki.agent.ha.model.Action;
 import io.kumki.agent.ha.model.Decision;
 import io.kumki.agent.ha.model.Memory;
 import io.kumki.agent.ha.model.PeerAnswer;
-import io.kumki.agent.ha.model.Rule;
 import io.kumki.agent.ha.model.Situation;
 import io.kumki.agent.ha.sync.SyncTakeover;
 import io.kumki.dcs.cluster.Member;
 import java.util.List;
 import java.util.Optional;
 
-/** The parts of the policy that also bind a restore, while it decides instead of {@link Rules}. */
+/** What a procedure needs to change the leader or the data without an election. */
 public final class Interlocks {
 
-    private static final List<Rule> PROTECTIONS =
-            List.of(
-                    FencingRules::stopsWhenLeaseRanOut,
-                    IdentityRules::leavesNameToAnother,
-                    FencingRules::stopsWhenNamesakeLeads,
-                    FencingRules::stopsWhenAnotherLeads,
-                    s -> s.couldWrite() ? StoreSilenceRules.decide(s) : Optional.empty(),
-                    s -> s.etcdSilent() ? Optional.empty() : IdentityRules.leavesForeignCluster(s),
-                    s -> s.endingAsked() ? ShutdownRules.decide(s) : Optional.empty());
-
     private Interlocks() {}
-
-    /** The situation with this turn's observations in its memory. */
-    public static Situation refreshed(Situation raw) {
-        return raw.withMemory(MemoryUpdate.refresh(raw));
-    }
-
-    /** Fencing, identity and the end of the agent. None of these starts a server. */
-    public static Optional<Decision> protection(Situation s) {
-        return Rule.first(PROTECTIONS, s);
-    }
 
     /** The memory without anything that was learned about the local data. */
     public static Memory forOtherData(Memory memory) {

@@ -1,4 +1,4 @@
-package io.kumki.agent.restore;
+package io.kumki.agent.ha.restore;
 
 import io.kumki.agent.ha.model.LocalServer;
 import io.kumki.agent.ha.model.Operation;
@@ -54,7 +54,7 @@ public record RestoreFacts(
 
     /**
      * @param live the generation in the data directory; empty without a control file
-     * @param shelf the names of the directories beside it ({@link DataShelf})
+     * @param shelf the names of the directories in {@code DATA_DIR.kumki-restore}
      * @param missing the data directory was renamed, and no other has taken its place
      * @param historyPending a timeline history file waits for the archiver
      * @param freeBytes on the volume of the data or of the WAL, whichever has less
@@ -66,16 +66,20 @@ public record RestoreFacts(
             boolean historyPending,
             long freeBytes) {
 
+        public static final String SUFFIX = ".kumki-restore";
+        public static final String PREPARED = "prepared";
+        public static final String KEPT = "generation-";
+
         public Disk {
             shelf = List.copyOf(shelf);
         }
 
-        boolean keeps(long number) {
-            return shelf.contains(DataShelf.KEPT + number);
+        public boolean keeps(long number) {
+            return shelf.contains(KEPT + number);
         }
 
-        boolean keepsAny() {
-            return shelf.stream().anyMatch(name -> name.startsWith(DataShelf.KEPT));
+        public boolean keepsAny() {
+            return shelf.stream().anyMatch(name -> name.startsWith(KEPT));
         }
     }
 
@@ -147,7 +151,7 @@ public record RestoreFacts(
     }
 
     /** Only the former leader's data is sure to contain all that the other members kept. */
-    static boolean reusesKept(Generation current) {
+    public static boolean reusesKept(Generation current) {
         return current.undoes()
                 && current.origin().reusable()
                 && current.member().equals(current.origin().leader());

@@ -1,4 +1,4 @@
-package io.kumki.agent.restore;
+package io.kumki.agent.ha.restore;
 
 import static io.kumki.agent.ha.Situations.leader;
 import static io.kumki.agent.ha.Situations.standby;
@@ -14,10 +14,10 @@ import io.kumki.agent.ha.model.LocalServer;
 import io.kumki.agent.ha.model.Operation;
 import io.kumki.agent.ha.model.OperatorCommand;
 import io.kumki.agent.ha.model.Situation;
-import io.kumki.agent.restore.RestoreFacts.Disk;
-import io.kumki.agent.restore.RestoreFacts.Job;
-import io.kumki.agent.restore.RestoreFacts.Result;
-import io.kumki.agent.restore.RestoreFacts.Task;
+import io.kumki.agent.ha.restore.RestoreFacts.Disk;
+import io.kumki.agent.ha.restore.RestoreFacts.Job;
+import io.kumki.agent.ha.restore.RestoreFacts.Result;
+import io.kumki.agent.ha.restore.RestoreFacts.Task;
 import io.kumki.dcs.cluster.MemberName;
 import io.kumki.dcs.cluster.RestoreState;
 import io.kumki.dcs.cluster.RestoreState.Generation;
@@ -31,6 +31,7 @@ import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.TreeMap;
@@ -43,7 +44,7 @@ import org.junit.jupiter.params.provider.MethodSource;
 /**
  * For each state of a restore: the loop's rule, the task that starts, and what is written to etcd.
  */
-class RestoreDecisionsTest {
+public class RestoreDecisionsTest {
 
     private static final long NEW = 7;
     private static final long EMPTY = -1;
@@ -157,19 +158,8 @@ class RestoreDecisionsTest {
         }
 
         Situation situation() {
-            return new Situation(
-                    s.self(),
-                    s.cluster().withRestore(state),
-                    s.settings(),
-                    s.server(),
-                    s.targetCheck(),
-                    s.lease(),
-                    s.ongoing(),
-                    s.command(),
-                    s.peers(),
-                    s.memory(),
-                    s.nowNanos(),
-                    s.wallClock());
+            return s.withCluster(s.cluster().withRestore(state))
+                    .withProcedures(List.of(new RestoreRules(facts())));
         }
 
         RestoreFacts facts() {
@@ -195,6 +185,10 @@ class RestoreDecisionsTest {
 
     private static Situations emptyStandby() {
         return standby().without(new LocalServer.DataDirectory.Empty());
+    }
+
+    public static Stream<Situation> situations() {
+        return rows().map(row -> Objects.requireNonNull((Given) row.get()[0]).situation());
     }
 
     static Stream<Arguments> rows() {
@@ -257,6 +251,15 @@ class RestoreDecisionsTest {
                         "fencing comes first",
                         on(leader().held("n3")).by("n3").in(Phase.STOPPING),
                         "fence.another-leads"),
+                argumentSet(
+                        "so does the stop of an unfinished promotion",
+                        on(standby().vacant().promotionAsked()).at(Stage.KEPT),
+                        "fence.unfinished-promotion"),
+                argumentSet(
+                        "a command is refused",
+                        on(standby().command(new OperatorCommand.Reinitialize(false, false)))
+                                .at(Stage.KEPT),
+                        "restore.refuses-command"),
                 argumentSet(
                         "standbys get the last commits",
                         on(standby().held("n3")).by("n3").in(Phase.STOPPING),
@@ -440,8 +443,10 @@ class RestoreDecisionsTest {
     @MethodSource("rows")
     void decides(Given given, String expected) {
         Situation s = given.situation();
-        Decision decision = RestoreRules.decide(s, given.facts());
-        boolean usual = decision.equals(Rules.decide(s)) && !expected.contains(".");
+        Decision decision = Rules.decide(s);
+        boolean usual =
+                decision.equals(Rules.decide(s.withProcedures(List.of())))
+                        && !expected.contains(".");
 
         List<String> seen = new ArrayList<>(List.of(usual ? "usual" : decision.rule()));
         RestoreSteps.task(s, given.facts()).ifPresent(task -> seen.add(task.job().name()));
@@ -469,7 +474,7 @@ class RestoreDecisionsTest {
     void aStandbyCopiesTheLeaderAndNotTheRepository() {
         Given given = on(emptyStandby()).at(Stage.KEPT).data(EMPTY, "generation-0");
 
-        assertThat(RestoreRules.decide(given.situation(), given.facts()).actions())
+        assertThat(Rules.decide(given.situation()).actions())
                 .anyMatch(action ->
                         action instanceof Action.Start(Operation.Clone clone)
                                 && clone.basebackupOnly());

@@ -1,10 +1,11 @@
-package io.kumki.agent.restore;
+package io.kumki.agent.ha.restore;
 
 import io.kumki.agent.ha.model.LocalServer;
 import io.kumki.agent.ha.model.Situation;
-import io.kumki.agent.restore.RestoreFacts.Job;
-import io.kumki.agent.restore.RestoreFacts.Result;
-import io.kumki.agent.restore.RestoreFacts.Task;
+import io.kumki.agent.ha.restore.RestoreFacts.Disk;
+import io.kumki.agent.ha.restore.RestoreFacts.Job;
+import io.kumki.agent.ha.restore.RestoreFacts.Result;
+import io.kumki.agent.ha.restore.RestoreFacts.Task;
 import io.kumki.dcs.cluster.MemberName;
 import io.kumki.dcs.cluster.RestoreState;
 import io.kumki.dcs.cluster.RestoreState.Generation;
@@ -20,7 +21,7 @@ import java.util.stream.Stream;
 public final class RestoreSteps {
 
     /** What must stay free for the primary that runs on the same volume. */
-    static final long RESERVE_BYTES = 512L << 20;
+    public static final long RESERVE_BYTES = 512L << 20;
 
     private static final Duration RETRY = Duration.ofSeconds(10);
 
@@ -98,7 +99,7 @@ public final class RestoreSteps {
                                 .filter(current -> current.stage() == Stage.SWITCHING)
                                 .isPresent();
         return when(
-                !needed && facts.disk().orElseThrow().shelf().contains(DataShelf.PREPARED),
+                !needed && facts.disk().orElseThrow().shelf().contains(Disk.PREPARED),
                 Job.DISCARD,
                 state.request().map(Request::number).orElse(0L));
     }

@@ -1,0 +1,100 @@
+package io.kumki.agent.restore;
+
+import io.kumki.agent.config.NodeConfig;
+import io.kumki.agent.config.PostgresConfig;
+import io.kumki.agent.ha.model.Situation;
+import io.kumki.agent.ha.restore.RestoreFacts.Disk;
+import io.kumki.agent.ha.restore.RestoreFacts.Job;
+import io.kumki.agent.postgres.programs.Cancellation;
+import io.kumki.dcs.cluster.RestoreState.Report;
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.nio.file.Path;
+import java.sql.SQLException;
+import java.util.Locale;
+import java.util.Optional;
+import java.util.function.Consumer;
+import java.util.function.Supplier;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+import org.slf4j.event.Level;
+
+/** Runs each job of a restore on a thread of its own, and logs its result. */
+public final class LocalRestoreJobs implements RestoreJobs {
+
+    private static final Logger LOG = LoggerFactory.getLogger(LocalRestoreJobs.class);
+
+    private final Supplier<NodeConfig> node;
+    private final Supplier<PostgresConfig> postgres;
+    private volatile Optional<Disk> disk = Optional.empty();
+
+    public LocalRestoreJobs(Supplier<NodeConfig> node, Supplier<PostgresConfig> postgres) {
+        this.node = node;
+        this.postgres = postgres;
+    }
+
+    /**
+     * Must end each observation of the server, because a volume may be mounted at any time. Blocks;
+     * any thread.
+     */
+    public synchronized void look(Path dataDir) {
+        try {
+            disk = Optional.of(DataShelf.of(dataDir).look());
+        } catch (IOException | UncheckedIOException e) {
+            // the observation of the server reports an unreadable directory
+            LOG.atDebug()
+                    .addKeyValue("error", e.toString())
+                    .log("can't read the generation of the data directory");
+            disk = Optional.empty();
+        }
+    }
+
+    @Override
+    public Optional<Disk> disk() {
+        return disk;
+    }
+
+    @Override
+    public void start(
+            Job job,
+            Situation s,
+            Cancellation cancellation,
+            Consumer<String> progress,
+            Consumer<Report> ended) {
+        RestoreWork work = new RestoreWork(s, node.get(), postgres.get(), cancellation, progress);
+        Thread.ofVirtual()
+                .name("restore")
+                .start(() -> {
+                    Report report = perform(job, work);
+                    look(work.postgres().files().dataDir());
+                    ended.accept(report);
+                });
+    }
+
+    private static Report perform(Job job, RestoreWork work) {
+        String step = job.name().toLowerCase(Locale.ROOT);
+        LOG.atInfo().addKeyValue("operation", step).log("a step of the restore begins");
+        try {
+            String result = work.perform(job);
+            LOG.atInfo()
+                    .addKeyValue("operation", step)
+                    .addKeyValue("outcome", result.replace("\n", "; "))
+                    .log("a step of the restore is complete");
+            return new Report(true, result);
+        } catch (IOException | SQLException | InterruptedException | RuntimeException e) {
+            // the messages of more specific exceptions are often only a path
+            String error =
+                    e.getClass() == IOException.class
+                            ? String.valueOf(e.getMessage())
+                            : e.toString();
+            LOG.atLevel(
+                            job == Job.CHECK || work.cancellation().cancelled()
+                                    ? Level.WARN
+                                    : Level.ERROR)
+                    .addKeyValue("operation", step)
+                    .addKeyValue("error", error.replace("\n", "; "))
+                    .log("a step of the restore failed");
+            return new Report(false, error);
+        }
+    }
+}
