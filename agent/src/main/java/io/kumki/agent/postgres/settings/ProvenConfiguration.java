@@ -62,6 +62,7 @@ public record ProvenConfiguration(
             return Optional.empty();
         }
         last.keySet().removeAll(RecoverySettings.NAMES);
+        last.remove("include");
         SortedMap<String, String> parameters = new TreeMap<>(failed);
         SortedMap<String, ParameterChange> changes = new TreeMap<>();
         SortedSet<String> names = new TreeSet<>(failed.keySet());
