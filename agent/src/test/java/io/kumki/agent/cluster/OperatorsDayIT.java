@@ -78,11 +78,13 @@ class OperatorsDayIT {
     @EnabledIfSystemProperty(named = LAYOUTS, matches = ".+", disabledReason = "make day runs it")
     void aWholeDay(Layout chosen) throws Exception {
         begin(chosen);
-        // a standby waits one ttl for members that start after it, and a busy machine starts them
-        // slowly
+        // standbys wait for a ttl or two, and a busy machine starts members slowly
         setTtl(60);
         for (String order : layout == Layout.SINGLE ? List.of("0") : ORDERS) {
             step("stop and start " + order, () -> stopAndStartAll(order));
+            assertThat(cluster.nodes)
+                    .as(() -> "rewound members: " + cluster.describe())
+                    .noneMatch(node -> node.logText().contains("pg_rewind started"));
         }
         setTtl(TestCluster.shortTtl(TTL_SECONDS));
         for (TestNode node : byRole().reversed()) {

@@ -23,6 +23,7 @@ import io.kumki.agent.ha.model.LocalServer;
 import io.kumki.agent.ha.model.PeerAnswer;
 import io.kumki.agent.ha.model.Rule;
 import io.kumki.agent.ha.model.Situation;
+import io.kumki.dcs.cluster.ClusterStatus;
 import io.kumki.dcs.cluster.Member;
 import io.kumki.dcs.cluster.MemberName;
 import java.time.Duration;
@@ -74,13 +75,14 @@ final class RaceRules {
 
     private static Optional<Decision> lacksLastRecord(Situation s) {
         Duration ttl = s.settings().timing().ttl();
-        boolean losesCommits = CleanRelease.leader(s).isPresent() && !SyncKey.syncActive(s);
+        boolean losesCommits =
+                awaitsLastRecord(s) && CleanRelease.leader(s).isPresent() && !SyncKey.syncActive(s);
         Duration limit =
                 losesCommits
                         ? Durations.longer(ttl.multipliedBy(2), SHORTEST_WAIT_FOR_LAST_LEADER)
                         : ttl;
         Duration left = limit.minus(Election.vacantFor(s));
-        return awaitsLastRecord(s) && left.isPositive()
+        return (awaitsLastRecord(s) || missingUpToShutdown(s) > 0) && left.isPositive()
                 ? defers(
                         s,
                         "election.lacks-last-record",
@@ -106,9 +108,21 @@ final class RaceRules {
                 && Candidates.lag(s.cluster(), position(s)) > 0;
     }
 
+    /**
+     * When a whole cluster starts, the archive has every commit but not the shutdown checkpoint. A
+     * promotion without it would force the last leader to rewind.
+     */
+    private static long missingUpToShutdown(Situation s) {
+        return CleanRelease.leader(s)
+                .filter(_ -> s.memory().election().lastLocked().isEmpty() && !s.followsRemote())
+                .flatMap(ClusterStatus.Writer::shutdownLsn)
+                .map(checkpoint -> checkpoint.bytesBeyond(position(s)))
+                .orElse(0L);
+    }
+
     private static String lacking(Situation s) {
         return "this member lacks the last "
-                + Candidates.lag(s.cluster(), position(s))
+                + Math.max(Candidates.lag(s.cluster(), position(s)), missingUpToShutdown(s))
                 + " bytes that "
                 + s.cluster()
                         .status()

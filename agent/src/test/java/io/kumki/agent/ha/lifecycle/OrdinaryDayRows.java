@@ -128,6 +128,10 @@ public final class OrdinaryDayRows {
                         behind().status(released).vacantFor(ofSeconds(60)),
                         "election.wins"),
                 row(
+                        "the archive lacks the shutdown checkpoint",
+                        race().heardNobody().status(status("n1", Optional.of(new Lsn(1040)))),
+                        "election.lacks-last-record"),
+                row(
                         "the standby has everything",
                         race().heardNobody().status(released),
                         "election.wins"));
