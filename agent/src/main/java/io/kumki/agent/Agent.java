@@ -21,7 +21,7 @@ import io.kumki.dcs.cluster.DynamicConfig;
 import io.kumki.dcs.etcd.EtcdClusterStore;
 import io.kumki.restapi.NodeSnapshot;
 import io.kumki.restapi.RestConfig;
-import io.kumki.restapi.RestServer;
+import io.kumki.restapi.server.RestServer;
 import io.vertx.core.Future;
 import io.vertx.core.Vertx;
 import io.vertx.core.net.ClientSSLOptions;

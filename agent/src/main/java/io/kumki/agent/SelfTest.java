@@ -16,7 +16,7 @@ import io.kumki.agent.time.LoopClock;
 import io.kumki.agent.time.VertxClock;
 import io.kumki.dcs.etcd.EtcdClusterStore;
 import io.kumki.restapi.RestConfig;
-import io.kumki.restapi.RestServer;
+import io.kumki.restapi.server.RestServer;
 import io.vertx.core.Future;
 import io.vertx.core.Vertx;
 import io.vertx.core.http.HttpClient;

@@ -2,8 +2,8 @@ package io.kumki.agent;
 
 import io.kumki.agent.ha.model.LocalServer;
 import io.kumki.agent.postgres.PostgresServer;
-import io.kumki.agent.postgres.PostgresServer.ShutdownListener;
-import io.kumki.agent.postgres.PostgresServer.StopMode;
+import io.kumki.agent.postgres.process.ShutdownListener;
+import io.kumki.agent.postgres.process.StopMode;
 import io.kumki.agent.postgres.programs.OperationResult;
 import io.vertx.core.Future;
 import java.time.Duration;

@@ -29,7 +29,7 @@ public record BackupStatus(
     /**
      * Without the error's text: it may quote the repository's settings, and reading needs no login.
      */
-    Map<String, Object> toDocument() {
+    public Map<String, Object> toDocument() {
         Map<String, Object> document = new LinkedHashMap<>();
         lastSuccess.ifPresent(ended -> {
             document.put("last_success", ended.toString());

@@ -63,13 +63,14 @@ public record CitusEvent(
         return given.compareTo(LONGEST) > 0 ? LONGEST : given;
     }
 
-    public String toJson() {
+    /** The fields of the JSON body. */
+    public Map<String, Object> fields() {
         Map<String, Object> body = new LinkedHashMap<>();
         body.put("type", type.wireName());
         body.put("group", group);
         body.put("leader", leader.value());
         body.put("timeout", timeout.toSeconds());
         body.put("cooldown", cooldown.toSeconds());
-        return Json.write(body).toString();
+        return body;
     }
 }

@@ -12,7 +12,7 @@ import java.util.Map;
  */
 public record Lease(Duration left, Duration ttl) {
 
-    Map<String, Object> fields() {
+    public Map<String, Object> fields() {
         Map<String, Object> fields = new LinkedHashMap<>();
         fields.put("left_ms", left.toMillis());
         fields.put("ttl", ttl.toSeconds());

@@ -98,11 +98,11 @@ public final class LoopTimings implements MeterBinder {
         lastRenewalNanos = sentNanos;
     }
 
-    OptionalLong lastRenewalNanos() {
+    public OptionalLong lastRenewalNanos() {
         return lastRenewalNanos;
     }
 
-    static Timer eventLoopLag(String loop, MeterRegistry registry) {
+    public static Timer eventLoopLag(String loop, MeterRegistry registry) {
         return histogram("kumki.event.loop.lag", 0.001, 0.005, 0.01, 0.05, 0.1, 0.5, 1, 5)
                 .description("How late an event loop ran a task that was due")
                 .tag("loop", loop)

@@ -50,7 +50,7 @@ public interface NodeView {
     List<DecisionEntry> decisions();
 
     /** What changed, for {@code /events}. */
-    EventJournal events();
+    EventSource events();
 
     /** The loop's measurements, for {@code /metrics}. */
     LoopMetrics loopMetrics();

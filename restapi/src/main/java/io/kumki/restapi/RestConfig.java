@@ -164,7 +164,7 @@ public record RestConfig(
     public record Limits(int requestQueueSize, int threadPoolSize) {
         public static final Limits DEFAULT = new Limits(5, 5);
 
-        int inProgress() {
+        public int inProgress() {
             return requestQueueSize + threadPoolSize;
         }
     }

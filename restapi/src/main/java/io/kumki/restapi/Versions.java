@@ -11,7 +11,7 @@ public final class Versions {
     public static final String WIRE = "4.1.4";
 
     /** {@link #WIRE} as one number: each part padded to two digits. */
-    static final String WIRE_NUMBER = "040104";
+    public static final String WIRE_NUMBER = "040104";
 
     /** The {@code User-Agent} of requests to other members. Patroni checks how it starts. */
     public static final String USER_AGENT = "Patroni/" + WIRE + " Kumki/" + own();

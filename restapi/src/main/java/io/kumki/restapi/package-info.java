@@ -1,4 +1,4 @@
-/** The REST API: routes, probes, control, metrics; and its two ports to the agent. */
+/** The REST API's ports to the agent, and the records that pass through them. */
 @NullMarked
 package io.kumki.restapi;
 

@@ -13,6 +13,7 @@ import io.kumki.dcs.cluster.MemberName;
 import io.kumki.restapi.NodeControl.FailsafeAnswer;
 import io.kumki.restapi.NodeControl.ReinitializeResult;
 import io.kumki.restapi.NodeControl.RestartResult;
+import io.kumki.restapi.server.Api;
 import io.vertx.core.Future;
 import java.time.Duration;
 import java.util.LinkedHashMap;

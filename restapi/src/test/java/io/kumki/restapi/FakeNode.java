@@ -15,6 +15,8 @@ import io.kumki.restapi.NodeControl.FailsafeCall;
 import io.kumki.restapi.NodeControl.ReinitializeResult;
 import io.kumki.restapi.NodeControl.RemoteCheck;
 import io.kumki.restapi.NodeControl.RestartResult;
+import io.kumki.restapi.events.EventJournal;
+import io.kumki.restapi.server.Api;
 import io.vertx.core.Future;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -35,56 +37,57 @@ import java.util.function.Supplier;
 import java.util.function.UnaryOperator;
 
 /** A node as the API sees it: what it is asked is kept, what it answers is set by the test. */
-final class FakeNode implements NodeView, NodeControl {
+public final class FakeNode implements NodeView, NodeControl {
 
-    volatile Optional<CitusStatus> citus = Optional.empty();
-    volatile Optional<BackupStatus> backup = Optional.empty();
-    volatile Optional<BackupControl> backups = Optional.empty();
-    volatile Future<Void> citusDone = Future.succeededFuture();
+    public volatile Optional<CitusStatus> citus = Optional.empty();
+    public volatile Optional<BackupStatus> backup = Optional.empty();
+    public volatile Optional<BackupControl> backups = Optional.empty();
+    public volatile Future<Void> citusDone = Future.succeededFuture();
     volatile long logRecordsLost;
-    final LoopTimings timings = new LoopTimings();
+    public final LoopTimings timings = new LoopTimings();
 
-    volatile NodeSnapshot snapshot = Nodes.leader();
-    volatile Optional<ClusterView> store = Optional.of(Nodes.cluster());
-    final EventJournal journal = new EventJournal("n1", Api.NOW);
-    volatile List<DecisionEntry> decisions = List.of();
-    volatile List<Candidacy> candidacies =
+    public volatile NodeSnapshot snapshot = Nodes.leader();
+    public volatile Optional<ClusterView> store = Optional.of(Nodes.cluster());
+    public final EventJournal journal = new EventJournal("n1", Api.NOW);
+    public volatile List<DecisionEntry> decisions = List.of();
+    public volatile List<Candidacy> candidacies =
             List.of(new Candidacy(new MemberName("n2"), Optional.empty()));
-    RemoteCheck remoteCheck = new RemoteCheck.Fine();
-    volatile WriteOutcome writeOutcome = new WriteOutcome.Applied(100);
+    public RemoteCheck remoteCheck = new RemoteCheck.Fine();
+    public volatile WriteOutcome writeOutcome = new WriteOutcome.Applied(100);
 
     /** What the cluster becomes when a failover request has been written. */
-    volatile UnaryOperator<ClusterView> afterRequest = UnaryOperator.identity();
+    public volatile UnaryOperator<ClusterView> afterRequest = UnaryOperator.identity();
 
-    volatile Future<RestartResult> restartResult =
+    public volatile Future<RestartResult> restartResult =
             Future.succeededFuture(new RestartResult.Restarted());
-    volatile Future<Boolean> restartScheduled = Future.succeededFuture(true);
-    volatile ReinitializeResult reinitializeResult = new ReinitializeResult.Started();
-    volatile FailsafeAnswer failsafeAnswer = new FailsafeAnswer.ModeOff();
-    volatile Optional<SortedMap<MemberName, String>> failsafe = Optional.empty();
+    public volatile Future<Boolean> restartScheduled = Future.succeededFuture(true);
+    public volatile ReinitializeResult reinitializeResult = new ReinitializeResult.Started();
+    public volatile FailsafeAnswer failsafeAnswer = new FailsafeAnswer.ModeOff();
+    public volatile Optional<SortedMap<MemberName, String>> failsafe = Optional.empty();
 
     /** Added to the clock at each look at the store: time flies. */
-    volatile long nanosPerRead;
+    public volatile long nanosPerRead;
 
-    final AtomicLong clockOffset = new AtomicLong();
+    public final AtomicLong clockOffset = new AtomicLong();
 
     /** Who comes next is held up here: taken once. */
-    final AtomicReference<Optional<CountDownLatch>> hang = new AtomicReference<>(Optional.empty());
+    public final AtomicReference<Optional<CountDownLatch>> hang =
+            new AtomicReference<>(Optional.empty());
 
     /** What {@code fresh} gives in place of the snapshot. */
-    volatile Optional<Future<NodeSnapshot>> look = Optional.empty();
+    public volatile Optional<Future<NodeSnapshot>> look = Optional.empty();
 
     /** What a look at the server's position gives. */
-    volatile Supplier<Future<Optional<Lsn>>> position =
+    public volatile Supplier<Future<Optional<Lsn>>> position =
             () -> Future.succeededFuture(Optional.empty());
 
     /** How often that was looked at. */
-    final AtomicInteger looks = new AtomicInteger();
+    public final AtomicInteger looks = new AtomicInteger();
 
     /** The agent has a bug. */
-    volatile boolean broken;
+    public volatile boolean broken;
 
-    final List<Object> asked = Collections.synchronizedList(new ArrayList<>());
+    public final List<Object> asked = Collections.synchronizedList(new ArrayList<>());
 
     @Override
     public NodeSnapshot snapshot() {
@@ -180,12 +183,12 @@ final class FakeNode implements NodeView, NodeControl {
     }
 
     /** A slow write that the second read after it is the first to show. */
-    volatile Function<ClusterView, ClusterView> lateWrite = Function.identity();
+    public volatile Function<ClusterView, ClusterView> lateWrite = Function.identity();
 
     /** Reads of the store, each of which ends after {@link #beforeReads}. */
-    final AtomicInteger reads = new AtomicInteger();
+    public final AtomicInteger reads = new AtomicInteger();
 
-    volatile Future<Void> beforeReads = Future.succeededFuture();
+    public volatile Future<Void> beforeReads = Future.succeededFuture();
 
     private Future<ClusterView> stored() {
         return store.map(Future::succeededFuture)

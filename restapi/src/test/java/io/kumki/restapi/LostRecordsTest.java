@@ -2,6 +2,7 @@ package io.kumki.restapi;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.kumki.restapi.server.Api;
 import java.io.IOException;
 import org.junit.jupiter.api.Test;
 

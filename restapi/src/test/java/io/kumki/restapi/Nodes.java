@@ -32,19 +32,19 @@ import java.util.function.UnaryOperator;
 /**
  * Healthy nodes and clusters; tests state only what differs. {@code n1} leads, {@code n2} follows.
  */
-final class Nodes {
+public final class Nodes {
 
-    static final MemberName N1 = new MemberName("n1");
-    static final MemberName N2 = new MemberName("n2");
-    static final MemberName N3 = new MemberName("n3");
-    static final Lsn LEADER_LSN = new Lsn(1_000_000);
+    public static final MemberName N1 = new MemberName("n1");
+    public static final MemberName N2 = new MemberName("n2");
+    public static final MemberName N3 = new MemberName("n3");
+    public static final Lsn LEADER_LSN = new Lsn(1_000_000);
     static final OffsetDateTime STARTED = OffsetDateTime.parse("2026-07-01T10:00:00.123456+00:00");
 
     private static final long HOUR = 3_600_000_000_000L;
 
     private Nodes() {}
 
-    static ClusterView cluster() {
+    public static ClusterView cluster() {
         SortedMap<MemberName, Member> members = new TreeMap<>();
         members.put(N1, member(N1, "primary", Optional.of(LEADER_LSN)));
         members.put(N2, member(N2, "replica", Optional.of(new Lsn(999_000))));
@@ -69,7 +69,7 @@ final class Nodes {
                 60);
     }
 
-    static Member member(MemberName name, String role, Optional<Lsn> location) {
+    public static Member member(MemberName name, String role, Optional<Lsn> location) {
         boolean standby = role.equals("replica");
         return new Member(
                 name,
@@ -88,13 +88,13 @@ final class Nodes {
                 1);
     }
 
-    static ClusterView led(ClusterView view, Optional<MemberName> leader) {
+    public static ClusterView led(ClusterView view, Optional<MemberName> leader) {
         return view.withLeadership(
                 leader.<Leadership>map(name -> new Leadership.Held(name, 70, 70, 2))
                         .orElse(new Leadership.Vacant()));
     }
 
-    static UnaryOperator<ClusterView> leaderIs(MemberName name) {
+    public static UnaryOperator<ClusterView> leaderIs(MemberName name) {
         return view -> {
             SortedMap<MemberName, Member> members = new TreeMap<>(view.members());
             members.put(name, member(name, "primary", Optional.of(LEADER_LSN)));
@@ -104,23 +104,24 @@ final class Nodes {
         };
     }
 
-    static java.util.function.Function<ClusterView, ClusterView> with(FailoverRequest request) {
+    public static java.util.function.Function<ClusterView, ClusterView> with(
+            FailoverRequest request) {
         return view -> copy(view, view.members(), view.config(), request, view.sync());
     }
 
-    static ClusterView withConfig(ClusterView view, Map<String, Object> values) {
+    public static ClusterView withConfig(ClusterView view, Map<String, Object> values) {
         return withConfig(view, new DynamicConfig(values, 55));
     }
 
-    static ClusterView withConfig(ClusterView view, DynamicConfig config) {
+    public static ClusterView withConfig(ClusterView view, DynamicConfig config) {
         return copy(view, view.members(), Optional.of(config), view.failover(), view.sync());
     }
 
-    static ClusterView withoutConfig(ClusterView view) {
+    public static ClusterView withoutConfig(ClusterView view) {
         return copy(view, view.members(), Optional.empty(), view.failover(), view.sync());
     }
 
-    static ClusterView withSync(ClusterView view, MemberName... standbys) {
+    public static ClusterView withSync(ClusterView view, MemberName... standbys) {
         return copy(
                 view,
                 view.members(),
@@ -129,7 +130,7 @@ final class Nodes {
                 new SyncState(Optional.of(N1), 0, List.of(standbys), 9));
     }
 
-    static ClusterView withMembers(ClusterView view, Member... members) {
+    public static ClusterView withMembers(ClusterView view, Member... members) {
         SortedMap<MemberName, Member> map = new TreeMap<>();
         for (Member member : members) {
             map.put(member.name(), member);
@@ -156,7 +157,7 @@ final class Nodes {
                 view.revision());
     }
 
-    static NodeSnapshot leader() {
+    public static NodeSnapshot leader() {
         return snapshot(
                 "n1",
                 server("running", "primary", Optional.of(answer(primary(), Optional.empty()))),
@@ -165,7 +166,7 @@ final class Nodes {
                 ClusterSettings.DEFAULT);
     }
 
-    static NodeSnapshot standby() {
+    public static NodeSnapshot standby() {
         return snapshot(
                 "n2",
                 server(
@@ -177,7 +178,7 @@ final class Nodes {
                 ClusterSettings.DEFAULT);
     }
 
-    static NodeSnapshot.Leadership leads() {
+    public static NodeSnapshot.Leadership leads() {
         return new NodeSnapshot.Leadership(OptionalLong.of(System.nanoTime() + HOUR));
     }
 
@@ -185,11 +186,11 @@ final class Nodes {
         return new CachedCluster(view, System.nanoTime() + HOUR);
     }
 
-    static Wal primary() {
+    public static Wal primary() {
         return new Wal.Primary(LEADER_LSN);
     }
 
-    static Wal replica(long replayed) {
+    public static Wal replica(long replayed) {
         return new Wal.Standby(
                 Optional.of(new Lsn(999_500)),
                 Optional.of(new Lsn(replayed)),
@@ -198,17 +199,17 @@ final class Nodes {
                 false);
     }
 
-    static Answer answer(Wal wal, Optional<String> replicationState) {
+    public static Answer answer(Wal wal, Optional<String> replicationState) {
         return new Answer(STARTED, 150020, wal, 2, Optional.empty(), replicationState, List.of());
     }
 
-    static ServerStatus server(String state, String role, Optional<Answer> answer) {
+    public static ServerStatus server(String state, String role, Optional<Answer> answer) {
         return new ServerStatus(
                 state, role, role, answer, Optional.of("7000000000000000001"), new TreeMap<>());
     }
 
     /** The standby, which doesn't move for so long although its leader is ahead. */
-    static NodeSnapshot standingStill(Duration time) {
+    public static NodeSnapshot standingStill(Duration time) {
         NodeSnapshot node = standby();
         ServerStatus server = node.server();
         return with(
@@ -248,15 +249,15 @@ final class Nodes {
                 NodeSnapshot.Condition.GOOD);
     }
 
-    static NodeSnapshot with(NodeSnapshot node, ServerStatus server) {
+    public static NodeSnapshot with(NodeSnapshot node, ServerStatus server) {
         return copy(node, server, node.leadership(), node.cluster(), node.settings(), node.tags());
     }
 
-    static NodeSnapshot with(NodeSnapshot node, NodeSnapshot.Leadership leadership) {
+    public static NodeSnapshot with(NodeSnapshot node, NodeSnapshot.Leadership leadership) {
         return copy(node, node.server(), leadership, node.cluster(), node.settings(), node.tags());
     }
 
-    static NodeSnapshot with(NodeSnapshot node, Optional<ClusterView> view) {
+    public static NodeSnapshot with(NodeSnapshot node, Optional<ClusterView> view) {
         return copy(
                 node,
                 node.server(),
@@ -267,7 +268,7 @@ final class Nodes {
     }
 
     /** The consumer of "feed" has confirmed 0/3B6. */
-    static NodeSnapshot withLostSlot(NodeSnapshot node) {
+    public static NodeSnapshot withLostSlot(NodeSnapshot node) {
         var lost = new TreeMap<>(Map.of("feed", new Lsn(950)));
         return with(
                 node,
@@ -284,7 +285,7 @@ final class Nodes {
     }
 
     /** The settings of a dynamic configuration. */
-    static NodeSnapshot with(NodeSnapshot node, Map<String, ?> config) {
+    public static NodeSnapshot with(NodeSnapshot node, Map<String, ?> config) {
         return copy(
                 node,
                 node.server(),
@@ -295,7 +296,7 @@ final class Nodes {
     }
 
     /** It shows other tags than configured: it waits to leave the synchronous set. */
-    static NodeSnapshot leavingSync(NodeSnapshot node) {
+    public static NodeSnapshot leavingSync(NodeSnapshot node) {
         return new NodeSnapshot(
                 node.scope(),
                 node.name(),
@@ -312,11 +313,11 @@ final class Nodes {
                 node.condition());
     }
 
-    static NodeSnapshot with(NodeSnapshot node, Tags tags) {
+    public static NodeSnapshot with(NodeSnapshot node, Tags tags) {
         return copy(node, node.server(), node.leadership(), node.cluster(), node.settings(), tags);
     }
 
-    static NodeSnapshot failsafe(NodeSnapshot node) {
+    public static NodeSnapshot failsafe(NodeSnapshot node) {
         return new NodeSnapshot(
                 node.scope(),
                 node.name(),
@@ -334,7 +335,7 @@ final class Nodes {
     }
 
     /** The loop should have turned {@code late} nanoseconds ago. */
-    static NodeSnapshot loopLate(NodeSnapshot node, long late) {
+    public static NodeSnapshot loopLate(NodeSnapshot node, long late) {
         return new NodeSnapshot(
                 node.scope(),
                 node.name(),

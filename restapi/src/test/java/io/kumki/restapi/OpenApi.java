@@ -1,5 +1,7 @@
 package io.kumki.restapi;
 
+import io.kumki.restapi.http.Json;
+import io.kumki.restapi.server.Api;
 import io.vertx.core.buffer.Buffer;
 import java.io.IOException;
 import java.io.InputStream;
@@ -21,9 +23,9 @@ import org.yaml.snakeyaml.constructor.SafeConstructor;
  * The description of the API, as {@code /openapi.yaml} gives it. Every answer that a test gets is
  * compared with it, so it can't lack a status code, a type of content or a field of an object.
  */
-final class OpenApi {
+public final class OpenApi {
 
-    static final OpenApi DOCUMENT = load();
+    public static final OpenApi DOCUMENT = load();
 
     private static final List<String> METHODS =
             List.of("get", "head", "options", "post", "put", "patch", "delete");
@@ -47,7 +49,7 @@ final class OpenApi {
     }
 
     /** Such as {@code get /config}. */
-    SortedSet<String> operations() {
+    public SortedSet<String> operations() {
         SortedSet<String> found = new TreeSet<>();
         paths().forEach((path, item) ->
                 METHODS.stream()
@@ -56,16 +58,16 @@ final class OpenApi {
         return found;
     }
 
-    Map<String, Object> paths() {
+    public Map<String, Object> paths() {
         return object(root.get("paths"));
     }
 
-    Map<String, Object> components(String kind) {
+    public Map<String, Object> components(String kind) {
         return object(object(root.get("components")).get(kind));
     }
 
     /** Names of parameters that stand in a query. */
-    SortedSet<String> queryParameters() {
+    public SortedSet<String> queryParameters() {
         SortedSet<String> names = new TreeSet<>();
         components("parameters").values().stream()
                 .map(OpenApi::object)
@@ -75,7 +77,7 @@ final class OpenApi {
     }
 
     /** All targets of {@code $ref}. */
-    SortedSet<String> references() {
+    public SortedSet<String> references() {
         SortedSet<String> found = new TreeSet<>();
         collect(root, found);
         return found;
@@ -93,7 +95,7 @@ final class OpenApi {
     }
 
     /** Fails if this answer of a path that is described isn't described. */
-    void check(String method, String path, Api.Reply reply) {
+    public void check(String method, String path, Api.Reply reply) {
         Optional<Map<String, Object>> operation = operation(method, path);
         if (operation.isEmpty()) {
             return;
@@ -136,7 +138,7 @@ final class OpenApi {
     }
 
     /** Problems of an event's data. */
-    List<String> eventProblems(Map<String, @Nullable Object> data) {
+    public List<String> eventProblems(Map<String, @Nullable Object> data) {
         List<String> problems = new ArrayList<>();
         match(components("schemas").get("Event"), data, "", problems);
         return problems;
@@ -219,7 +221,7 @@ final class OpenApi {
     }
 
     /** The node that a reference within the document leads to. */
-    Map<String, Object> resolve(String reference) {
+    public Map<String, Object> resolve(String reference) {
         Map<String, Object> node = root;
         for (String step : reference.substring("#/".length()).split("/", -1)) {
             node = object(Objects.requireNonNull(node.get(step), reference));

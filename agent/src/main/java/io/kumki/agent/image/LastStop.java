@@ -1,9 +1,9 @@
 package io.kumki.agent.image;
 
 import io.kumki.agent.postgres.PostgresServer;
-import io.kumki.agent.postgres.PostgresServer.ShutdownListener;
-import io.kumki.agent.postgres.PostgresServer.StopMode;
 import io.kumki.agent.postgres.process.ServerStopper;
+import io.kumki.agent.postgres.process.ShutdownListener;
+import io.kumki.agent.postgres.process.StopMode;
 import io.kumki.agent.postgres.programs.OperationResult;
 import io.vertx.core.Future;
 import java.util.Optional;

@@ -7,7 +7,7 @@ import io.kumki.agent.postgres.bootstrap.Bootstrapper;
 import io.kumki.agent.postgres.files.AtomicFiles;
 import io.kumki.agent.postgres.files.DataDirectories;
 import io.kumki.agent.postgres.files.GeneratedConf;
-import io.kumki.agent.postgres.rejoin.UnfinishedMarker;
+import io.kumki.agent.postgres.rejoin.data.UnfinishedMarker;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;

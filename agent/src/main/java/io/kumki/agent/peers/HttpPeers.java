@@ -9,6 +9,7 @@ import io.kumki.restapi.CitusEvent;
 import io.kumki.restapi.Lease;
 import io.kumki.restapi.NodeControl.FailsafeCall;
 import io.kumki.restapi.Versions;
+import io.kumki.restapi.http.Json;
 import io.vertx.core.Future;
 import io.vertx.core.MultiMap;
 import io.vertx.core.Vertx;
@@ -134,7 +135,7 @@ public final class HttpPeers implements Peers {
 
     /** Sends a worker's event to the Citus coordinator; fails unless it answers 200 in time. */
     public Future<Void> notifyCoordinator(String url, CitusEvent event, Duration limit) {
-        return post(url, "/citus", event.toJson(), limit)
+        return post(url, "/citus", Json.write(event.fields()).toString(), limit)
                 .compose(reply ->
                         reply.status() == 200
                                 ? Future.succeededFuture()

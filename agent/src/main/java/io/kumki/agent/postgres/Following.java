@@ -3,7 +3,6 @@ package io.kumki.agent.postgres;
 import io.kumki.agent.ha.model.StandbyTarget;
 import io.kumki.agent.ha.model.Upstream;
 import io.kumki.agent.postgres.files.DataDirectories;
-import io.kumki.agent.postgres.health.MonitoringQuery;
 import io.kumki.agent.postgres.health.MonitoringQuery.Reading;
 import io.kumki.agent.postgres.settings.ConfigFiles;
 import io.kumki.agent.postgres.settings.Installation;
@@ -107,15 +106,15 @@ final class Following {
                 || !reading.setSlot().equals(upstream.slot().orElse(""))) {
             return false;
         }
-        ConnInfo receiver = MonitoringQuery.lenient(reading.receiverConninfo().orElse(""));
+        ConnInfo receiver = ConnInfo.lenient(reading.receiverConninfo().orElse(""));
         return receiver.get("host").map(upstream.host()::equals).orElse(true)
                 && receiver.get("port").map(Integer.toString(upstream.port())::equals).orElse(true);
     }
 
     private static boolean sameConninfo(String inForce, RecoverySettings wanted) {
-        Map<String, String> now = MonitoringQuery.lenient(inForce).values();
+        Map<String, String> now = ConnInfo.lenient(inForce).values();
         Map<String, String> should =
-                MonitoringQuery.lenient(wanted.values().getOrDefault(RecoverySettings.CONNINFO, ""))
+                ConnInfo.lenient(wanted.values().getOrDefault(RecoverySettings.CONNINFO, ""))
                         .values();
         return should.entrySet().stream()
                 .map(entry -> entry.getValue().equals(now.get(entry.getKey())))

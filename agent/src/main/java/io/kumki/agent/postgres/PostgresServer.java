@@ -2,7 +2,6 @@ package io.kumki.agent.postgres;
 
 import io.kumki.agent.config.BootstrapConfig;
 import io.kumki.agent.config.PostgresConfig;
-import io.kumki.agent.ha.model.CleanShutdown;
 import io.kumki.agent.ha.model.ClonePurpose;
 import io.kumki.agent.ha.model.Divergence;
 import io.kumki.agent.ha.model.LocalServer;
@@ -11,9 +10,11 @@ import io.kumki.agent.ha.model.RemoteFit;
 import io.kumki.agent.ha.model.SlotChange;
 import io.kumki.agent.ha.model.StandbyTarget;
 import io.kumki.agent.ha.model.Upstream;
+import io.kumki.agent.postgres.process.ShutdownListener;
+import io.kumki.agent.postgres.process.StopMode;
 import io.kumki.agent.postgres.programs.Cancellation;
 import io.kumki.agent.postgres.programs.OperationResult;
-import io.kumki.agent.postgres.rejoin.CloneProgress;
+import io.kumki.agent.postgres.rejoin.copy.CloneProgress;
 import io.kumki.dcs.cluster.TimelineHistory;
 import io.vertx.core.Future;
 import java.time.Duration;
@@ -262,24 +263,4 @@ public interface PostgresServer {
 
     /** Ends the agent's connections and helper processes, not the server. */
     Future<Void> close();
-
-    /** How a server is stopped. */
-    enum StopMode {
-        /** Checkpoint first, then SIGINT: clean, standbys get everything. */
-        FAST,
-        /** SIGINT without a checkpoint before: clean, and shorter when time is short. */
-        FAST_NO_CHECKPOINT,
-        /** SIGQUIT: nothing is flushed, the next start recovers. */
-        IMMEDIATE
-    }
-
-    /** Called during a clean stop. */
-    @FunctionalInterface
-    interface ShutdownListener {
-        /** No position is of interest. */
-        ShutdownListener NONE = _ -> {};
-
-        /** May be called on any thread. */
-        void shutDown(CleanShutdown end);
-    }
 }

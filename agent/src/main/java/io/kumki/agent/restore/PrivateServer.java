@@ -11,7 +11,7 @@ import io.kumki.agent.postgres.programs.Cancellation;
 import io.kumki.agent.postgres.programs.ProgramCall;
 import io.kumki.agent.postgres.programs.ProgramRun;
 import io.kumki.agent.postgres.programs.Programs;
-import io.kumki.agent.postgres.rejoin.DataRemoval;
+import io.kumki.agent.postgres.rejoin.data.DataRemoval;
 import io.kumki.agent.postgres.settings.Installation;
 import io.kumki.agent.postgres.settings.ServerParameters;
 import io.kumki.agent.postgres.sql.ConfiguredRoles;

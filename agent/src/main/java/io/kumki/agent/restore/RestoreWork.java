@@ -15,7 +15,7 @@ import io.kumki.agent.postgres.programs.ProgramCall;
 import io.kumki.agent.postgres.programs.ProgramRun;
 import io.kumki.agent.postgres.programs.Programs;
 import io.kumki.agent.postgres.rejoin.HistoryFile;
-import io.kumki.agent.postgres.rejoin.StrayCopies;
+import io.kumki.agent.postgres.rejoin.data.StrayCopies;
 import io.kumki.agent.postgres.sql.PgConnections;
 import io.kumki.dcs.cluster.RestoreState.Generation;
 import io.kumki.dcs.cluster.RestoreState.Request;

@@ -2,8 +2,8 @@ package io.kumki.agent.restore;
 
 import io.kumki.agent.ha.restore.RestoreFacts.Disk;
 import io.kumki.agent.postgres.files.AtomicFiles;
-import io.kumki.agent.postgres.rejoin.ClusterLinks;
-import io.kumki.agent.postgres.rejoin.DataRemoval;
+import io.kumki.agent.postgres.rejoin.data.ClusterLinks;
+import io.kumki.agent.postgres.rejoin.data.DataRemoval;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;

@@ -1,6 +1,6 @@
 package io.kumki.agent.chaos;
 
-import io.kumki.agent.postgres.rejoin.UnfinishedMarker;
+import io.kumki.agent.postgres.rejoin.data.UnfinishedMarker;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;

@@ -4,8 +4,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.kumki.agent.postgres.bootstrap.Bootstrapper;
-import io.kumki.agent.postgres.rejoin.UnfinishedMarker;
-import io.kumki.agent.postgres.rejoin.WorkPlace;
+import io.kumki.agent.postgres.rejoin.data.UnfinishedMarker;
+import io.kumki.agent.postgres.rejoin.data.WorkPlace;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;

@@ -13,6 +13,8 @@ import io.kumki.agent.ha.model.LocalServer.Postmaster;
 import io.kumki.agent.ha.model.LocalServer.Slot;
 import io.kumki.agent.ha.model.SlotChange;
 import io.kumki.agent.ha.model.StandbyTarget;
+import io.kumki.agent.postgres.process.ShutdownListener;
+import io.kumki.agent.postgres.process.StopMode;
 import io.kumki.agent.postgres.programs.Cancellation;
 import io.kumki.agent.postgres.sql.PgConnections;
 import io.kumki.dcs.cluster.Lsn;
@@ -237,11 +239,7 @@ class ConfigurationIT {
     @Test
     void aStandbyKeepsLimitsThatItsPrimaryHad() {
         await(pg.server.applyConfiguration(pg.config(Map.of("max_connections", "60"))));
-        expectDone(
-                pg.server.stop(
-                        PostgresServer.StopMode.FAST,
-                        Optional.of(LIMIT),
-                        PostgresServer.ShutdownListener.NONE));
+        expectDone(pg.server.stop(StopMode.FAST, Optional.of(LIMIT), ShutdownListener.NONE));
 
         expectDone(pg.server.startAsStandby(StandbyTarget.NOBODY, LIMIT, new Cancellation()));
 

@@ -3,14 +3,14 @@ package io.kumki.agent.postgres;
 import static io.kumki.agent.postgres.ServerFixture.expectDone;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.kumki.agent.postgres.PostgresServer.ShutdownListener;
-import io.kumki.agent.postgres.PostgresServer.StopMode;
 import io.kumki.agent.postgres.files.DataModes;
 import io.kumki.agent.postgres.files.SocketLock;
+import io.kumki.agent.postgres.process.ShutdownListener;
+import io.kumki.agent.postgres.process.StopMode;
 import io.kumki.agent.postgres.programs.Cancellation;
 import io.kumki.agent.postgres.programs.OperationResult;
 import io.kumki.agent.postgres.programs.PgPrograms;
-import io.kumki.agent.postgres.rejoin.SingleUserRecovery;
+import io.kumki.agent.postgres.rejoin.rewind.SingleUserRecovery;
 import io.kumki.agent.postgres.settings.AdoptedParameters;
 import io.kumki.agent.postgres.sql.ConfiguredRoles;
 import java.io.IOException;

@@ -4,8 +4,8 @@ import static io.kumki.agent.postgres.ServerFixture.expectDone;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.kumki.agent.ha.model.LocalServer.DataDirectory;
-import io.kumki.agent.postgres.PostgresServer.ShutdownListener;
-import io.kumki.agent.postgres.PostgresServer.StopMode;
+import io.kumki.agent.postgres.process.ShutdownListener;
+import io.kumki.agent.postgres.process.StopMode;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Optional;

@@ -13,10 +13,10 @@ import io.kumki.agent.ha.model.LocalServer;
 import io.kumki.agent.ha.model.LocalServer.Answer;
 import io.kumki.agent.ha.model.LocalServer.DataDirectory;
 import io.kumki.agent.ha.model.StandbyTarget;
-import io.kumki.agent.postgres.PostgresServer.ShutdownListener;
-import io.kumki.agent.postgres.PostgresServer.StopMode;
 import io.kumki.agent.postgres.bootstrap.Bootstrapper;
 import io.kumki.agent.postgres.files.ProcessIdentity;
+import io.kumki.agent.postgres.process.ShutdownListener;
+import io.kumki.agent.postgres.process.StopMode;
 import io.kumki.agent.postgres.programs.Cancellation;
 import io.kumki.agent.postgres.programs.OperationResult;
 import io.kumki.agent.postgres.programs.ProgramCall;
@@ -215,11 +215,7 @@ class ScriptsIT {
     void aBootstrapThatFoundAClusterLeavesItAlone() throws IOException {
         expectDone(pg.server.bootstrap(pg.bootstrapConfig(), new Cancellation()));
         expectDone(pg.server.afterBootstrap(pg.bootstrapConfig(), new Cancellation()));
-        expectDone(
-                pg.server.stop(
-                        PostgresServer.StopMode.FAST,
-                        Optional.empty(),
-                        PostgresServer.ShutdownListener.NONE));
+        expectDone(pg.server.stop(StopMode.FAST, Optional.empty(), ShutdownListener.NONE));
 
         assertThat(await(pg.server.bootstrap(pg.bootstrapConfig(), new Cancellation())))
                 .asString()

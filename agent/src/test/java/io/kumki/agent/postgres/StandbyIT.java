@@ -12,12 +12,13 @@ import io.kumki.agent.ha.model.LocalServer.Answer;
 import io.kumki.agent.ha.model.SlotChange;
 import io.kumki.agent.ha.model.StandbyTarget;
 import io.kumki.agent.ha.model.Upstream;
-import io.kumki.agent.postgres.PostgresServer.StopMode;
 import io.kumki.agent.postgres.files.PostmasterPid;
 import io.kumki.agent.postgres.files.PromotionMarker;
+import io.kumki.agent.postgres.process.ShutdownListener;
+import io.kumki.agent.postgres.process.StopMode;
 import io.kumki.agent.postgres.programs.Cancellation;
 import io.kumki.agent.postgres.programs.OperationResult;
-import io.kumki.agent.postgres.rejoin.UnfinishedMarker;
+import io.kumki.agent.postgres.rejoin.data.UnfinishedMarker;
 import io.kumki.dcs.TimeLimit;
 import io.kumki.dcs.cluster.Lsn;
 import io.kumki.dcs.cluster.TimelineHistory;
@@ -71,18 +72,13 @@ class StandbyIT {
     void knowsTheTimelineItLastReceivedWhenTheStreamHasEnded() {
         expectDone(standby.server.startAsStandby(followPrimary(), LIMIT, new Cancellation()));
         standby.observeUntil(StandbyIT::streaming);
-        expectDone(
-                primary.server.stop(
-                        StopMode.FAST, Optional.of(LIMIT), PostgresServer.ShutdownListener.NONE));
+        expectDone(primary.server.stop(StopMode.FAST, Optional.of(LIMIT), ShutdownListener.NONE));
         expectDone(primary.server.startAsStandby(StandbyTarget.NOBODY, LIMIT, new Cancellation()));
         expectDone(primary.server.promote(LIMIT, new Cancellation()));
         standby.observeUntil(seen -> streaming(seen) && timeline(seen) == 2);
 
         expectDone(
-                primary.server.stop(
-                        StopMode.IMMEDIATE,
-                        Optional.of(LIMIT),
-                        PostgresServer.ShutdownListener.NONE));
+                primary.server.stop(StopMode.IMMEDIATE, Optional.of(LIMIT), ShutdownListener.NONE));
         LocalServer alone = standby.observeUntil(seen -> !streaming(seen));
         assertThat(timeline(alone)).isEqualTo(2);
     }
@@ -188,9 +184,7 @@ class StandbyIT {
     void aStoppedStandbyStartsWithItsLastGoodUpstreamWhenNobodyIsKnown() throws IOException {
         expectDone(standby.server.startAsStandby(followPrimary(), LIMIT, new Cancellation()));
         standby.observeUntil(StandbyIT::streaming);
-        expectDone(
-                standby.server.stop(
-                        StopMode.FAST, Optional.of(LIMIT), PostgresServer.ShutdownListener.NONE));
+        expectDone(standby.server.stop(StopMode.FAST, Optional.of(LIMIT), ShutdownListener.NONE));
 
         expectDone(standby.server.startAsStandby(StandbyTarget.NOBODY, LIMIT, new Cancellation()));
 
@@ -254,9 +248,7 @@ class StandbyIT {
     void anOldPrimaryStartsAsAStandbyOfTheNewOne() {
         expectDone(standby.server.startAsStandby(followPrimary(), LIMIT, new Cancellation()));
         standby.observeUntil(StandbyIT::streaming);
-        expectDone(
-                primary.server.stop(
-                        StopMode.FAST, Optional.of(LIMIT), PostgresServer.ShutdownListener.NONE));
+        expectDone(primary.server.stop(StopMode.FAST, Optional.of(LIMIT), ShutdownListener.NONE));
         expectDone(standby.server.promote(LIMIT, new Cancellation()));
 
         expectDone(
@@ -283,15 +275,10 @@ class StandbyIT {
                                 .replayedLsn()
                                 .compareTo(flushed(primary))
                         >= 0);
-        expectDone(
-                standby.server.stop(
-                        StopMode.FAST, Optional.of(LIMIT), PostgresServer.ShutdownListener.NONE));
+        expectDone(standby.server.stop(StopMode.FAST, Optional.of(LIMIT), ShutdownListener.NONE));
         primary.sql("INSERT INTO public.t VALUES ('lost')");
         expectDone(
-                primary.server.stop(
-                        StopMode.IMMEDIATE,
-                        Optional.of(LIMIT),
-                        PostgresServer.ShutdownListener.NONE));
+                primary.server.stop(StopMode.IMMEDIATE, Optional.of(LIMIT), ShutdownListener.NONE));
         expectDone(standby.server.startAsStandby(StandbyTarget.NOBODY, LIMIT, new Cancellation()));
         expectDone(standby.server.promote(LIMIT, new Cancellation()));
         standby.sql("INSERT INTO public.t VALUES ('kept')");

@@ -5,8 +5,8 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.kumki.agent.ha.restore.RestoreFacts.Disk;
 import io.kumki.agent.postgres.files.CoveredServerMarker;
-import io.kumki.agent.postgres.rejoin.ClusterLinks;
-import io.kumki.agent.postgres.rejoin.UnfinishedMarker;
+import io.kumki.agent.postgres.rejoin.data.ClusterLinks;
+import io.kumki.agent.postgres.rejoin.data.UnfinishedMarker;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;

@@ -209,7 +209,7 @@ public final class MonitoringQuery {
         if (status == null) {
             return Optional.empty();
         }
-        ConnInfo connection = conninfo.map(MonitoringQuery::lenient).orElse(ConnInfo.EMPTY);
+        ConnInfo connection = conninfo.map(ConnInfo::lenient).orElse(ConnInfo.EMPTY);
         String port = connection.get("port").orElse("");
         return Optional.of(
                 new Receiver(
@@ -218,17 +218,6 @@ public final class MonitoringQuery {
                         port.matches("\\d{1,5}") ? Integer.parseInt(port) : 0,
                         text(row, "receiver_slot"),
                         lsn(row, "receiver_end")));
-    }
-
-    /**
-     * A connection string that the agent didn't write may have any form. It then counts as unknown.
-     */
-    public static ConnInfo lenient(String text) {
-        try {
-            return ConnInfo.parse(text);
-        } catch (IllegalArgumentException e) {
-            return ConnInfo.EMPTY;
-        }
     }
 
     private static List<Slot> slots(@Nullable String json) throws SQLException {

@@ -19,7 +19,7 @@ import io.kumki.agent.postgres.process.CoveredServer;
 import io.kumki.agent.postgres.process.Heartbeat;
 import io.kumki.agent.postgres.process.Orphans;
 import io.kumki.agent.postgres.process.ServerProcess;
-import io.kumki.agent.postgres.rejoin.OutsidePlaces;
+import io.kumki.agent.postgres.rejoin.data.OutsidePlaces;
 import io.kumki.agent.postgres.settings.ConfigFiles;
 import io.kumki.agent.postgres.settings.Installation;
 import io.kumki.agent.postgres.settings.RecoverySettings;

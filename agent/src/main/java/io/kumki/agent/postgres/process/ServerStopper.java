@@ -2,8 +2,6 @@ package io.kumki.agent.postgres.process;
 
 import io.kumki.agent.ha.model.CleanShutdown;
 import io.kumki.agent.ha.model.LocalServer.ClusterState;
-import io.kumki.agent.postgres.PostgresServer.ShutdownListener;
-import io.kumki.agent.postgres.PostgresServer.StopMode;
 import io.kumki.agent.postgres.files.ControlFile;
 import io.kumki.agent.postgres.files.ProcessIdentity;
 import io.kumki.agent.postgres.process.ServerProcess.Signal;

@@ -66,7 +66,7 @@ public final class HistoryFile {
      * The history of {@code timeline} as the WAL directory has it; empty if it has none, or none
      * that can be read: then nothing is known of it.
      */
-    static Optional<List<Entry>> entries(Path dataDir, int timeline) {
+    public static Optional<List<Entry>> entries(Path dataDir, int timeline) {
         try {
             return Optional.of(
                     timeline <= 1 ? List.of() : parse(ForeignText.read(file(dataDir, timeline))));
@@ -79,7 +79,7 @@ public final class HistoryFile {
         }
     }
 
-    static Path file(Path dataDir, int timeline) {
+    public static Path file(Path dataDir, int timeline) {
         return dataDir.resolve("pg_wal")
                 .resolve(String.format(Locale.ROOT, "%08X.history", timeline));
     }
@@ -91,7 +91,7 @@ public final class HistoryFile {
      * @throws IllegalArgumentException if a line's timeline or position can't be read: a history
      *     that isn't understood must not look like a shorter one
      */
-    static List<Entry> parse(String content) {
+    public static List<Entry> parse(String content) {
         List<Entry> entries = new ArrayList<>();
         for (String line : content.lines().toList()) {
             String[] fields = line.split("\t", -1);

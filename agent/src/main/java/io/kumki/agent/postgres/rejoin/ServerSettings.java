@@ -40,7 +40,7 @@ public final class ServerSettings {
     }
 
     /** The generated configuration file, if it is there, else the data directory's own. */
-    static Path configFile(PostgresConfig config) {
+    public static Path configFile(PostgresConfig config) {
         Path generated =
                 config.files().configDir().resolve(config.files().configBaseName() + ".conf");
         return Files.exists(generated)
@@ -49,11 +49,17 @@ public final class ServerSettings {
     }
 
     /** The command by which segments are archived; empty if archiving is off. */
-    static Optional<String> archiveCommand(PgPrograms programs, PostgresConfig config) {
+    public static Optional<String> archiveCommand(PgPrograms programs, PostgresConfig config) {
         boolean archives =
                 value(programs, config, "archive_mode")
                         .filter(mode -> !mode.equals("off"))
                         .isPresent();
         return archives ? value(programs, config, "archive_command") : Optional.empty();
+    }
+
+    /** The files of a server that was a primary until now have no recovery settings. */
+    public static Optional<String> standbyRestoreCommand(PostgresConfig current) {
+        return Optional.ofNullable(current.recoveryConf().get("restore_command"))
+                .filter(command -> !command.isBlank());
     }
 }

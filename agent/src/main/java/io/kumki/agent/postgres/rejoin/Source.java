@@ -21,7 +21,7 @@ import java.util.SortedMap;
 import java.util.TreeMap;
 
 /** The server that is compared with or copied from, and how to reach it. */
-final class Source {
+public final class Source {
 
     /** The limit of all the agent's queries. A server that misses it counts as unreachable. */
     private static final Duration STATEMENT_LIMIT = Duration.ofSeconds(2);
@@ -52,7 +52,7 @@ final class Source {
     private final PostgresConfig config;
     private final Upstream upstream;
 
-    Source(PostgresConfig config, Upstream upstream) {
+    public Source(PostgresConfig config, Upstream upstream) {
         this.config = config;
         this.upstream = upstream;
     }
@@ -61,7 +61,7 @@ final class Source {
      * The primary among the hosts of a remote, so that all queries and pg_rewind's own search end
      * at one server; the source itself if it has one host or if none of them says that it is one.
      */
-    static Source ofPrimary(PostgresConfig config, Upstream upstream) {
+    public static Source ofPrimary(PostgresConfig config, Upstream upstream) {
         for (String host : upstream.host().split(",", -1)) {
             Upstream one =
                     new Upstream(
@@ -83,7 +83,7 @@ final class Source {
      *
      * @param history of {@code timeline}; empty if there is none, or nothing to compare it with
      */
-    record Identity(String systemIdentifier, int timeline, List<Entry> history) {}
+    public record Identity(String systemIdentifier, int timeline, List<Entry> history) {}
 
     /**
      * Makes sure that a primary answers there; a standby's WAL says nothing about where the cluster
@@ -91,7 +91,7 @@ final class Source {
      *
      * @return what is wrong; empty if it is a primary
      */
-    Optional<String> notPrimary() {
+    public Optional<String> notPrimary() {
         try (Connection connection =
                 PgConnections.open(target(rewindRole(), "rewind"), STATEMENT_LIMIT)) {
             Optional<String> recovery =
@@ -110,12 +110,12 @@ final class Source {
     }
 
     /** Whether a standby answers there; false if the rewind role can't ask. */
-    boolean inRecovery() {
+    public boolean inRecovery() {
         return notPrimary().filter(why -> why.endsWith(IN_RECOVERY)).isPresent();
     }
 
     /** Whether a server answered that the role may not do that, or isn't let in. */
-    static boolean refused(SQLException e) {
+    public static boolean refused(SQLException e) {
         return forbidden(e) || String.valueOf(e.getSQLState()).startsWith(NO_RESOURCES);
     }
 
@@ -129,7 +129,7 @@ final class Source {
      * @param ownTimeline the history is read only if the source's timeline is newer
      * @throws SQLException if it doesn't answer
      */
-    Identity identify(int ownTimeline) throws SQLException {
+    public Identity identify(int ownTimeline) throws SQLException {
         try (Connection connection =
                 PgConnections.openReplication(
                         target(config.replication(), "rewind"), STATEMENT_LIMIT)) {
@@ -164,7 +164,7 @@ final class Source {
      *
      * @return why to wait; empty if it is done, or if this role can never find that out
      */
-    Optional<String> checkpointDue() {
+    public Optional<String> checkpointDue() {
         try {
             int timeline = identify(Integer.MAX_VALUE).timeline();
             if (timeline == checkpointedTimeline()) {
@@ -212,7 +212,7 @@ final class Source {
      *
      * @return as hexadecimal digits; empty if the file isn't there any more
      */
-    Optional<String> wal(String segment, long offset, int length) throws SQLException {
+    public Optional<String> wal(String segment, long offset, int length) throws SQLException {
         try (Connection connection =
                 PgConnections.open(target(rewindRole(), "rewind"), STATEMENT_LIMIT)) {
             return PgConnections.rows(
@@ -233,10 +233,10 @@ final class Source {
      * @param flushed how far its WAL goes
      * @param present one of the files asked for that its WAL directory has
      */
-    record WalThere(Lsn flushed, Optional<String> present) {}
+    public record WalThere(Lsn flushed, Optional<String> present) {}
 
     /** By functions that the rewind role may call. */
-    WalThere walThere(List<String> segments) throws SQLException {
+    public WalThere walThere(List<String> segments) throws SQLException {
         String names = String.join("', '", segments);
         try (Connection connection =
                 PgConnections.open(target(rewindRole(), "rewind"), STATEMENT_LIMIT)) {
@@ -263,9 +263,9 @@ final class Source {
      * @param archives whether it does so at all
      * @param last the last file that its archive took
      */
-    record Archiving(boolean archives, Optional<String> last) {}
+    public record Archiving(boolean archives, Optional<String> last) {}
 
-    Archiving archiving() throws SQLException {
+    public Archiving archiving() throws SQLException {
         try (Connection connection =
                 PgConnections.open(target(rewindRole(), "rewind"), STATEMENT_LIMIT)) {
             List<Optional<String>> row =
@@ -279,7 +279,7 @@ final class Source {
     }
 
     /** Where its tablespaces are, those inside its data directory left out. */
-    List<String> tablespaces() throws SQLException {
+    public List<String> tablespaces() throws SQLException {
         try (Connection connection =
                 PgConnections.open(target(rewindRole(), "clone"), STATEMENT_LIMIT)) {
             return PgConnections.rows(
@@ -298,13 +298,13 @@ final class Source {
      *
      * @param bytes of each tablespace by its location; the empty text is the data directory
      */
-    record Sizes(SortedMap<String, Long> bytes) {
+    public record Sizes(SortedMap<String, Long> bytes) {
 
-        Sizes {
+        public Sizes {
             bytes = Collections.unmodifiableSortedMap(new TreeMap<>(bytes));
         }
 
-        long total() {
+        public long total() {
             return bytes.values().stream().mapToLong(Long::longValue).sum();
         }
     }
@@ -315,7 +315,7 @@ final class Source {
      *
      * @throws SQLException if the query fails for both roles
      */
-    Sizes sizes() throws SQLException {
+    public Sizes sizes() throws SQLException {
         SQLException refused = null;
         for (Credentials role : List.of(config.superuser(), rewindRole())) {
             try (Connection connection = PgConnections.open(target(role, "clone"), SIZES_LIMIT)) {
@@ -343,7 +343,7 @@ final class Source {
      * Reserves the WAL that this member needs from now on, so that a copy which takes hours can
      * stream when it is complete. A slot that is there stays as it is.
      */
-    void reserveSlot(String name) throws SQLException {
+    public void reserveSlot(String name) throws SQLException {
         try (Connection connection =
                 PgConnections.openReplication(
                         target(config.replication(), "clone"), STATEMENT_LIMIT)) {
@@ -359,12 +359,12 @@ final class Source {
     }
 
     /** System identifier and timeline of the local server, which runs. */
-    static Identity local(PostgresConfig config) throws SQLException {
+    public static Identity local(PostgresConfig config) throws SQLException {
         return local(config, Integer.MAX_VALUE);
     }
 
     /** The same with the history of its timeline. */
-    static Identity localWithHistory(PostgresConfig config) throws SQLException {
+    public static Identity localWithHistory(PostgresConfig config) throws SQLException {
         return local(config, 0);
     }
 
@@ -386,17 +386,17 @@ final class Source {
     }
 
     /** For pg_basebackup; without a password. */
-    String replicationConnInfo(int major) {
+    public String replicationConnInfo(int major) {
         return connInfo(config.replication(), major).without("dbname").text();
     }
 
     /** For replica methods; without a password. */
-    String connInfoForScripts(int major) {
+    public String connInfoForScripts(int major) {
         return connInfo(config.replication(), major).text();
     }
 
     /** For pg_rewind; without a password. */
-    String rewindConnInfo(int major) {
+    public String rewindConnInfo(int major) {
         return connInfo(rewindRole(), major).toPrimary(major).forMajor(major).text();
     }
 
@@ -409,11 +409,11 @@ final class Source {
                 .forMajor(major);
     }
 
-    PgPass.Temporary replicationPasswords() throws IOException {
+    public PgPass.Temporary replicationPasswords() throws IOException {
         return passwords(config.replication());
     }
 
-    PgPass.Temporary rewindPasswords() throws IOException {
+    public PgPass.Temporary rewindPasswords() throws IOException {
         return passwords(rewindRole());
     }
 

@@ -5,7 +5,7 @@ import java.nio.file.Path;
 import java.util.List;
 
 /** {@code archive_command} and {@code restore_command} with their placeholders. */
-final class WalCommand {
+public final class WalCommand {
 
     /**
      * The oldest file that must be kept for a restart; the first segment there can be, so that a
@@ -19,7 +19,7 @@ final class WalCommand {
      * One segment of the WAL directory, handed to {@code archive_command} as the server would: by a
      * shell in the data directory.
      */
-    static ProgramCall archiving(String command, String segment, Path dataDir) {
+    public static ProgramCall archiving(String command, String segment, Path dataDir) {
         return ProgramCall.of(List.of("/bin/sh", "-c", fill(command, segment, "pg_wal/" + segment)))
                 .in(dataDir);
     }
@@ -28,7 +28,7 @@ final class WalCommand {
      * @param file for {@code %f}
      * @param path for {@code %p}, relative to the data directory
      */
-    static String fill(String command, String file, String path) {
+    public static String fill(String command, String file, String path) {
         StringBuilder filled = new StringBuilder();
         for (int i = 0; i < command.length(); i++) {
             char c = command.charAt(i);

@@ -1,4 +1,4 @@
-/** Prepares a member's data directory to follow the leader: compare, rewind, clone. */
+/** What all steps of a rejoin share: the source server, history files and WAL commands. */
 @NullMarked
 package io.kumki.agent.postgres.rejoin;
 

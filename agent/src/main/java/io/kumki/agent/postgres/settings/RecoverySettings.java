@@ -3,7 +3,6 @@ package io.kumki.agent.postgres.settings;
 import io.kumki.agent.config.PostgresConfig;
 import io.kumki.agent.ha.model.StandbyTarget;
 import io.kumki.agent.ha.model.Upstream;
-import io.kumki.agent.postgres.health.MonitoringQuery;
 import io.kumki.agent.postgres.sql.ConnInfo;
 import io.kumki.agent.postgres.sql.PgPass;
 import io.kumki.dcs.cluster.ApplicationNames;
@@ -185,7 +184,7 @@ public record RecoverySettings(SortedMap<String, String> values, List<String> pa
                 (_, text) ->
                         text.isEmpty()
                                 ? text
-                                : MonitoringQuery.lenient(text)
+                                : ConnInfo.lenient(text)
                                         .with("application_name", VOTING + member)
                                         .text());
         return new RecoverySettings(values, List.of());
@@ -194,7 +193,7 @@ public record RecoverySettings(SortedMap<String, String> values, List<String> pa
     /** Whether commits can wait for a standby with this {@code primary_conninfo}. */
     public static boolean confirms(String conninfo) {
         return !conninfo.isEmpty()
-                && !MonitoringQuery.lenient(conninfo)
+                && !ConnInfo.lenient(conninfo)
                         .get("application_name")
                         .orElse("")
                         .startsWith(VOTING);

@@ -113,4 +113,15 @@ public record ConnInfo(Map<String, String> values) {
         shown.replaceAll((key, value) -> key.endsWith("password") ? "***" : value);
         return "ConnInfo[" + new ConnInfo(shown).text() + "]";
     }
+
+    /**
+     * A connection string that the agent didn't write may have any form. It then counts as unknown.
+     */
+    public static ConnInfo lenient(String text) {
+        try {
+            return ConnInfo.parse(text);
+        } catch (IllegalArgumentException e) {
+            return ConnInfo.EMPTY;
+        }
+    }
 }

@@ -6,8 +6,6 @@ import static java.util.concurrent.TimeUnit.SECONDS;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.kumki.agent.linux.ProcessExit;
-import io.kumki.agent.postgres.PostgresServer.ShutdownListener;
-import io.kumki.agent.postgres.PostgresServer.StopMode;
 import io.kumki.agent.postgres.ServerFixture;
 import io.kumki.agent.postgres.settings.Installation;
 import java.nio.file.Path;

@@ -7,13 +7,13 @@ import java.util.concurrent.Callable;
 import java.util.function.Predicate;
 
 /** Waits until something has come true; says what was seen instead. */
-final class Await {
+public final class Await {
 
     private static final Duration LIMIT = Duration.ofSeconds(40);
 
     private Await() {}
 
-    static <T> T until(String what, Callable<T> look, Predicate<T> wanted) throws Exception {
+    public static <T> T until(String what, Callable<T> look, Predicate<T> wanted) throws Exception {
         Duration limit = TimeLimit.scaled(LIMIT);
         Deadline deadline = Deadline.in(limit);
         T seen = look.call();

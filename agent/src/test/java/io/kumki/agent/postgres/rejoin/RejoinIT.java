@@ -9,6 +9,8 @@ import io.kumki.agent.ha.model.Upstream;
 import io.kumki.agent.postgres.files.DataDirectories;
 import io.kumki.agent.postgres.programs.Cancellation;
 import io.kumki.agent.postgres.programs.OperationResult;
+import io.kumki.agent.postgres.rejoin.data.UnfinishedMarker;
+import io.kumki.agent.postgres.rejoin.rewind.SingleUserRecovery;
 import io.kumki.dcs.cluster.MemberName;
 import java.nio.file.Files;
 import java.nio.file.Path;

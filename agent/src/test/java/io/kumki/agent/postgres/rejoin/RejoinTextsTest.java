@@ -2,6 +2,10 @@ package io.kumki.agent.postgres.rejoin;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.kumki.agent.postgres.rejoin.copy.ReplicaMethod;
+import io.kumki.agent.postgres.rejoin.copy.ToolOptions;
+import io.kumki.agent.postgres.rejoin.rewind.MissingWal;
+import io.kumki.agent.postgres.rejoin.rewind.SingleUserRecovery;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;

@@ -9,6 +9,9 @@ import io.kumki.agent.postgres.programs.OperationResult;
 import io.kumki.agent.postgres.programs.PgPrograms;
 import io.kumki.agent.postgres.programs.ProgramRun;
 import io.kumki.agent.postgres.programs.Programs;
+import io.kumki.agent.postgres.rejoin.compare.DivergenceCheck;
+import io.kumki.agent.postgres.rejoin.copy.Clone;
+import io.kumki.agent.postgres.rejoin.rewind.Rewind;
 import io.kumki.agent.postgres.sql.PgConnections;
 import io.kumki.agent.postgres.sql.PgConnections.Target;
 import io.kumki.dcs.FreePort;
@@ -28,12 +31,12 @@ import java.util.TreeMap;
 import java.util.stream.Stream;
 
 /** A PostgreSQL on loopback whose users need their passwords; stopped when closed. */
-final class TestServer implements AutoCloseable {
+public final class TestServer implements AutoCloseable {
 
-    static final String PASSWORD = "not:so\\secret";
+    public static final String PASSWORD = "not:so\\secret";
 
-    final Path dataDir;
-    final int port;
+    public final Path dataDir;
+    public final int port;
     private final String host;
     private final Path base;
     private Path configDir;
@@ -54,7 +57,7 @@ final class TestServer implements AutoCloseable {
         this.port = port;
     }
 
-    static TestServer at(Path base, String name) {
+    public static TestServer at(Path base, String name) {
         return new TestServer(base, name, "127.0.0.1", FreePort.next());
     }
 
@@ -63,7 +66,7 @@ final class TestServer implements AutoCloseable {
         return new TestServer(base, name, "127.0.0.2", port);
     }
 
-    static Optional<Path> binDir() throws IOException {
+    public static Optional<Path> binDir() throws IOException {
         Path root = Path.of("/usr/lib/postgresql");
         if (!Files.isDirectory(root)) {
             return Optional.empty();
@@ -75,12 +78,12 @@ final class TestServer implements AutoCloseable {
         }
     }
 
-    TestServer configuredIn(Path directory) {
+    public TestServer configuredIn(Path directory) {
         configDir = directory;
         return this;
     }
 
-    void rewindAs(String user) {
+    public void rewindAs(String user) {
         rewind = credentials(user);
     }
 
@@ -90,23 +93,23 @@ final class TestServer implements AutoCloseable {
     }
 
     /** Only configured: a primary's files don't have it. */
-    void restoreCommand(String command) {
+    public void restoreCommand(String command) {
         recoveryConf.put("restore_command", command);
     }
 
-    void replicaMethods(List<String> names) {
+    public void replicaMethods(List<String> names) {
         methods = names;
     }
 
-    void replicaMethod(String name, SortedMap<String, Object> options) {
+    public void replicaMethod(String name, SortedMap<String, Object> options) {
         methodOptions.put(name, options);
     }
 
-    void replaceProgram(String name, Path by) {
+    public void replaceProgram(String name, Path by) {
         programs.put(name, by.toString());
     }
 
-    PostgresConfig config() {
+    public PostgresConfig config() {
         Credentials superuser = credentials("postgres");
         return new PostgresConfig(
                 "demo",
@@ -160,24 +163,24 @@ final class TestServer implements AutoCloseable {
                 Optional.of(user), Optional.of(PASSWORD), Collections.emptySortedMap());
     }
 
-    PgPrograms programs() {
+    public PgPrograms programs() {
         return new PgPrograms(() -> config().files());
     }
 
-    Upstream asUpstream() {
+    public Upstream asUpstream() {
         return new Upstream(Optional.empty(), host, port, "postgres", Optional.empty());
     }
 
-    Clone cloning() {
+    public Clone cloning() {
         return new Clone(
                 this::config, Optional::empty, programs(), line -> List.of(line.split(" ", -1)));
     }
 
-    DivergenceCheck check() {
+    public DivergenceCheck check() {
         return new DivergenceCheck(this::config, programs(), this::postmaster);
     }
 
-    Rewind rewind() {
+    public Rewind rewind() {
         return new Rewind(
                 this::config,
                 programs(),
@@ -193,12 +196,12 @@ final class TestServer implements AutoCloseable {
                 : Postmaster.STOPPED;
     }
 
-    ControlFile control() throws IOException {
+    public ControlFile control() throws IOException {
         return ControlFile.read(programs(), dataDir);
     }
 
     /** A new primary with the replication role, and with defaults that users may have. */
-    TestServer create(String... initdbOptions) throws IOException, SQLException {
+    public TestServer create(String... initdbOptions) throws IOException, SQLException {
         Path password = base.resolve("initial-password");
         Files.writeString(password, PASSWORD);
         must(
@@ -231,7 +234,7 @@ final class TestServer implements AutoCloseable {
         return this;
     }
 
-    void append(String lines) throws IOException {
+    public void append(String lines) throws IOException {
         Files.writeString(
                 dataDir.resolve("postgresql.conf"),
                 lines,
@@ -240,7 +243,7 @@ final class TestServer implements AutoCloseable {
     }
 
     /** Makes the next start one of a standby. */
-    TestServer follow(TestServer primary) throws IOException {
+    public TestServer follow(TestServer primary) throws IOException {
         Files.writeString(dataDir.resolve("standby.signal"), "");
         append(
                 "primary_conninfo = 'host=127.0.0.1 port="
@@ -253,7 +256,7 @@ final class TestServer implements AutoCloseable {
         return this;
     }
 
-    TestServer start() {
+    public TestServer start() {
         must(
                 programs()
                         .call(
@@ -271,7 +274,7 @@ final class TestServer implements AutoCloseable {
         return this;
     }
 
-    void stop(String mode) {
+    public void stop(String mode) {
         if (postmaster() == Postmaster.RUNNING) {
             must(
                     programs()
@@ -288,12 +291,12 @@ final class TestServer implements AutoCloseable {
         }
     }
 
-    void promote() {
+    public void promote() {
         must(programs().call("pg_ctl", "-D", dataDir.toString(), "-w", "-t", "40", "promote"));
     }
 
     /** The postmaster's process, from its own file. */
-    ProcessHandle process() throws IOException {
+    public ProcessHandle process() throws IOException {
         String pid = Files.readAllLines(dataDir.resolve("postmaster.pid")).getFirst().strip();
         return ProcessHandle.of(Long.parseLong(pid)).orElseThrow();
     }
@@ -305,14 +308,14 @@ final class TestServer implements AutoCloseable {
         }
     }
 
-    void sql(String statement) throws SQLException {
+    public void sql(String statement) throws SQLException {
         try (Connection connection = connect();
                 var prepared = connection.createStatement()) {
             prepared.execute(statement);
         }
     }
 
-    String ask(String query) throws SQLException {
+    public String ask(String query) throws SQLException {
         try (Connection connection = connect()) {
             var rows = PgConnections.rows(connection, query);
             return rows.isEmpty() ? "" : rows.getFirst().getFirst().orElse("");

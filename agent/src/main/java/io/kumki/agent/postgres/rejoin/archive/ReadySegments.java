@@ -1,0 +1,155 @@
+package io.kumki.agent.postgres.rejoin.archive;
+
+import io.kumki.agent.ha.model.Durations;
+import io.kumki.agent.postgres.files.ArchiveBacklog;
+import io.kumki.agent.postgres.files.AtomicFiles;
+import io.kumki.agent.postgres.programs.Cancellation;
+import io.kumki.agent.postgres.programs.ProgramCall;
+import io.kumki.agent.postgres.programs.ProgramRun;
+import io.kumki.agent.postgres.programs.Programs;
+import io.kumki.agent.postgres.rejoin.WalCommand;
+import io.kumki.agent.postgres.rejoin.data.ClusterLinks;
+import io.kumki.agent.time.Deadline;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.NoSuchFileException;
+import java.nio.file.Path;
+import java.nio.file.StandardCopyOption;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import java.util.regex.Pattern;
+import java.util.stream.Stream;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Archives the segments that a stopped server still had to archive. Standbys don't archive what
+ * they received, so a segment that a rewind or a copy deletes unarchived would be a hole in the
+ * archive.
+ */
+public final class ReadySegments {
+
+    /** An archive that needs longer for 16 MB counts as unreachable. */
+    static final Duration ONE = Duration.ofMinutes(1);
+
+    /** The limit for all segments together, because the member is out of service meanwhile. */
+    private static final Duration ALL = Duration.ofMinutes(10);
+
+    private static final String READY = ".ready";
+
+    /** In the WAL directory; no server looks for it. */
+    private static final String FETCHED = "KUMKI_ARCHIVED";
+
+    private static final Pattern SEGMENT = Pattern.compile("[0-9A-F]{24}(\\.partial)?");
+
+    private static final Logger LOG = LoggerFactory.getLogger(ReadySegments.class);
+
+    private ReadySegments() {}
+
+    /**
+     * Runs {@code archive_command} for each, oldest first. One that fails says nothing about the
+     * next: a server that crashed may have archived it already, and careful commands refuse to
+     * archive a file twice.
+     *
+     * @param restoreCommand shows whether the archive has a segment already
+     * @return how many the archive lacks, as far as is known
+     */
+    public static int archive(
+            Path dataDir,
+            String archiveCommand,
+            Optional<String> restoreCommand,
+            Cancellation cancellation)
+            throws IOException {
+        Deadline deadline = Deadline.in(ALL);
+        List<String> left = new ArrayList<>();
+        String error = "";
+        for (String segment : ready(dataDir)) {
+            if (deadline.passed() || cancellation.cancelled()) {
+                left.add(segment);
+                continue;
+            }
+            Path file = dataDir.resolve("pg_wal").resolve(segment);
+            ProgramRun run =
+                    Programs.run(
+                            WalCommand.archiving(archiveCommand, segment, dataDir)
+                                    .within(Durations.shorter(ONE, deadline.left()))
+                                    .cancelledBy(cancellation));
+            if (run.succeeded()
+                    || restoreCommand.isPresent()
+                            && isThere(dataDir, restoreCommand.get(), file, cancellation)) {
+                markDone(dataDir, segment);
+            } else {
+                left.add(segment);
+                error = run.summary();
+            }
+        }
+        if (!left.isEmpty()) {
+            LOG.atError()
+                    .addKeyValue("segment", left.getFirst())
+                    .addKeyValue("left", left.size())
+                    .addKeyValue("error", error)
+                    .log("segments can't be archived; the rejoin may leave a hole in the archive");
+        }
+        return left.size();
+    }
+
+    /** Whether the archive has this file with the same content. */
+    static boolean isThere(Path dataDir, String restoreCommand, Path own, Cancellation cancellation)
+            throws IOException {
+        Path fetched = dataDir.resolve("pg_wal").resolve(FETCHED);
+        String command =
+                WalCommand.fill(restoreCommand, ClusterLinks.name(own), "pg_wal/" + FETCHED);
+        try {
+            ProgramRun run =
+                    Programs.run(
+                            ProgramCall.of(List.of("/bin/sh", "-c", command))
+                                    .in(dataDir)
+                                    .within(ONE)
+                                    .cancelledBy(cancellation));
+
+            return run.succeeded()
+                    && Files.exists(fetched)
+                    && Files.exists(own)
+                    && Files.mismatch(fetched, own) < 0;
+        } finally {
+            Files.deleteIfExists(fetched);
+        }
+    }
+
+    /**
+     * Forgets what was archived, so that crash recovery keeps every segment. Pending segments stay
+     * marked, because the rewind must wait for them ({@link ArchiveWait}).
+     */
+    public static void forgetArchived(Path dataDir) throws IOException {
+        Path status = status(dataDir);
+        try (Stream<Path> files = Files.list(status)) {
+            for (Path file : files.toList()) {
+                if (!ClusterLinks.name(file).endsWith(READY)) {
+                    Files.deleteIfExists(file);
+                }
+            }
+        } catch (NoSuchFileException e) {
+            LOG.atDebug().addKeyValue("directory", status).log("nothing was archived here");
+        }
+    }
+
+    static List<String> ready(Path dataDir) throws IOException {
+        return new ArchiveBacklog(dataDir)
+                .ofServer().stream().filter(SEGMENT.asMatchPredicate()).toList();
+    }
+
+    private static void markDone(Path dataDir, String segment) throws IOException {
+        Path status = status(dataDir);
+        Files.move(
+                status.resolve(segment + READY),
+                status.resolve(segment + ".done"),
+                StandardCopyOption.ATOMIC_MOVE);
+        AtomicFiles.syncDirectory(status);
+    }
+
+    private static Path status(Path dataDir) {
+        return dataDir.resolve("pg_wal").resolve("archive_status");
+    }
+}

@@ -1,0 +1,232 @@
+package io.kumki.restapi.server;
+
+import io.kumki.restapi.NodeView;
+import io.kumki.restapi.RestConfig;
+import io.kumki.restapi.events.EventStreams;
+import io.kumki.restapi.http.ListeningSocket;
+import io.kumki.restapi.routes.Endpoints;
+import io.vertx.core.Future;
+import io.vertx.core.Promise;
+import io.vertx.core.Vertx;
+import io.vertx.core.VertxOptions;
+import io.vertx.core.file.FileSystemOptions;
+import io.vertx.core.http.HttpServer;
+import io.vertx.core.http.HttpServerOptions;
+import io.vertx.core.net.ServerSSLOptions;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
+
+/** One open socket with its connections and its thread. */
+final class Listener {
+
+    private static final long SWEEP_MILLIS = 1_000;
+
+    /**
+     * Load balancers connect in bursts. {@code request_queue_size} limits requests, not
+     * connections.
+     */
+    private static final int BACKLOG = 256;
+
+    private static final int MAX_REQUEST_LINE = 8 << 10;
+
+    private static final int MAX_HEADERS = 16 << 10;
+
+    /** Real clients finish a handshake much sooner. */
+    private static final int HANDSHAKE_SECONDS = 5;
+
+    private static final long LAG_MILLIS = 500;
+
+    /** The longest wait for the listener's thread when closing. */
+    private static final long CLOSE_MILLIS = 2_000;
+
+    private final Vertx vertx;
+    private final HttpServer server;
+    private final ListeningSocket socket;
+    private final Routes routes;
+    private final EventStreams streams;
+    private volatile Prepared prepared;
+
+    /** A configuration with everything that had to be read from files and resolved. */
+    record Prepared(RestConfig config, Optional<TlsMaterial> tls, Networks allowlist) {}
+
+    private Listener(
+            Vertx vertx,
+            HttpServer server,
+            ListeningSocket socket,
+            Routes routes,
+            EventStreams streams,
+            Prepared prepared) {
+        this.vertx = vertx;
+        this.server = server;
+        this.socket = socket;
+        this.routes = routes;
+        this.streams = streams;
+        this.prepared = prepared;
+    }
+
+    /** Reads files and resolves names, off the event loop. */
+    static Future<Prepared> prepare(Vertx vertx, RestConfig config) {
+        return vertx.executeBlocking(() ->
+                        new Prepared(
+                                config,
+                                config.tls().map(TlsMaterial::load),
+                                Networks.resolve(config.allowlist().entries())))
+                .map(prepared -> Objects.requireNonNull(prepared));
+    }
+
+    /**
+     * Opens the socket on a separate thread, so that probes are answered even if the loop hangs.
+     *
+     * @param port overrides the configured port
+     */
+    static Future<Listener> open(RestServer.Ports ports, Prepared prepared, int port) {
+        Promise<Listener> opened = Promise.promise();
+        // creating a Vert.x instance is slow, and the caller's thread may be the loop's
+        Thread.startVirtualThread(() -> {
+            try {
+                ListeningSocket socket = new ListeningSocket();
+                Connections connections = new Connections(ports.meter());
+                Vertx vertx =
+                        Vertx.builder()
+                                .with(singleThreadOptions())
+                                .withTransport(
+                                        new WatchedTransport(
+                                                socket::listening, connections::accepted))
+                                .build();
+                // an exception must fail the future, or the caller would wait indefinitely
+                vertx.runOnContext(_ ->
+                        Future.succeededFuture()
+                                .compose(_ ->
+                                        bind(vertx, ports, prepared, port, socket, connections))
+                                .onFailure(_ -> vertx.close())
+                                .onComplete(opened));
+            } catch (RuntimeException e) {
+                opened.fail(e);
+            }
+        });
+        return opened.future();
+    }
+
+    private static VertxOptions singleThreadOptions() {
+        return new VertxOptions()
+                .setEventLoopPoolSize(1)
+                .setWorkerPoolSize(2)
+                .setInternalBlockingPoolSize(1)
+                .setFileSystemOptions(
+                        new FileSystemOptions()
+                                .setFileCachingEnabled(false)
+                                .setClassPathResolvingEnabled(false));
+    }
+
+    private static Future<Listener> bind(
+            Vertx vertx,
+            RestServer.Ports ports,
+            Prepared prepared,
+            int port,
+            ListeningSocket socket,
+            Connections connections) {
+        NodeView view = ports.view();
+        EventStreams streams = new EventStreams(vertx, view, ports.clock(), ports.meter());
+        HttpServer server = vertx.createHttpServer(options(prepared).setPort(port));
+        Endpoints endpoints =
+                new Endpoints(vertx, view, ports.control(), ports.clock(), ports.meter(), streams);
+        Routes routes = new Routes(vertx, ports, endpoints, connections, access(prepared));
+        server.connectionHandler(connection -> {
+            connections.opened(connection, view.nowNanos());
+            if (prepared.tls().isEmpty()) {
+                ListeningSocket.channel(connection)
+                        .pipeline()
+                        .addFirst(new FastProbes(routes, connections, view, ports.meter()));
+            }
+        });
+        server.requestHandler(routes);
+        server.invalidRequestHandler(routes::invalid);
+        return server.listen()
+                .map(listening -> {
+                    vertx.setPeriodic(SWEEP_MILLIS, _ -> connections.closeSilent(view.nowNanos()));
+                    measureLag(vertx, ports);
+                    streams.begin();
+                    return new Listener(vertx, listening, socket, routes, streams, prepared);
+                });
+    }
+
+    private static void measureLag(Vertx vertx, RestServer.Ports ports) {
+        long dueNanos = ports.view().nowNanos() + LAG_MILLIS * 1_000_000;
+        vertx.setTimer(
+                LAG_MILLIS,
+                _ -> {
+                    ports.meter().lagged(ports.view().nowNanos() - dueNanos);
+                    measureLag(vertx, ports);
+                });
+    }
+
+    private static Access access(Prepared prepared) {
+        return new Access(prepared.config(), prepared.allowlist());
+    }
+
+    private static HttpServerOptions options(Prepared prepared) {
+        RestConfig.Listen listen = prepared.config().listen();
+        HttpServerOptions options = new HttpServerOptions();
+        options.setHost(bindHost(listen.host()))
+                .setPort(listen.port())
+                .setAcceptBacklog(BACKLOG)
+                .setTcpKeepAlive(true)
+                .setSslHandshakeTimeout(HANDSHAKE_SECONDS)
+                .setMaxInitialLineLength(MAX_REQUEST_LINE)
+                .setMaxHeaderSize(MAX_HEADERS)
+                .setHandle100ContinueAutomatically(true)
+                .setHttp2ClearTextEnabled(false)
+                .setUseAlpn(false);
+        prepared.tls().map(TlsMaterial::options).ifPresent(tls -> secure(options, tls));
+        return options;
+    }
+
+    private static void secure(HttpServerOptions options, ServerSSLOptions tls) {
+        options.setSsl(true)
+                .setKeyCertOptions(tls.getKeyCertOptions())
+                .setClientAuth(tls.getClientAuth());
+        if (tls.getTrustOptions() != null) {
+            options.setTrustOptions(tls.getTrustOptions());
+        }
+        tls.getEnabledCipherSuites().forEach(options::addEnabledCipherSuite);
+    }
+
+    /** The wildcard address includes IPv6 if the system supports it. */
+    static String bindHost(String host) {
+        if (host.isEmpty() || host.equals("*")) {
+            return "0.0.0.0";
+        }
+        return host.startsWith("[") && host.endsWith("]")
+                ? host.substring(1, host.length() - 1)
+                : host;
+    }
+
+    Prepared prepared() {
+        return prepared;
+    }
+
+    int port() {
+        return server.actualPort();
+    }
+
+    /** Applies another configuration to later requests on the same socket. */
+    void adopt(Prepared next) {
+        prepared = next;
+        routes.adopt(access(next));
+    }
+
+    /**
+     * Closes the socket and all connections. Completes successfully even if the listener's thread
+     * hangs.
+     */
+    Future<Void> close() {
+        streams.end();
+        Promise<Void> closed = Promise.promise();
+        socket.close().compose(_ -> server.close()).onComplete(_ -> closed.tryComplete());
+        CompletableFuture.delayedExecutor(CLOSE_MILLIS, TimeUnit.MILLISECONDS)
+                .execute(closed::tryComplete);
+        return closed.future().onComplete(_ -> vertx.close());
+    }
+}

@@ -1,0 +1,258 @@
+package io.kumki.restapi.server;
+
+import io.kumki.restapi.NodeView;
+import io.kumki.restapi.http.Answer;
+import io.kumki.restapi.http.Endpoint;
+import io.kumki.restapi.http.LenientRequest;
+import io.kumki.restapi.http.ListeningSocket;
+import io.kumki.restapi.http.LogText;
+import io.kumki.restapi.http.Query;
+import io.kumki.restapi.http.Refusal;
+import io.kumki.restapi.probes.ProbeRequest;
+import io.kumki.restapi.probes.Probes;
+import io.kumki.restapi.routes.Dashboard;
+import io.kumki.restapi.routes.Endpoints;
+import io.kumki.restapi.routes.HealthHandler;
+import io.kumki.restapi.routes.ReplayWaiters;
+import io.netty.buffer.ByteBuf;
+import io.netty.channel.Channel;
+import io.vertx.core.Future;
+import io.vertx.core.Handler;
+import io.vertx.core.Vertx;
+import io.vertx.core.http.HttpHeaders;
+import io.vertx.core.http.HttpMethod;
+import io.vertx.core.http.HttpServerRequest;
+import io.vertx.ext.auth.User;
+import io.vertx.ext.web.Route;
+import io.vertx.ext.web.Router;
+import io.vertx.ext.web.RoutingContext;
+import io.vertx.ext.web.handler.SimpleAuthenticationHandler;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.Set;
+import java.util.function.LongFunction;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * The router of one listener. As in Patroni, the method and the first path segment select an
+ * endpoint. Every other {@code GET}, {@code HEAD} or {@code OPTIONS} is a health check.
+ *
+ * <p>Used on the listener's event loop, except for {@link #adopt}.
+ */
+final class Routes implements Handler<HttpServerRequest> {
+
+    private static final Logger LOG = LoggerFactory.getLogger(Routes.class);
+
+    private static final Set<String> KNOWN_CHECKS = Set.copyOf(Probes.CHECKS);
+
+    private final Router router;
+    private final NodeView view;
+    private final Endpoints endpoints;
+    private final Connections connections;
+    private final HealthHandler health;
+    private final RequestLimiter limiter;
+    private final Responder responder;
+    private volatile Access access;
+
+    Routes(
+            Vertx vertx,
+            RestServer.Ports ports,
+            Endpoints endpoints,
+            Connections connections,
+            Access access) {
+        this.router = Router.router(vertx);
+        this.view = ports.view();
+        this.endpoints = endpoints;
+        this.connections = connections;
+        this.health =
+                new HealthHandler(
+                        view, endpoints.body(), new ReplayWaiters(vertx, view, ports.meter()));
+        this.limiter = new RequestLimiter(vertx.getOrCreateContext());
+        this.responder = new Responder(vertx, ports.clock());
+        this.access = access;
+
+        router.route().handler(this::logWhenAnswered);
+        // the router tries routes in order, and nearly all requests are health checks
+        healthRoute().handler(this::knownHealthCheck);
+        endpoints.forEach(this::add);
+        Dashboard.addRoutes(router, this::send);
+        healthRoute().handler(this::healthCheck);
+        router.route().handler(this::unsupportedMethod).failureHandler(this::failed);
+        router.errorHandler(400, context -> send(context.request(), Failures.UNREADABLE));
+    }
+
+    /** Applies another configuration to later requests. */
+    void adopt(Access other) {
+        access = other;
+    }
+
+    @Override
+    public void handle(HttpServerRequest request) {
+        if (connections.admit(channel(request), view.nowNanos())) {
+            router.handle(new LenientRequest(request));
+        }
+    }
+
+    /** Answers a request whose request line or headers can't be parsed. */
+    void invalid(HttpServerRequest request) {
+        send(request, Failures.ofHead(request));
+    }
+
+    /** The handler of a request that {@link FastProbes} recognized. It takes the monotonic time. */
+    LongFunction<Future<Answer>> answers(ProbeRequest request) {
+        if (KNOWN_CHECKS.contains(request.path())) {
+            return nowNanos -> Future.succeededFuture(health.get(request.path(), nowNanos));
+        }
+        Endpoint endpoint = endpoints.get("GET " + request.path().substring(1));
+        Endpoint.Call call = new Endpoint.Call(Query.NONE, Map.of(), request.accept(), "", "");
+        return _ -> endpoint.handler().apply(call);
+    }
+
+    /** See {@link Responder#bytes}. */
+    ByteBuf bytes(Answer.Document answer) {
+        return responder.bytes(answer, access.config());
+    }
+
+    /** Whether every request is logged, in which case none may bypass the router. */
+    boolean logsRequests() {
+        return LOG.isDebugEnabled();
+    }
+
+    private Route healthRoute() {
+        return router.route()
+                .method(HttpMethod.GET)
+                .method(HttpMethod.HEAD)
+                .method(HttpMethod.OPTIONS);
+    }
+
+    /**
+     * Access is checked before the body is read, so strangers can't fill the heap. Vert.x Web
+     * allows that order only across separate routes.
+     */
+    private void add(String name, Endpoint endpoint) {
+        if (endpoint.protection() != Endpoint.Protection.OPEN) {
+            route(name).handler(context -> checkClient(context, endpoint));
+            route(name)
+                    .handler(
+                            SimpleAuthenticationHandler.create()
+                                    .authenticate(
+                                            context -> access.authenticate(context.request())));
+        }
+        Route route =
+                route(name).handler(context -> refuseOrContinue(context, endpoint.before().get()));
+        if (endpoint.body() != Endpoint.Body.NONE) {
+            route.handler(JsonBodies::read);
+        }
+        route.handler(context -> call(context, endpoint));
+    }
+
+    /** Paths aren't normalized: {@code /primary/../config} must not slip past a proxy's rules. */
+    private Route route(String methodAndSegment) {
+        String[] parts = methodAndSegment.split(" ", 2);
+        return router.route(HttpMethod.valueOf(parts[0]), "/" + parts[1] + "/*")
+                .useNormalizedPath(false);
+    }
+
+    private void checkClient(RoutingContext context, Endpoint endpoint) {
+        context.request().pause(); // until the authentication handler, as a DNS lookup may follow
+        Access.Members members =
+                endpoint.protection() == Endpoint.Protection.FAILSAFE
+                        ? Access.Members.NEVER
+                        : Access.Members.AS_CONFIGURED;
+
+        access.check(context.vertx(), context.request(), members, Probes.of(view))
+                .onComplete(refusal -> refuseOrContinue(context, refusal), context::fail);
+    }
+
+    private static void refuseOrContinue(RoutingContext context, Optional<Answer> refusal) {
+        refusal.map(Refusal::new).ifPresentOrElse(context::fail, context::next);
+    }
+
+    private void call(RoutingContext context, Endpoint endpoint) {
+        HttpServerRequest request = context.request();
+        Endpoint.Call call =
+                new Endpoint.Call(
+                        Query.parse(LenientRequest.queryOf(request)),
+                        JsonBodies.parse(context, endpoint.body()),
+                        Objects.requireNonNullElse(request.getHeader(HttpHeaders.ACCEPT), ""),
+                        Objects.requireNonNullElse(request.getHeader("Last-Event-ID"), ""),
+                        client(context));
+        int limit = access.config().limits().inProgress();
+        sendWhenDone(context, endpoint.protection(), limiter.call(endpoint, call, limit));
+    }
+
+    private static String client(RoutingContext context) {
+        String address = context.request().connection().remoteAddress().hostAddress();
+        User user = context.user();
+        String name = user == null ? null : user.subject();
+        return name == null || name.isEmpty() ? address : name + " from " + address;
+    }
+
+    private void knownHealthCheck(RoutingContext context) {
+        if (KNOWN_CHECKS.contains(context.request().path())) {
+            healthCheck(context);
+        } else {
+            context.next();
+        }
+    }
+
+    private void healthCheck(RoutingContext context) {
+        sendWhenDone(context, Endpoint.Protection.OPEN, health.check(context.request()));
+    }
+
+    private void unsupportedMethod(RoutingContext context) {
+        send(context.request(), Answer.unsupportedMethod(context.request().method().name()));
+    }
+
+    private void failed(RoutingContext context) {
+        JsonBodies.discard(context.request());
+        send(context.request(), Failures.ofRoute(context));
+    }
+
+    private void sendWhenDone(
+            RoutingContext context, Endpoint.Protection protection, Future<Answer> answer) {
+        if (protection != Endpoint.Protection.OPEN) {
+            connections.working(channel(context.request()), view.nowNanos());
+        } else if (!answer.isComplete()) {
+            connections.reading(channel(context.request()), view.nowNanos());
+        }
+        answer.onComplete(result -> send(context.request(), result), context::fail);
+    }
+
+    private void send(HttpServerRequest request, Answer answer) {
+        if (answer instanceof Answer.Stream) {
+            connections.working(channel(request), view.nowNanos());
+        } else {
+            connections.answered(channel(request), view.nowNanos());
+        }
+        responder
+                .send(request, answer, access.config())
+                .onFailure(failure ->
+                        LOG.atDebug()
+                                .addKeyValue("client", request.remoteAddress())
+                                .addKeyValue("error", failure.toString())
+                                .log("the client disconnected before it received the answer"));
+    }
+
+    private void logWhenAnswered(RoutingContext context) {
+        if (LOG.isDebugEnabled()) {
+            HttpServerRequest request = context.request();
+            long startedNanos = view.nowNanos();
+            context.addHeadersEndHandler(_ ->
+                    LOG.atDebug()
+                            .addKeyValue("client", request.remoteAddress())
+                            .addKeyValue("method", LogText.of(request.method().name()))
+                            .addKeyValue("uri", LogText.of(request.uri()))
+                            .addKeyValue("status", context.response().getStatusCode())
+                            .addKeyValue("latencyMs", (view.nowNanos() - startedNanos) / 1_000_000)
+                            .log("request answered"));
+        }
+        context.next();
+    }
+
+    private static Channel channel(HttpServerRequest request) {
+        return ListeningSocket.channel(request.connection());
+    }
+}
