@@ -1,11 +1,11 @@
 package io.kumki.agent;
 
 import io.kumki.agent.config.BootstrapConfig;
-import io.kumki.agent.config.DynamicConfigCache;
-import io.kumki.agent.config.EffectiveConfig;
 import io.kumki.agent.config.NodeConfig;
 import io.kumki.agent.config.PostgresConfig;
 import io.kumki.agent.config.RefusedConfigException;
+import io.kumki.agent.config.merge.EffectiveConfig;
+import io.kumki.agent.config.source.DynamicConfigCache;
 import io.kumki.agent.ha.history.RemoteSource;
 import io.kumki.agent.ha.model.Self;
 import io.kumki.agent.node.ConfigurationSource;

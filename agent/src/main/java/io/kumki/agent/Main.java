@@ -1,13 +1,13 @@
 package io.kumki.agent;
 
 import io.kumki.agent.config.InvalidConfigException;
-import io.kumki.agent.config.LocalConfig;
-import io.kumki.agent.config.LocalConfigLoader;
-import io.kumki.agent.config.NodeConfigReader;
 import io.kumki.agent.config.Problem;
 import io.kumki.agent.config.RefusedConfigException;
-import io.kumki.agent.config.ResultingConfig;
-import io.kumki.agent.config.StrictValidator;
+import io.kumki.agent.config.check.StrictValidator;
+import io.kumki.agent.config.merge.ResultingConfig;
+import io.kumki.agent.config.reader.NodeConfigReader;
+import io.kumki.agent.config.source.LocalConfig;
+import io.kumki.agent.config.source.LocalConfigLoader;
 import io.kumki.agent.image.ImageConventions;
 import io.kumki.dcs.logging.FieldLogging;
 import java.io.IOException;

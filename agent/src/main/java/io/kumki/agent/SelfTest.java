@@ -1,10 +1,10 @@
 package io.kumki.agent;
 
 import io.kumki.agent.config.InvalidConfigException;
-import io.kumki.agent.config.LocalConfigLoader;
 import io.kumki.agent.config.NodeConfig;
-import io.kumki.agent.config.NodeConfigReader;
 import io.kumki.agent.config.RefusedConfigException;
+import io.kumki.agent.config.reader.NodeConfigReader;
+import io.kumki.agent.config.source.LocalConfigLoader;
 import io.kumki.agent.ha.Rules;
 import io.kumki.agent.host.LogOutput;
 import io.kumki.agent.lease.Guard;

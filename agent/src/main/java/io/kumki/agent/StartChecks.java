@@ -1,9 +1,9 @@
 package io.kumki.agent;
 
-import io.kumki.agent.config.MisleadingPath;
 import io.kumki.agent.config.NodeConfig;
 import io.kumki.agent.config.PostgresConfig;
 import io.kumki.agent.config.RefusedConfigException;
+import io.kumki.agent.config.check.MisleadingPath;
 import io.kumki.agent.host.DataDirectoryLock;
 import io.kumki.agent.host.RuntimeDirectory;
 import io.kumki.agent.postgres.files.ControlFile;

@@ -2,10 +2,10 @@ package io.kumki.agent;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.kumki.agent.config.EffectiveConfig;
-import io.kumki.agent.config.LocalConfigLoader;
 import io.kumki.agent.config.NodeConfig;
-import io.kumki.agent.config.NodeConfigReader;
+import io.kumki.agent.config.merge.EffectiveConfig;
+import io.kumki.agent.config.reader.NodeConfigReader;
+import io.kumki.agent.config.source.LocalConfigLoader;
 import io.kumki.dcs.cluster.ClusterStatus;
 import io.kumki.dcs.cluster.ClusterView;
 import io.kumki.dcs.cluster.FailoverRequest;

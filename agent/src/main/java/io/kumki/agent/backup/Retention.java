@@ -1,6 +1,7 @@
 package io.kumki.agent.backup;
 
 import io.kumki.agent.config.BackupSettings;
+import io.kumki.agent.config.schema.BackupKey;
 import java.io.IOException;
 import java.util.Collections;
 import java.util.List;
@@ -17,8 +18,8 @@ record Retention(SortedMap<String, String> values) {
     static final List<String> NAMES =
             List.of("full", "full-type", "diff", "archive", "archive-type", "history");
 
-    private static final int KEEP_FULL = 2;
-    private static final int KEEP_DIFFERENTIAL = 6;
+    private static final int KEEP_FULL = BackupKey.KEEP_FULL.defaultInteger();
+    private static final int KEEP_DIFFERENTIAL = BackupKey.KEEP_DIFFERENTIAL.defaultInteger();
 
     Retention {
         values = Collections.unmodifiableSortedMap(new TreeMap<>(values));

@@ -29,28 +29,6 @@ public record BackupSettings(
      */
     public record Cycle(int days, OptionalLong keep) {}
 
-    /** Empty unless {@code backup.enabled} is true. */
-    static Optional<BackupSettings> of(Section root) {
-        Section section = root.section("backup");
-        if (!section.flag("enabled", false)) {
-            return Optional.empty();
-        }
-        // each Citus group is a PostgreSQL cluster of its own
-        String stanza =
-                section.text("stanza").or(() -> root.text("scope")).orElse("")
-                        + root.section("citus").text("group").map(group -> "-" + group).orElse("");
-        return Optional.of(
-                new BackupSettings(
-                        stanza,
-                        section.path("config").map(Path::toAbsolutePath),
-                        section.integer("hour", 1),
-                        new Cycle(section.integer("full_days", 7), section.integer("keep_full")),
-                        new Cycle(
-                                section.integer("differential_days", 1),
-                                section.integer("keep_differential")),
-                        section.text("standby")));
-    }
-
     /** The program with the options that all its commands take. */
     public List<String> program() {
         List<String> words = new ArrayList<>(List.of("pgbackrest", "--stanza=" + stanza));

@@ -18,7 +18,7 @@ public final class InvalidConfigException extends Exception {
         this.problems = List.copyOf(problems);
     }
 
-    InvalidConfigException(String source, String path, String message) {
+    public InvalidConfigException(String source, String path, String message) {
         this(source, List.of(new Problem(path, "", message)));
     }
 

@@ -13,7 +13,7 @@ import org.jspecify.annotations.Nullable;
  * @param namespace path prefix in the store, without slashes around it
  * @param tags those that are published
  * @param threadPoolSize parallel requests to other members
- * @param postgresql the local {@code postgresql} section as written; {@link EffectiveConfig} reads
+ * @param postgresql the local {@code postgresql} section as written; {@code EffectiveConfig} reads
  *     it together with the dynamic one
  * @param image present in the container image
  */
@@ -91,7 +91,7 @@ public record NodeConfig(
                 + ", tags="
                 + tags
                 + ", postgresql="
-                + Secrets.masked("", postgresql)
+                + postgresql.keySet()
                 + "]";
     }
 }

@@ -43,48 +43,48 @@ public record Section(Map<String, @Nullable Object> values) {
         return node;
     }
 
-    @Nullable Object get(String key) {
+    public @Nullable Object get(String key) {
         return values.get(key);
     }
 
-    boolean has(String key) {
+    public boolean has(String key) {
         return values.get(key) != null;
     }
 
-    Section section(String key) {
+    public Section section(String key) {
         return of(values.get(key));
     }
 
     /** A scalar as text; empty text counts as absent. */
-    Optional<String> text(String key) {
+    public Optional<String> text(String key) {
         return Optional.ofNullable(scalar(values.get(key))).filter(text -> !text.isEmpty());
     }
 
-    Optional<Path> path(String key) {
+    public Optional<Path> path(String key) {
         return text(key).map(Path::of);
     }
 
-    boolean flag(String key, boolean standard) {
+    public boolean flag(String key, boolean standard) {
         return LenientValues.bool(values.get(key)).orElse(standard);
     }
 
-    OptionalLong integer(String key) {
+    public OptionalLong integer(String key) {
         return LenientValues.integer(values.get(key));
     }
 
-    int integer(String key, int standard) {
+    public int integer(String key, int standard) {
         return Math.clamp(integer(key).orElse(standard), Integer.MIN_VALUE, Integer.MAX_VALUE);
     }
 
     /** The list's scalars as text; empty for anything but a list. */
-    List<String> texts(String key) {
+    public List<String> texts(String key) {
         return values.get(key) instanceof List<?> list
                 ? list.stream().map(Section::scalar).filter(Objects::nonNull).toList()
                 : List.of();
     }
 
     /** The mapping's scalars as text; empty for anything but a mapping. */
-    SortedMap<String, String> textMap(String key) {
+    public SortedMap<String, String> textMap(String key) {
         SortedMap<String, String> texts = new TreeMap<>();
         section(key)
                 .values()

@@ -1,6 +1,6 @@
 /**
- * Local configuration: YAML files, environment, validation, and its merge with the dynamic
- * configuration.
+ * The records of a configuration. The subpackages produce them, and each imports only earlier ones:
+ * schema, source, check, reader, merge.
  */
 @NullMarked
 package io.kumki.agent.config;

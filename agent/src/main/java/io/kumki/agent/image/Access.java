@@ -1,6 +1,6 @@
 package io.kumki.agent.image;
 
-import io.kumki.agent.config.AddressChecks;
+import io.kumki.agent.config.schema.Networks;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.stream.Collectors;
@@ -136,7 +136,7 @@ final class Access {
         for (String network : networks) {
             boolean valid =
                     network.contains("/")
-                            ? AddressChecks.network(network)
+                            ? Networks.network(network)
                             : List.of("all", "samenet", "samehost").contains(network);
             if (!valid) {
                 draft.refuse(

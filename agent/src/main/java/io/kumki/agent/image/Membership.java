@@ -1,7 +1,7 @@
 package io.kumki.agent.image;
 
-import io.kumki.agent.config.DynamicConfigCache;
 import io.kumki.agent.config.RefusedConfigException;
+import io.kumki.agent.config.source.DynamicConfigCache;
 import io.kumki.agent.ha.model.LocalServer;
 import io.kumki.agent.postgres.bootstrap.Bootstrapper;
 import io.kumki.agent.postgres.files.AtomicFiles;

@@ -2,9 +2,9 @@ package io.kumki.agent.restore;
 
 import io.kumki.agent.backup.PgBackRest;
 import io.kumki.agent.config.BackupSettings;
-import io.kumki.agent.config.DynamicConfigCache;
 import io.kumki.agent.config.NodeConfig;
 import io.kumki.agent.config.PostgresConfig;
+import io.kumki.agent.config.source.DynamicConfigCache;
 import io.kumki.agent.ha.model.Situation;
 import io.kumki.agent.ha.restore.RestoreFacts;
 import io.kumki.agent.ha.restore.RestoreFacts.Disk;

@@ -1,5 +1,8 @@
 package io.kumki.agent.config;
 
+import io.kumki.agent.config.reader.NodeConfigReader;
+import io.kumki.agent.config.source.LocalConfig;
+import io.kumki.agent.config.source.YamlText;
 import io.kumki.dcs.json.ConfigPatch;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -10,9 +13,9 @@ import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /** Configurations for tests. */
-final class Configs {
+public final class Configs {
 
-    static final String MINIMAL =
+    public static final String MINIMAL =
             """
             scope: main
             name: pg-1
@@ -29,7 +32,7 @@ final class Configs {
     private Configs() {}
 
     /** The sample that users copy. */
-    static String ofInstallPage() throws IOException {
+    public static String ofInstallPage() throws IOException {
         String page = Files.readString(Path.of("../docs/install.md"));
         int begin = page.indexOf("scope: shop");
         return page.substring(begin, page.indexOf("\nEND", begin))
@@ -38,21 +41,21 @@ final class Configs {
                 .replace("$major", "17");
     }
 
-    static Map<String, @Nullable Object> tree(String yaml) throws InvalidConfigException {
+    public static Map<String, @Nullable Object> tree(String yaml) throws InvalidConfigException {
         return new LinkedHashMap<String, @Nullable Object>(
                 Section.of(YamlText.parse(yaml, "test")).values());
     }
 
-    static LocalConfig local(String yaml) throws InvalidConfigException {
+    public static LocalConfig local(String yaml) throws InvalidConfigException {
         return new LocalConfig("test.yml", tree(yaml), List.of());
     }
 
-    static NodeConfigReader.Reading reading(String yaml) throws InvalidConfigException {
+    public static NodeConfigReader.Reading reading(String yaml) throws InvalidConfigException {
         return NodeConfigReader.read(local(yaml));
     }
 
     /** The minimal configuration with more of it. */
-    static NodeConfigReader.Reading readingWith(String yaml) throws InvalidConfigException {
+    public static NodeConfigReader.Reading readingWith(String yaml) throws InvalidConfigException {
         return NodeConfigReader.read(
                 new LocalConfig(
                         "test.yml", ConfigPatch.apply(tree(MINIMAL), tree(yaml)), List.of()));

@@ -4,6 +4,10 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.junit.jupiter.params.provider.Arguments.argumentSet;
 
+import io.kumki.agent.config.merge.EffectiveConfig;
+import io.kumki.agent.config.reader.NodeConfigReader;
+import io.kumki.agent.config.source.LocalConfig;
+import io.kumki.agent.config.source.LocalConfigLoader;
 import java.nio.charset.Charset;
 import java.nio.file.Files;
 import java.nio.file.Path;

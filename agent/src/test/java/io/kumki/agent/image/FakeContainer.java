@@ -1,14 +1,14 @@
 package io.kumki.agent.image;
 
-import io.kumki.agent.config.EffectiveConfig;
 import io.kumki.agent.config.InvalidConfigException;
-import io.kumki.agent.config.LocalConfig;
-import io.kumki.agent.config.LocalConfigLoader;
 import io.kumki.agent.config.NodeConfig;
-import io.kumki.agent.config.NodeConfigReader;
 import io.kumki.agent.config.PostgresConfig;
 import io.kumki.agent.config.RefusedConfigException;
-import io.kumki.agent.config.ResultingConfig;
+import io.kumki.agent.config.merge.EffectiveConfig;
+import io.kumki.agent.config.merge.ResultingConfig;
+import io.kumki.agent.config.reader.NodeConfigReader;
+import io.kumki.agent.config.source.LocalConfig;
+import io.kumki.agent.config.source.LocalConfigLoader;
 import io.kumki.dcs.environment.OwnVariables;
 import java.io.IOException;
 import java.nio.file.Files;

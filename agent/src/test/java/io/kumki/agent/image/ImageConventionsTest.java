@@ -6,11 +6,11 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.kumki.agent.config.BootstrapConfig;
 import io.kumki.agent.config.CitusSettings;
-import io.kumki.agent.config.EffectiveConfig;
 import io.kumki.agent.config.NodeConfig;
 import io.kumki.agent.config.PostgresConfig;
 import io.kumki.agent.config.Problem;
-import io.kumki.agent.config.StrictValidator;
+import io.kumki.agent.config.check.StrictValidator;
+import io.kumki.agent.config.merge.EffectiveConfig;
 import io.kumki.agent.postgres.programs.ShellWords;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;

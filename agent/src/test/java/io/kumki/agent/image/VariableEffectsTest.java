@@ -3,9 +3,9 @@ package io.kumki.agent.image;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.kumki.agent.config.LocalConfig;
 import io.kumki.agent.config.PostgresConfig;
-import io.kumki.agent.config.ResultingConfig;
+import io.kumki.agent.config.merge.ResultingConfig;
+import io.kumki.agent.config.source.LocalConfig;
 import java.io.IOException;
 import java.nio.file.Path;
 import org.junit.jupiter.api.BeforeEach;

@@ -1,0 +1,151 @@
+package io.kumki.agent.config.merge;
+
+import io.kumki.agent.config.ImageSetup;
+import io.kumki.agent.config.NodeConfig;
+import io.kumki.agent.config.Section;
+import io.kumki.agent.ha.model.SlotNames;
+import io.kumki.dcs.cluster.ControlledParameters;
+import io.kumki.dcs.cluster.MemberName;
+import java.util.ArrayList;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Locale;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.SortedMap;
+import java.util.TreeMap;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Merges server parameters by name. Local ones override dynamic ones, which override the image's
+ * base values. {@link ControlledParameters} come from the dynamic configuration only.
+ */
+final class ParameterMerge {
+
+    /** Lists of SQL names. In other lists, a blank needs no quotes. */
+    private static final Set<String> OF_NAMES = Set.of("search_path", "temp_tablespaces");
+
+    private final SortedMap<String, String> parameters = ControlledParameters.defaults();
+    private final List<ConfigWarning> warnings = new ArrayList<>();
+
+    /**
+     * @param dynamic the dynamic {@code postgresql} section
+     */
+    ParameterMerge(NodeConfig node, Section dynamic) {
+        node.image()
+                .ifPresent(image ->
+                        image.baseParameters().forEach((name, given) -> put(name, given.value())));
+        lowerCase(dynamic.section("parameters")).forEach(this::putDynamic);
+        lowerCase(Section.of(node.postgresql()).section("parameters"))
+                .forEach((name, value) -> {
+                    if (!ControlledParameters.controlled(name)) {
+                        parameters.remove(name);
+                        put(name, value);
+                    }
+                });
+        node.image().ifPresent(this::askedByVariables);
+        parameters.computeIfPresent(
+                "synchronized_standby_slots",
+                (_, slots) -> without(SlotNames.of(new MemberName(node.name())), slots));
+    }
+
+    /** A member has no slot of its own name, so as a primary it would wait for it indefinitely. */
+    private static String without(String own, String slots) {
+        return Stream.of(slots.split(",", -1))
+                .filter(slot -> !slot.strip().replace("\"", "").equalsIgnoreCase(own))
+                .collect(Collectors.joining(","))
+                .strip();
+    }
+
+    SortedMap<String, String> parameters() {
+        return new TreeMap<>(parameters);
+    }
+
+    List<ConfigWarning> warnings() {
+        return List.copyOf(warnings);
+    }
+
+    private void putDynamic(String name, @Nullable Object value) {
+        Optional<ControlledParameters.Rule> rule = ControlledParameters.rule(name);
+        if (ControlledParameters.derived(name)) {
+            warn(
+                    name
+                            + " is ignored: it is made from "
+                            + (name.equals("cluster_name") ? "scope" : "postgresql.listen"));
+        } else if (rule.isEmpty()) {
+            put(name, value);
+        } else if (value != null) {
+            Optional<String> text = rule.get().read().apply(value);
+            if (text.isEmpty()) {
+                warn(
+                        name
+                                + "="
+                                + value
+                                + " failed validation, defaulting to "
+                                + rule.get().fallback());
+            }
+            parameters.put(name, text.orElse(rule.get().fallback()));
+        }
+    }
+
+    /** A server without etcd has no other member whose values it must match. */
+    private void askedByVariables(ImageSetup image) {
+        image.clusterParameters()
+                .forEach((name, asked) -> {
+                    if (image.standalone()) {
+                        parameters.put(name, asked.value());
+                    } else if (!asked.value().equals(parameters.get(name))) {
+                        warnings.add(
+                                new ConfigWarning.General(
+                                        "%1$s is ignored because the cluster already exists and %2$s must be the same on all members. Run \"kumkictl edit-config -p %2$s=%3$s\""
+                                                .formatted(asked.origin(), name, asked.value())));
+                    }
+                });
+    }
+
+    private void warn(String text) {
+        warnings.add(new ConfigWarning.Parameter("postgresql parameter " + text));
+    }
+
+    /** A null leaves the parameter to the server; a list is joined by commas. */
+    private void put(String name, @Nullable Object value) {
+        if (value == null) {
+            return;
+        }
+        String text =
+                value instanceof List<?> list
+                                && list.stream().allMatch(item -> Section.scalar(item) != null)
+                        ? String.join(
+                                ",",
+                                list.stream()
+                                        .map(item ->
+                                                listItem(
+                                                        name, String.valueOf(Section.scalar(item))))
+                                        .toList())
+                        : Section.scalar(value);
+        if (text == null || text.indexOf('\0') >= 0 || text.indexOf('\n') >= 0) {
+            warn(name + " is ignored: its value must be one line of text, a number or on/off");
+        } else {
+            parameters.put(name, text);
+        }
+    }
+
+    /** An item with quotes or commas is in PostgreSQL's syntax already. */
+    private static String listItem(String name, String item) {
+        boolean needsQuotes =
+                OF_NAMES.contains(name)
+                        && item.strip().contains(" ")
+                        && !item.contains("\"")
+                        && !item.contains(",");
+        return needsQuotes ? '"' + item + '"' : item;
+    }
+
+    private static Map<String, @Nullable Object> lowerCase(Section section) {
+        Map<String, @Nullable Object> copy = new LinkedHashMap<>();
+        section.values().forEach((name, value) -> copy.put(name.toLowerCase(Locale.ROOT), value));
+        return copy;
+    }
+}

@@ -1,0 +1,42 @@
+package io.kumki.agent.config.reader;
+
+import io.kumki.agent.config.BackupSettings;
+import io.kumki.agent.config.Section;
+import io.kumki.agent.config.schema.BackupKey;
+import io.kumki.agent.config.schema.CitusKey;
+import io.kumki.agent.config.schema.NodeKey;
+import java.nio.file.Path;
+import java.util.Optional;
+
+/** Reads the {@code backup} section. */
+final class BackupReader {
+
+    private BackupReader() {}
+
+    /** Empty unless {@code backup.enabled} is true. */
+    static Optional<BackupSettings> of(Section root) {
+        Section section = BackupKey.SECTION.section(root);
+        if (!BackupKey.ENABLED.flag(section)) {
+            return Optional.empty();
+        }
+        // each Citus group is a PostgreSQL cluster of its own
+        String stanza =
+                BackupKey.STANZA.text(section).or(() -> NodeKey.SCOPE.text(root)).orElse("")
+                        + CitusKey.GROUP
+                                .text(CitusKey.SECTION.section(root))
+                                .map(group -> "-" + group)
+                                .orElse("");
+        return Optional.of(
+                new BackupSettings(
+                        stanza,
+                        BackupKey.CONFIG.path(section).map(Path::toAbsolutePath),
+                        BackupKey.HOUR.integerOrDefault(section),
+                        new BackupSettings.Cycle(
+                                BackupKey.FULL_DAYS.integerOrDefault(section),
+                                BackupKey.KEEP_FULL.integer(section)),
+                        new BackupSettings.Cycle(
+                                BackupKey.DIFFERENTIAL_DAYS.integerOrDefault(section),
+                                BackupKey.KEEP_DIFFERENTIAL.integer(section)),
+                        BackupKey.STANDBY.text(section)));
+    }
+}
