@@ -6,23 +6,21 @@ import io.kumki.dcs.cluster.ClusterSettings;
 import io.kumki.dcs.cluster.ClusterSettings.SynchronousMode;
 import io.kumki.dcs.cluster.ClusterView;
 import io.kumki.dcs.cluster.Lsn;
+import io.kumki.dcs.cluster.MemberName;
+import io.kumki.dcs.cluster.Ranking;
 import io.kumki.dcs.cluster.SyncState;
+import java.time.Duration;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;
 
 /**
- * Predicts the election that would follow if the leader died now. It mirrors the agents' election
- * rules.
+ * Predicts the election that would follow if the leader died now. It compares the standbys by the
+ * agents' {@link Ranking}.
  *
  * @param reports of all members of one group
  */
 public record Rehearsal(ClusterView view, List<Report> reports) {
-
-    private static final Comparator<Report> BETTER =
-            Comparator.comparing((Report report) -> report.text("impaired").isEmpty())
-                    .thenComparingInt(report -> report.member().tags().failoverPriority())
-                    .thenComparingInt(report -> -report.unreadySlots().size());
 
     public List<Report> standbys() {
         return reports.stream().filter(report -> !report.leads(view)).toList();
@@ -30,14 +28,7 @@ public record Rehearsal(ClusterView view, List<Report> reports) {
 
     /** The members that are equally good. The first of them to take the leader key wins. */
     public List<Report> winners() {
-        Comparator<Report> order =
-                Comparator.comparingInt(this::unpublishedTimeline)
-                        .thenComparingLong(this::positionBytes)
-                        .thenComparing(BETTER);
-        List<Report> able = standbys().stream().filter(report -> barred(report).isEmpty()).toList();
-        return able.stream()
-                .filter(one -> able.stream().allMatch(other -> order.compare(one, other) >= 0))
-                .toList();
+        return winnersAfter(decisiveStage());
     }
 
     /** What would become of a standby, and why. */
@@ -50,23 +41,52 @@ public record Rehearsal(ClusterView view, List<Report> reports) {
         if (winners.contains(standby)) {
             return winners.size() == 1 ? "would win" : "may win";
         }
-        Report winner = winners.getFirst();
-        if (unpublishedTimeline(winner) > unpublishedTimeline(standby)) {
-            return "would lose: " + winner.name() + " is on a later timeline";
-        }
-        if (positionBytes(winner) > positionBytes(standby)) {
-            return "would lose: " + winner.name() + " has more WAL";
-        }
-        boolean lowerPriority =
-                winner.member().tags().failoverPriority()
-                        > standby.member().tags().failoverPriority();
-        return "would lose: "
-                + standby.text("impaired")
-                        .orElse(
-                                winner.name()
-                                        + (lowerPriority
-                                                ? " has a higher failover_priority"
-                                                : " has more logical slots ready"));
+        return "would lose: " + defers(standby, decisiveStage()).orElseThrow();
+    }
+
+    /** How long the leader key stays free until a standby defers to no other. */
+    private Duration decisiveStage() {
+        List<Duration> stages = ranking().stages();
+        return stages.stream()
+                .filter(stage -> !winnersAfter(stage).isEmpty())
+                .findFirst()
+                .orElse(stages.getLast());
+    }
+
+    private List<Report> winnersAfter(Duration vacantFor) {
+        return standbys().stream()
+                .filter(standby ->
+                        barred(standby).isEmpty() && defers(standby, vacantFor).isEmpty())
+                .toList();
+    }
+
+    /** Why a standby leaves the leader key to another one. It names the rival with the most WAL. */
+    private Optional<String> defers(Report standby, Duration vacantFor) {
+        return standbys().stream()
+                .filter(rival -> !rival.equals(standby) && isRival(rival))
+                .sorted(Comparator.comparing(this::position).reversed())
+                .flatMap(rival ->
+                        ranking()
+                                .advantage(ranked(rival), ranked(standby), vacantFor)
+                                .map(advantage -> describe(advantage, rival, standby))
+                                .stream())
+                .findFirst();
+    }
+
+    private static String describe(Ranking.Advantage advantage, Report rival, Report standby) {
+        return switch (advantage) {
+            case LATER_TIMELINE -> rival.name() + " is on a later timeline";
+            case MORE_WAL -> rival.name() + " has more WAL";
+            case MORE_READY_SLOTS -> rival.name() + " has more logical slots ready";
+            case BETTER_HEALTH -> standby.text("impaired").orElseThrow();
+            case HIGHER_PRIORITY -> rival.name() + " has a higher failover_priority";
+        };
+    }
+
+    /** Standbys also defer to a rival that lacks votes, because they can't see its votes. */
+    private boolean isRival(Report standby) {
+        return excluded(standby).isEmpty()
+                && ranking().countsAsRival(standby.member().name(), standby.timeline());
     }
 
     /** The WAL that the leader has and a standby lacks. */
@@ -78,22 +98,28 @@ public record Rehearsal(ClusterView view, List<Report> reports) {
                                 Report.ofLeader(view, reports)
                                         .map(Report::positionBytes)
                                         .orElse(0L))
-                        - positionBytes(standby));
+                        - position(standby).bytes());
     }
 
     /**
      * Whether the sync key decides the election, so that the winner has every synchronous commit.
      */
     public boolean synchronous() {
-        return settings().synchronousMode() != SynchronousMode.OFF && view.sync().active();
+        return ranking().syncKeyDecides();
     }
 
-    Optional<String> barred(Report standby) {
+    private Optional<String> barred(Report standby) {
+        return excluded(standby)
+                .or(() -> barredByWal(standby))
+                .or(() -> synchronous() ? barredBySyncKey(standby) : Optional.empty());
+    }
+
+    /** Such a member doesn't win, and no standby defers to it. */
+    private Optional<String> excluded(Report standby) {
         return unfit(standby)
                 .or(() -> standby.text("unable"))
                 .or(() -> standby.text("foreign_timeline"))
-                .or(() -> barredBySettings(standby))
-                .or(() -> synchronous() ? barredBySyncKey(standby) : Optional.empty());
+                .or(() -> barredByCluster(standby));
     }
 
     /** Such a member neither wins nor votes. */
@@ -111,7 +137,7 @@ public record Rehearsal(ClusterView view, List<Report> reports) {
                 .map(_ -> "its required watchdog or lease guard is missing");
     }
 
-    private Optional<String> barredBySettings(Report standby) {
+    private Optional<String> barredByCluster(Report standby) {
         ClusterSettings settings = settings();
         if (settings.pause()) {
             return Optional.of("maintenance mode is on");
@@ -119,19 +145,26 @@ public record Rehearsal(ClusterView view, List<Report> reports) {
         if (!standby.primary() && standbys().stream().anyMatch(Report::primary)) {
             return Optional.of("another member runs as a primary");
         }
-        if (!synchronous()
-                && publishedBytes() - positionBytes(standby) > settings.maximumLagOnFailover()) {
-            return Optional.of("it lags more than maximum_lag_on_failover");
-        }
-        if (settings.checkTimeline()
-                && settings.standbyCluster().isEmpty()
-                && standby.timeline() < view.history().clusterTimeline()) {
-            return Optional.of("it is on an old timeline, and check_timeline is on");
-        }
         return view.failsafe()
                 .filter(named ->
                         settings.failsafeMode() && !named.containsKey(standby.member().name()))
+                .filter(named -> !named.keySet().stream().allMatch(this::answersAsStandby))
                 .map(_ -> "the failsafe key doesn't name it yet");
+    }
+
+    private boolean answersAsStandby(MemberName name) {
+        return standbys().stream()
+                .anyMatch(other ->
+                        other.member().name().equals(name) && other.running() && !other.primary());
+    }
+
+    private Optional<String> barredByWal(Report standby) {
+        if (ranking().isTooFarBehind(position(standby))) {
+            return Optional.of("it lags more than maximum_lag_on_failover");
+        }
+        return ranking().isOldTimeline(standby.timeline())
+                ? Optional.of("it is on an old timeline, and check_timeline is on")
+                : Optional.empty();
     }
 
     private Optional<String> barredBySyncKey(Report standby) {
@@ -140,20 +173,23 @@ public record Rehearsal(ClusterView view, List<Report> reports) {
             return Optional.of("etcd was restored, so the election waits for all former members");
         }
         boolean named = sync.names(standby.member().name());
-        if (!named && settings().synchronousMode() != SynchronousMode.QUORUM) {
+        if (named && !sync.standbys().isEmpty() && isOnUnpublishedTimeline(standby)) {
+            return Optional.of("etcd doesn't show its timeline, so the sync key may be outdated");
+        }
+        // votes compare only positions, which say nothing about WAL of another leader's timeline
+        boolean comparable =
+                standby.timeline() == 1 || standby.timeline() == view.history().clusterTimeline();
+        if (!named && (settings().synchronousMode() != SynchronousMode.QUORUM || !comparable)) {
             return Optional.of("it isn't a synchronous standby");
         }
-        // a voter's own vote counts too
-        long votes =
+        List<Lsn> voters =
                 standbys().stream()
                         .filter(voter ->
-                                sync.names(voter.member().name())
-                                        && unfit(voter).isEmpty()
-                                        && acceptsVote(standby, voter)
-                                        && positionBytes(voter) <= positionBytes(standby))
-                        .count();
-        boolean formerLeader = sync.leader().equals(Optional.of(standby.member().name()));
-        return votes > sync.syncQuorum() || formerLeader
+                                !voter.equals(standby) && sync.names(voter.member().name()))
+                        .filter(voter -> unfit(voter).isEmpty() && acceptsVote(standby, voter))
+                        .map(this::position)
+                        .toList();
+        return ranking().missingVotes(standby.member().name(), position(standby), voters) == 0
                 ? Optional.empty()
                 : Optional.of("too few quorum standbys could confirm that it has every commit");
     }
@@ -162,26 +198,16 @@ public record Rehearsal(ClusterView view, List<Report> reports) {
      * Kumki ignores a voter that may have more WAL than it reports. Patroni never rules that out.
      */
     private static boolean acceptsVote(Report candidate, Report voter) {
-        return voter.equals(candidate)
-                || !candidate.status().has("kumki")
+        return !candidate.status().has("kumki")
                 || voter.status().path("xlog").path("received_since_start").asBoolean();
     }
 
-    /** WAL beyond the point where the cluster left a member's timeline doesn't count. */
-    private long positionBytes(Report standby) {
-        boolean comparable = standby.timeline() > 0 && settings().standbyCluster().isEmpty();
-        return view.history().entries().stream()
-                .filter(ended -> comparable && ended.timeline() >= standby.timeline())
-                .mapToLong(ended -> ended.switchLsn().bytes())
-                .reduce(standby.positionBytes(), Math::min);
-    }
-
-    /** Such a timeline outranks longer WAL on earlier ones. 0 if the history has it. */
-    private int unpublishedTimeline(Report standby) {
+    private boolean isOnUnpublishedTimeline(Report standby) {
+        int history = view.history().clusterTimeline();
+        int leaders = view.leaderMember().map(leader -> leader.wal().timeline()).orElse(0);
         return settings().standbyCluster().isEmpty()
-                        && standby.timeline() > view.history().clusterTimeline()
-                ? standby.timeline()
-                : 0;
+                && history > 0
+                && standby.timeline() > Math.max(history, leaders);
     }
 
     private long publishedBytes() {
@@ -190,5 +216,25 @@ public record Rehearsal(ClusterView view, List<Report> reports) {
 
     private ClusterSettings settings() {
         return Groups.settings(view);
+    }
+
+    private Ranking ranking() {
+        return new Ranking(view, settings());
+    }
+
+    private Lsn position(Report standby) {
+        return ranking().position(standby.timeline(), new Lsn(standby.positionBytes()));
+    }
+
+    private Ranking.Standby ranked(Report standby) {
+        Optional<MemberName> lastLeader =
+                view.leader().or(() -> view.status().writer().map(writer -> writer.name()));
+        return new Ranking.Standby(
+                standby.timeline(),
+                new Lsn(standby.positionBytes()),
+                standby.member().tags().failoverPriority(),
+                standby.text("impaired").isPresent(),
+                standby.status().path("logical_slots_ready").size() - standby.unreadySlots().size(),
+                lastLeader.equals(Optional.of(standby.member().name())));
     }
 }

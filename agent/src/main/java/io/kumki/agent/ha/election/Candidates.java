@@ -1,6 +1,7 @@
 package io.kumki.agent.ha.election;
 
 import io.kumki.agent.ha.fencing.FailsafeRules;
+import io.kumki.agent.ha.keys.OtherMembers;
 import io.kumki.agent.ha.keys.SyncKey;
 import io.kumki.agent.ha.model.PeerAnswer;
 import io.kumki.agent.ha.model.Situation;
@@ -9,7 +10,8 @@ import io.kumki.dcs.cluster.ClusterView;
 import io.kumki.dcs.cluster.Lsn;
 import io.kumki.dcs.cluster.Member;
 import io.kumki.dcs.cluster.MemberName;
-import io.kumki.dcs.cluster.TimelineHistory;
+import io.kumki.dcs.cluster.Ranking;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.SortedMap;
@@ -54,7 +56,11 @@ public final class Candidates {
         if (!(answer instanceof PeerAnswer.Reached reached)) {
             return Optional.empty();
         }
-        long lag = lag(cluster, inLine(cluster, settings, reached.timeline(), reached.position()));
+        long lag =
+                Ranking.lag(
+                        cluster,
+                        new Ranking(cluster, settings)
+                                .position(reached.timeline(), reached.position()));
         return lag <= settings.maximumLagOnFailover()
                 ? Optional.empty()
                 : Optional.of(
@@ -88,15 +94,15 @@ public final class Candidates {
             return reached.unable();
         }
         if (required.isPresent()) {
-            Lsn position = inLine(cluster, settings, reached.timeline(), reached.position());
+            Lsn position =
+                    new Ranking(cluster, settings).position(reached.timeline(), reached.position());
             long missing = required.get().bytesBeyond(position);
             if (missing > 0) {
                 return Optional.of("it lacks the last " + missing + " bytes of WAL");
             }
         }
         int clusterTimeline = cluster.history().clusterTimeline();
-        boolean ofRemote = settings.standbyCluster().isPresent();
-        if (settings.checkTimeline() && !ofRemote && reached.timeline() < clusterTimeline) {
+        if (new Ranking(cluster, settings).isOldTimeline(reached.timeline())) {
             return Optional.of(
                     "it is on timeline "
                             + reached.timeline()
@@ -150,15 +156,10 @@ public final class Candidates {
      * can't, because both would wait indefinitely.
      */
     static boolean couldLead(Situation s, MemberName name, PeerAnswer.Reached answer) {
-        boolean oldTimeline =
-                s.settings().checkTimeline()
-                        && !s.followsRemote()
-                        && answer.timeline() < s.cluster().history().clusterTimeline();
         return !answer.tags().nofailover()
                 && !answer.watchdogFailed()
                 && answer.unable().isEmpty()
-                && !oldTimeline
-                && (!SyncKey.syncActive(s) || s.cluster().sync().names(name))
+                && Election.ranking(s).countsAsRival(name, answer.timeline())
                 && !FailsafeRules.keepsOther(s, name);
     }
 
@@ -191,66 +192,21 @@ public final class Candidates {
     }
 
     /**
-     * Whether a position is too far behind for an automatic failover. The lag doesn't matter if the
-     * sync key decides, because the missing WAL was never acknowledged.
-     */
-    static boolean isTooFarBehind(Situation s, Lsn position) {
-        return !SyncKey.syncActive(s)
-                && lag(s.cluster(), position) > s.settings().maximumLagOnFailover();
-    }
-
-    /**
      * How many voters must still report that they have no more WAL than this member; 0 if votes
      * don't count. A member that isn't a voter needs one more.
      */
     static int missingVotes(Situation s) {
-        if (!SyncKey.votesCount(s)) {
-            return 0;
-        }
-        Lsn position = inLine(s.cluster(), s.settings(), s.timeline(), s.position());
-        int needed = s.cluster().sync().syncQuorum() + (s.cluster().sync().names(s.me()) ? 0 : 1);
-        long votes =
-                s.peers().orElse(new TreeMap<>()).entrySet().stream()
-                        .filter(entry -> s.cluster().sync().names(entry.getKey()))
-                        .filter(entry -> canVote(entry.getValue()))
-                        .filter(entry ->
-                                entry.getValue() instanceof PeerAnswer.Reached reached
-                                        && FinalVotes.isFinal(s, reached)
-                                        && inLine(
-                                                                s.cluster(),
-                                                                s.settings(),
-                                                                reached.timeline(),
-                                                                reached.position())
-                                                        .compareTo(position)
-                                                <= 0)
-                        .count();
-        return (int) Math.max(0, needed - votes);
-    }
-
-    /**
-     * How far WAL belongs to the cluster's history. WAL on a timeline that the cluster has left
-     * counts only up to the switch.
-     *
-     * <p>A standby cluster's timelines are the remote's, of which the local history says nothing.
-     *
-     * @param timeline 0 if unknown: then the position counts as it is
-     */
-    static Lsn inLine(ClusterView cluster, ClusterSettings settings, int timeline, Lsn position) {
-        if (timeline == 0 || settings.standbyCluster().isPresent()) {
-            return position;
-        }
-        return cluster.history().entries().stream()
-                .filter(entry -> entry.timeline() >= timeline)
-                .map(TimelineHistory.Entry::switchLsn)
-                .filter(left -> left.compareTo(position) < 0)
-                .min(Lsn::compareTo)
-                .orElse(position);
-    }
-
-    /**
-     * Bytes by which a position is behind the leader's last published one; 0 if that isn't known.
-     */
-    public static long lag(ClusterView cluster, Lsn position) {
-        return cluster.status().leaderLsn().map(leader -> leader.bytesBeyond(position)).orElse(0L);
+        Ranking ranking = Election.ranking(s);
+        List<Lsn> voters = new ArrayList<>();
+        OtherMembers.answers(s)
+                .forEach((name, answer) -> {
+                    if (s.cluster().sync().names(name)
+                            && canVote(answer)
+                            && answer instanceof PeerAnswer.Reached voter
+                            && FinalVotes.isFinal(s, voter)) {
+                        voters.add(ranking.position(voter.timeline(), voter.position()));
+                    }
+                });
+        return ranking.missingVotes(s.me(), Election.position(s), voters);
     }
 }

@@ -10,6 +10,7 @@ import io.kumki.agent.ha.sync.FailedPromotions;
 import io.kumki.agent.ha.sync.SyncTakeover;
 import io.kumki.dcs.cluster.Lsn;
 import io.kumki.dcs.cluster.Member;
+import io.kumki.dcs.cluster.Ranking;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
@@ -18,10 +19,11 @@ import java.util.OptionalLong;
 /** The facts and decisions that all rules of an election share. */
 public final class Election {
 
-    /** How long to defer to a preferred member, which takes the key in one turn if it can. */
-    private static final Duration PATIENCE = Duration.ofSeconds(5);
-
     private Election() {}
+
+    static Ranking ranking(Situation s) {
+        return new Ranking(s.cluster(), s.settings());
+    }
 
     static Duration vacantFor(Situation s) {
         return s.since(s.memory().election().vacancy().orElseThrow().sinceNanos());
@@ -33,7 +35,7 @@ public final class Election {
 
     /** The end of the local WAL, as far as it belongs to the cluster's history. */
     static Lsn position(Situation s) {
-        return Candidates.inLine(s.cluster(), s.settings(), s.timeline(), s.position());
+        return ranking(s).position(s.timeline(), s.position());
     }
 
     /** Leaves the key alone until the next regular turn. */
@@ -48,7 +50,7 @@ public final class Election {
 
     static boolean isPatient(Situation s) {
 
-        return vacantFor(s).compareTo(PATIENCE) < 0;
+        return vacantFor(s).compareTo(Ranking.PATIENCE) < 0;
     }
 
     /** The members to ask: all known ones that may lead, and always the former leader. */

@@ -26,6 +26,7 @@ import io.kumki.agent.ha.model.Situation;
 import io.kumki.dcs.cluster.ClusterStatus;
 import io.kumki.dcs.cluster.Member;
 import io.kumki.dcs.cluster.MemberName;
+import io.kumki.dcs.cluster.Ranking;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
@@ -101,11 +102,11 @@ final class RaceRules {
         boolean clusterStarts =
                 s.memory().election().lastLocked().isEmpty()
                         && !SyncKey.syncActive(s)
-                        && !Candidates.isTooFarBehind(s, position(s));
+                        && !Election.ranking(s).isTooFarBehind(position(s));
         boolean planned = askedToStepDown(s).isPresent() || CleanRelease.leader(s).isPresent();
         return (planned || clusterStarts)
                 && !s.followsRemote()
-                && Candidates.lag(s.cluster(), position(s)) > 0;
+                && Ranking.lag(s.cluster(), position(s)) > 0;
     }
 
     /**
@@ -122,7 +123,7 @@ final class RaceRules {
 
     private static String lacking(Situation s) {
         return "this member lacks the last "
-                + Math.max(Candidates.lag(s.cluster(), position(s)), missingUpToShutdown(s))
+                + Math.max(Ranking.lag(s.cluster(), position(s)), missingUpToShutdown(s))
                 + " bytes that "
                 + s.cluster()
                         .status()
@@ -133,8 +134,8 @@ final class RaceRules {
     }
 
     private static Optional<Decision> lagsTooMuch(Situation s) {
-        long lag = Candidates.lag(s.cluster(), position(s));
-        return Candidates.isTooFarBehind(s, position(s))
+        long lag = Ranking.lag(s.cluster(), position(s));
+        return Election.ranking(s).isTooFarBehind(position(s))
                 ? abstains(
                         s,
                         "election.lags-too-much",
@@ -148,7 +149,7 @@ final class RaceRules {
 
     private static Optional<Decision> isOnOldTimeline(Situation s) {
         int cluster = s.cluster().history().clusterTimeline();
-        return s.settings().checkTimeline() && !s.followsRemote() && s.timeline() < cluster
+        return Election.ranking(s).isOldTimeline(s.timeline())
                 ? abstains(
                         s,
                         "election.old-timeline",

@@ -21,6 +21,7 @@ import io.kumki.dcs.cluster.FailoverRequest;
 import io.kumki.dcs.cluster.Lsn;
 import io.kumki.dcs.cluster.Member;
 import io.kumki.dcs.cluster.MemberName;
+import io.kumki.dcs.cluster.Ranking;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
@@ -148,10 +149,7 @@ final class RequestedElection {
             Situation s, FailoverRequest request, int timeline, Lsn position) {
         return request.leader().isPresent()
                 && !s.followsRemote()
-                && Candidates.lag(
-                                s.cluster(),
-                                Candidates.inLine(s.cluster(), s.settings(), timeline, position))
-                        > 0;
+                && Ranking.lag(s.cluster(), Election.ranking(s).position(timeline, position)) > 0;
     }
 
     private static List<Member> withMember(List<Member> members, Member member) {

@@ -1,8 +1,7 @@
 package io.kumki.agent.ha.keys;
 
 import io.kumki.agent.ha.model.Situation;
-import io.kumki.dcs.cluster.ClusterSettings;
-import io.kumki.dcs.cluster.SyncState;
+import io.kumki.dcs.cluster.Ranking;
 
 /** Whether the key {@code sync} decides an election, and how. */
 public final class SyncKey {
@@ -11,10 +10,7 @@ public final class SyncKey {
 
     /** Whether synchronous replication is switched on and some primary maintains its state. */
     public static boolean syncActive(Situation s) {
-        SyncState sync = s.cluster().sync();
-        return s.settings().synchronousMode() != ClusterSettings.SynchronousMode.OFF
-                && sync.active()
-                && !(s.followsRemote() && RollbackMark.is(sync));
+        return new Ranking(s.cluster(), s.settings()).syncKeyDecides();
     }
 
     /**
@@ -22,11 +18,6 @@ public final class SyncKey {
      * if the mode has changed.
      */
     public static boolean votesCount(Situation s) {
-        boolean quorum =
-                s.synchronousMode() == ClusterSettings.SynchronousMode.QUORUM
-                        || s.cluster().sync().syncQuorum() > 0;
-        return quorum
-                && syncActive(s)
-                && !s.cluster().sync().leader().filter(s.me()::equals).isPresent();
+        return new Ranking(s.cluster(), s.settings()).votesCount(s.me());
     }
 }

@@ -1,6 +1,5 @@
 package io.kumki.agent.ha.leader;
 
-import io.kumki.agent.ha.election.Candidates;
 import io.kumki.agent.ha.fencing.LeaseGapRules;
 import io.kumki.agent.ha.history.CleanRelease;
 import io.kumki.agent.ha.history.TimelineCheck;
@@ -15,6 +14,7 @@ import io.kumki.agent.ha.sync.FailedPromotions;
 import io.kumki.agent.ha.sync.SyncTakeover;
 import io.kumki.dcs.cluster.FailoverRequest;
 import io.kumki.dcs.cluster.Lsn;
+import io.kumki.dcs.cluster.Ranking;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
@@ -112,7 +112,7 @@ public final class PromotionRules {
     private static Optional<Decision> keepsTimeline(Situation s) {
         boolean switchover =
                 Requests.askedToStepDown(s).isPresent()
-                        && Candidates.lag(s.cluster(), s.position()) <= 0;
+                        && Ranking.lag(s.cluster(), s.position()) <= 0;
         boolean due =
                 !s.memory().leader().archiveChecked()
                         && TimelineCheck.hasArchive(s)

@@ -2,7 +2,6 @@ package io.kumki.agent.ha.slots;
 
 import io.kumki.agent.ha.history.Following;
 import io.kumki.agent.ha.model.LocalServer;
-import io.kumki.agent.ha.model.PeerAnswer;
 import io.kumki.agent.ha.model.PermanentSlot;
 import io.kumki.agent.ha.model.Situation;
 import io.kumki.agent.ha.model.SlotChange;
@@ -16,9 +15,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.SortedMap;
-import java.util.SortedSet;
 import java.util.TreeMap;
-import java.util.TreeSet;
 
 /**
  * Permanent logical slots: created on the primary, copied to standbys that may lead, and advanced
@@ -112,26 +109,6 @@ public final class LogicalSlots {
             feeder = Following.feeder(member.name(), member.tags(), s.cluster());
         }
         return SlotNames.of(below);
-    }
-
-    /**
-     * The logical slots that are ready on that member but not here; empty unless it has more ready
-     * slots.
-     */
-    public static SortedSet<String> readyOnlyAt(Situation s, PeerAnswer.Reached other) {
-        SortedSet<String> there = new TreeSet<>();
-        SortedSet<String> here = new TreeSet<>();
-        s.self()
-                .slots()
-                .permanent()
-                .forEach((name, slot) -> {
-                    boolean mine = s.server().slotsReady().getOrDefault(name, false);
-                    boolean theirs = other.readySlots().contains(name);
-                    if (slot instanceof PermanentSlot.Logical && mine != theirs) {
-                        (mine ? here : there).add(name);
-                    }
-                });
-        return there.size() > here.size() ? there : new TreeSet<>();
     }
 
     /** What this standby lacks and the primary has, so that it can be copied. */
