@@ -7,6 +7,7 @@ import io.kumki.dcs.cluster.ParameterChange;
 import io.kumki.dcs.cluster.ScheduledRestart;
 import io.kumki.dcs.cluster.Tags;
 import io.kumki.dcs.cluster.Volumes;
+import io.soabase.recordbuilder.core.RecordBuilder;
 import java.time.Duration;
 import java.time.Instant;
 import java.time.OffsetDateTime;
@@ -34,6 +35,7 @@ import java.util.TreeMap;
  * @param watchdogFailed whether a required watchdog is unavailable
  * @param condition what needs an operator's attention
  */
+@RecordBuilder
 public record NodeSnapshot(
         String scope,
         String name,
@@ -47,7 +49,8 @@ public record NodeSnapshot(
         Optional<ScheduledRestart> scheduledRestart,
         OptionalLong failsafeActiveUntilNanos,
         boolean watchdogFailed,
-        Condition condition) {
+        Condition condition)
+        implements NodeSnapshotBuilder.With {
 
     /**
      * What needs an operator's attention.
@@ -96,11 +99,6 @@ public record NodeSnapshot(
         }
     }
 
-    /** Returns a copy with this condition. */
-    public NodeSnapshot withCondition(Condition other) {
-        return with(server, cluster, scheduledRestart, other);
-    }
-
     /**
      * @param validUntilNanos the monotonic instant at which this node's leadership ends, whatever
      *     else the snapshot says; empty if it isn't the leader
@@ -144,6 +142,7 @@ public record NodeSnapshot(
      * @param standstill present if this standby makes no progress although its leader is ahead
      * @param rejoin the current step if this member is rejoining the cluster
      */
+    @RecordBuilder
     public record ServerStatus(
             String state,
             String role,
@@ -155,7 +154,8 @@ public record NodeSnapshot(
             List<String> parameterProblems,
             SortedMap<String, Boolean> slotsReady,
             Optional<Standstill> standstill,
-            Optional<Rejoin> rejoin) {
+            Optional<Rejoin> rejoin)
+            implements NodeSnapshotServerStatusBuilder.With {
 
         public ServerStatus {
             parameterProblems = List.copyOf(parameterProblems);
@@ -262,105 +262,30 @@ public record NodeSnapshot(
 
     /** Returns a copy with this progress. */
     public NodeSnapshot withClone(CloneProgress progress) {
-        return with(
-                Optional.of(progress),
-                server.parameterProblems(),
-                server.slotsReady(),
-                server.rejoin());
+        return withServer(server.withCopying(Optional.of(progress)));
     }
 
     /** Returns a copy with these parameter problems. */
     public NodeSnapshot withParameterProblems(List<String> problems) {
-        return with(server.copying(), problems, server.slotsReady(), server.rejoin());
+        return withServer(server.withParameterProblems(problems));
     }
 
     /** Returns a copy with these logical slots. */
     public NodeSnapshot withSlotsReady(SortedMap<String, Boolean> ready) {
-        return with(server.copying(), server.parameterProblems(), ready, server.rejoin());
+        return withServer(server.withSlotsReady(ready));
     }
 
     /** Returns a copy with this rejoin step. */
     public NodeSnapshot withRejoin(Optional<Rejoin> rejoin) {
-        return with(server.copying(), server.parameterProblems(), server.slotsReady(), rejoin);
-    }
-
-    /** Returns a copy with this view of the store. */
-    public NodeSnapshot withCluster(Optional<CachedCluster> other) {
-        return with(server, other, scheduledRestart, condition);
-    }
-
-    /** Returns a copy with this scheduled restart. */
-    public NodeSnapshot withScheduledRestart(Optional<ScheduledRestart> other) {
-        return with(server, cluster, other, condition);
+        return withServer(server.withRejoin(rejoin));
     }
 
     /** Returns a copy without the server's answer. */
     public NodeSnapshot withoutAnswer() {
         return withServer(
-                new ServerStatus(
-                        server.state().equals("running") ? "unknown" : server.state(),
-                        server.rememberedRole(),
-                        server.rememberedRole(),
-                        Optional.empty(),
-                        server.systemIdentifier(),
-                        server.pendingRestart(),
-                        server.copying(),
-                        server.parameterProblems(),
-                        server.slotsReady(),
-                        server.standstill(),
-                        server.rejoin()));
-    }
-
-    private NodeSnapshot with(
-            Optional<CloneProgress> copying,
-            List<String> parameterProblems,
-            SortedMap<String, Boolean> slotsReady,
-            Optional<Rejoin> rejoin) {
-        boolean same =
-                copying.equals(server.copying())
-                        && parameterProblems.equals(server.parameterProblems())
-                        && slotsReady.equals(server.slotsReady())
-                        && rejoin.equals(server.rejoin());
-        return same
-                ? this
-                : withServer(
-                        new ServerStatus(
-                                server.state(),
-                                server.role(),
-                                server.rememberedRole(),
-                                server.answer(),
-                                server.systemIdentifier(),
-                                server.pendingRestart(),
-                                copying,
-                                parameterProblems,
-                                slotsReady,
-                                server.standstill(),
-                                rejoin));
-    }
-
-    private NodeSnapshot withServer(ServerStatus other) {
-        return with(other, cluster, scheduledRestart, condition);
-    }
-
-    private NodeSnapshot with(
-            ServerStatus server,
-            Optional<CachedCluster> cluster,
-            Optional<ScheduledRestart> scheduledRestart,
-            Condition condition) {
-        return new NodeSnapshot(
-                scope,
-                name,
-                server,
-                leadership,
-                cluster,
-                settings,
-                tags,
-                configuredTags,
-                loop,
-                scheduledRestart,
-                failsafeActiveUntilNanos,
-                watchdogFailed,
-                condition);
+                server.withState(server.state().equals("running") ? "unknown" : server.state())
+                        .withRole(server.rememberedRole())
+                        .withAnswer(Optional.empty()));
     }
 
     /**

@@ -1,5 +1,6 @@
 package io.kumki.restapi;
 
+import io.soabase.recordbuilder.core.RecordBuilder;
 import java.nio.file.Path;
 import java.util.Collections;
 import java.util.List;
@@ -14,13 +15,15 @@ import java.util.TreeMap;
  * @param authentication empty: unsafe requests need no password
  * @param tls empty: plain HTTP
  */
+@RecordBuilder
 public record RestConfig(
         Listen listen,
         Optional<Credentials> authentication,
         Optional<Tls> tls,
         Allowlist allowlist,
         Appearance appearance,
-        Limits limits) {
+        Limits limits)
+        implements RestConfigBuilder.With {
 
     /** An address and port with the defaults for everything else. */
     public static RestConfig of(String host, int port) {
@@ -169,24 +172,11 @@ public record RestConfig(
         }
     }
 
-    public RestConfig withListen(Listen other) {
-        return new RestConfig(other, authentication, tls, allowlist, appearance, limits);
-    }
-
     public RestConfig withAuthentication(Credentials other) {
-        return new RestConfig(listen, Optional.of(other), tls, allowlist, appearance, limits);
+        return withAuthentication(Optional.of(other));
     }
 
     public RestConfig withTls(Tls other) {
-        return new RestConfig(
-                listen, authentication, Optional.of(other), allowlist, appearance, limits);
-    }
-
-    public RestConfig withAllowlist(Allowlist other) {
-        return new RestConfig(listen, authentication, tls, other, appearance, limits);
-    }
-
-    public RestConfig withAppearance(Appearance other) {
-        return new RestConfig(listen, authentication, tls, allowlist, other, limits);
+        return withTls(Optional.of(other));
     }
 }
