@@ -15,12 +15,11 @@ import java.util.OptionalLong;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 import picocli.CommandLine.Command;
-import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
 /** Discards what was scheduled: restarts, or the switchover. */
 @Command(name = "flush", description = "Discard scheduled restarts, or the scheduled switchover.")
-final class FlushCommand extends ClusterCommand {
+final class FlushCommand extends MembersCommand {
 
     private static final Logger LOG = LoggerFactory.getLogger(FlushCommand.class);
 
@@ -31,21 +30,12 @@ final class FlushCommand extends ClusterCommand {
             description = "the last word says what to discard")
     private List<String> arguments = List.of();
 
-    @Option(
-            names = {"-r", "--role"},
-            paramLabel = "ROLE",
-            description = "${COMPLETION-CANDIDATES}")
-    private RoleFilter role = RoleFilter.any;
-
-    @Option(names = "--force", description = "don't ask for confirmation")
-    private boolean force;
-
     @Override
     public Integer call() {
         String what = arguments.getLast();
         List<String> words = arguments.subList(0, arguments.size() - 1);
         return switch (what) {
-            case "restart" -> flushRestarts(target(words));
+            case "restart" -> withChosen(words, (_, chosen) -> flushRestarts(chosen));
             case "switchover" -> flushSwitchover(target(words).cluster());
             default ->
                     throw wrongUsage(
@@ -55,43 +45,20 @@ final class FlushCommand extends ClusterCommand {
         };
     }
 
-    private int flushRestarts(Target target) {
-        try (ClusterAccess cluster = open(target.cluster(), chosenGroup())) {
-            List<Member> chosen =
-                    new Selection(role, target.members())
-                            .choose(this, cluster, cluster.readGroups());
-            if (!force) {
-                Selection.confirm(this, "flush", chosen);
-            }
-            int exitCode = DONE;
-            for (Member member : chosen) {
-                exitCode = Math.max(exitCode, flushRestart(member));
-            }
-            return exitCode;
-        }
+    private int flushRestarts(List<Member> chosen) {
+        confirm("flush", chosen);
+        return sendToEach(chosen, "flush scheduled restart", this::flushRestart);
     }
 
-    private int flushRestart(Member member) {
+    private void flushRestart(Member member) throws ApiUnreachableException {
         if (member.status().scheduledRestart().isEmpty()) {
             print("No scheduled restart for member " + member.name());
-            return DONE;
+            return;
         }
-        try {
-            print(
-                    deleted(
-                            member,
-                            session()
-                                    .api()
-                                    .send(member, "DELETE", "restart", null, MemberApi.QUICK)));
-            return DONE;
-        } catch (ApiUnreachableException e) {
-            print(
-                    "Failed: flush scheduled restart for member "
-                            + member.name()
-                            + ", "
-                            + e.getMessage());
-            return FAILED;
-        }
+        print(
+                deleted(
+                        member,
+                        session().api().send(member, "DELETE", "restart", null, MemberApi.QUICK)));
     }
 
     static String deleted(Member member, ApiAnswer answer) {

@@ -2,12 +2,10 @@ package io.kumki.ctl.command;
 
 import io.kumki.ctl.console.CtlException;
 import io.kumki.ctl.console.Progress;
-import io.kumki.ctl.members.RoleFilter;
 import io.kumki.ctl.output.Timestamps;
 import io.kumki.ctl.rest.ApiAnswer;
 import io.kumki.ctl.rest.ApiUnreachableException;
 import io.kumki.ctl.rest.MemberApi;
-import io.kumki.ctl.session.ClusterAccess;
 import io.kumki.ctl.session.Groups;
 import io.kumki.dcs.cluster.ClusterView;
 import io.kumki.dcs.cluster.Member;
@@ -23,7 +21,7 @@ import picocli.CommandLine.Parameters;
 
 /** Restarts members' PostgreSQL servers, now or later. */
 @Command(name = "restart", description = "Restart members' PostgreSQL servers.")
-final class RestartCommand extends ClusterCommand {
+final class RestartCommand extends MembersCommand {
 
     @Parameters(
             arity = "0..*",
@@ -31,12 +29,6 @@ final class RestartCommand extends ClusterCommand {
             hideParamSyntax = true,
             description = "default: all members of the configured cluster")
     private List<String> words = List.of();
-
-    @Option(
-            names = {"-r", "--role"},
-            paramLabel = "ROLE",
-            description = "${COMPLETION-CANDIDATES}")
-    private RoleFilter role = RoleFilter.any;
 
     @Option(names = "--any", description = "only one member, chosen at random")
     private boolean any;
@@ -60,53 +52,36 @@ final class RestartCommand extends ClusterCommand {
                     "how long the start may take before a leader gives up, such as 60 or 5min")
     private @Nullable String timeout;
 
-    @Option(names = "--force", description = "don't ask for confirmation")
-    private boolean force;
-
     @Override
     public Integer call() {
-        Target target = target(words);
-        try (ClusterAccess cluster = open(target.cluster(), chosenGroup())) {
-            Groups groups = cluster.readGroups();
-            List<Member> chosen =
-                    new Selection(role, target.members()).choose(this, cluster, groups);
-            Optional<OffsetDateTime> time =
-                    ScheduledTime.ask(session(), scheduled, "restart", force);
-            if (pending && time.isEmpty()) {
-                chosen = chosen.stream().filter(m -> m.status().restartPending()).toList();
-            }
-            if (chosen.isEmpty()) {
-                print("No members with a pending restart");
-                return DONE;
-            }
-            if (any) {
-                chosen =
-                        List.of(
-                                chosen.get(
-                                        session().surroundings().random().nextInt(chosen.size())));
-            }
-            confirm(chosen, time);
-            Map<String, Object> body = body(chosen.stream().map(groups::viewOf).toList(), time);
-            int exitCode = DONE;
-            for (Member member : chosen) {
-                exitCode = Math.max(exitCode, restart(member, body, time.isPresent()));
-            }
-            return exitCode;
-        }
+        return withChosen(words, this::restartAll);
     }
 
-    private void confirm(List<Member> chosen, Optional<OffsetDateTime> time) {
-        if (force) {
+    private int restartAll(Groups groups, List<Member> members) {
+        List<Member> chosen = members;
+        Optional<OffsetDateTime> time =
+                ScheduledTime.ask(session(), scheduled, "restart", forced());
+        if (pending && time.isEmpty()) {
+            chosen = chosen.stream().filter(m -> m.status().restartPending()).toList();
+        }
+        if (chosen.isEmpty()) {
+            print("No members with a pending restart");
+            return DONE;
+        }
+        if (any) {
+            chosen = List.of(chosen.get(session().surroundings().random().nextInt(chosen.size())));
+        }
+        confirmRestart(chosen, time);
+        Map<String, Object> body = body(chosen.stream().map(groups::viewOf).toList(), time);
+        return sendToEach(chosen, "restart", member -> restart(member, body, time.isPresent()));
+    }
+
+    private void confirmRestart(List<Member> chosen, Optional<OffsetDateTime> time) {
+        if (forced()) {
             return;
         }
         if (time.isEmpty()) {
-            if (!console()
-                    .confirm(
-                            "Are you sure you want to restart members "
-                                    + Selection.list(chosen)
-                                    + "?")) {
-                throw new CtlException("Aborted restart");
-            }
+            confirm("restart", chosen);
             return;
         }
         String question =
@@ -128,7 +103,7 @@ final class RestartCommand extends ClusterCommand {
             body.put("restart_pending", true);
         }
         String below = version;
-        if (below == null && !force) {
+        if (below == null && !forced()) {
             below =
                     console()
                             .prompt(
@@ -162,10 +137,11 @@ final class RestartCommand extends ClusterCommand {
         }
     }
 
-    private int restart(Member member, Map<String, Object> body, boolean later) {
+    private void restart(Member member, Map<String, Object> body, boolean later)
+            throws ApiUnreachableException {
         MemberApi api = session().api();
         try (Progress _ = console().progress("Restarting " + member.name())) {
-            if (force && later && member.status().scheduledRestart().isPresent()) {
+            if (forced() && later && member.status().scheduledRestart().isPresent()) {
                 ApiAnswer deleted = api.send(member, "DELETE", "restart", null, MemberApi.QUICK);
                 print(FlushCommand.deleted(member, deleted));
             }
@@ -179,10 +155,6 @@ final class RestartCommand extends ClusterCommand {
                                         + member.name();
                         default -> failed("restart for member " + member.name(), answer);
                     });
-            return DONE;
-        } catch (ApiUnreachableException e) {
-            print("Failed: restart for member " + member.name() + ", " + e.getMessage());
-            return FAILED;
         }
     }
 }
