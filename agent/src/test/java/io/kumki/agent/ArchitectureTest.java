@@ -36,6 +36,7 @@ class ArchitectureTest {
         assertThat(KUMKI.contain("io.kumki.agent.ha.Rules")).isTrue();
         assertThat(KUMKI.contain("io.kumki.dcs.cluster.ClusterView")).isTrue();
         assertThat(KUMKI.contain("io.kumki.restapi.NodeView")).isTrue();
+        assertThat(KUMKI.contain("io.kumki.ctl.Main")).isTrue();
     }
 
     @Test
@@ -123,6 +124,11 @@ class ArchitectureTest {
                 .resideInAnyPackage(
                         "io.kumki.dcs.etcd..", "io.etcd..", "io.grpc..", "io.kumki.ctl..")
                 .check(KUMKI);
+    }
+
+    @Test
+    void noPackageOfAnyModuleIsInACycle() {
+        slices().matching("io.kumki.(**)").should().beFreeOfCycles().check(KUMKI);
     }
 
     @Test
