@@ -8,6 +8,7 @@ import io.kumki.agent.ha.model.PeerAnswer;
 import io.kumki.agent.ha.model.Situation;
 import io.kumki.agent.ha.model.StandbyTarget;
 import io.kumki.agent.ha.model.Timelines;
+import io.kumki.dcs.cluster.ClusterSettings.SynchronousMode;
 import io.kumki.dcs.cluster.ClusterView;
 import io.kumki.dcs.cluster.Leadership;
 import io.kumki.dcs.cluster.Member;
@@ -28,7 +29,13 @@ public final class TimelineCheck {
     public static Timelines refresh(Situation s) {
         Timelines before = s.memory().history().timelines();
         if (s.etcdSilent()) {
-            return before;
+            // If this leader later took its unpublished timeline for the archive's,
+            // the key "sync" would let no other member lead.
+            return before.exposed()
+                            && s.leadsByClock()
+                            && s.synchronousMode() != SynchronousMode.OFF
+                    ? before.including(begunHere(s))
+                    : before;
         }
         Optional<Member> leader = s.cluster().leaderMember().filter(TimelineCheck::tells);
         int published = leader.map(member -> member.wal().timeline()).orElse(0);

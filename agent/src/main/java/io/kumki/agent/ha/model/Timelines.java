@@ -31,4 +31,9 @@ public record Timelines(
     public boolean begunByNoLeader(int timeline) {
         return ownBelonged && told && timeline > newest;
     }
+
+    /** With a timeline that a leader of this cluster began. */
+    public Timelines including(int timeline) {
+        return new Timelines(Math.max(newest, timeline), ownBelonged, term, told, stray, exposed);
+    }
 }
