@@ -60,6 +60,7 @@ record RestoreWork(
             case PREPARE -> request().undoes() ? prepareUndo(shelf) : prepare(shelf);
             case INSTALL -> install(shelf);
             case FOLLOW -> follow(shelf);
+            case MARK -> mark(shelf);
             case DISCARD -> discard(shelf);
             case DELETE -> {
                 shelf.delete(Disk.KEPT);
@@ -218,6 +219,14 @@ record RestoreWork(
             throw new IOException("the data isn't in " + data + ": is its volume mounted?");
         }
         return putInPlace(shelf, data);
+    }
+
+    private String mark(DataShelf shelf) throws IOException {
+        if (!ControlFile.exists(shelf.live())) {
+            throw new IOException(shelf.live() + " no longer has data to mark");
+        }
+        DataShelf.mark(shelf.live(), current().number());
+        return "the data directory is marked as generation " + current().number();
     }
 
     private String follow(DataShelf shelf) throws IOException {

@@ -13,6 +13,7 @@ import io.kumki.agent.ha.sync.SyncTakeover;
 import io.kumki.dcs.cluster.Member;
 import java.util.List;
 import java.util.Optional;
+import java.util.OptionalLong;
 
 /** What a procedure needs to change the leader or the data without an election. */
 public final class Interlocks {
@@ -46,5 +47,23 @@ public final class Interlocks {
     /** Makes this leader the only member in the key {@code sync}, as before a promotion. */
     public static List<Action> takeSyncKey(Situation s) {
         return SyncTakeover.steps(s);
+    }
+
+    /** Forgets any earlier election, before a procedure takes the leader key. */
+    public static Situation notElected(Situation s) {
+        return s.withMemory(s.memory().inElection(it -> it.withElectedOn(OptionalLong.empty())));
+    }
+
+    /**
+     * Whether the usual rules would make this server a primary, although it may never have been
+     * compared with the others.
+     */
+    public static boolean holdsKeyWithoutElection(Situation s) {
+        return s.iHoldKey()
+                && !s.couldWrite()
+                && !s.paused()
+                && !s.followsRemote()
+                && s.memory().election().electedOn().isEmpty()
+                && s.cluster().status().writerIf(s.me()).isEmpty();
     }
 }

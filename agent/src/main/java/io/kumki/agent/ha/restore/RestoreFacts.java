@@ -36,6 +36,8 @@ public record RestoreFacts(
         INSTALL,
         /** Moves the replaced data out of the way on the other members. */
         FOLLOW,
+        /** Marks data that has joined the confirmed generation without an exchange. */
+        MARK,
         /** Deletes prepared data that wasn't used. */
         DISCARD,
         /** Deletes the kept data. */

@@ -62,6 +62,14 @@ public record RestoreRules(RestoreFacts facts) implements Procedure {
         if (facts.outdated(s, wanted)) {
             return Optional.of(retires(s, wanted));
         }
+        if (wanted.stage() == Stage.KEPT && Interlocks.holdsKeyWithoutElection(s)) {
+            return Optional.of(
+                    does(
+                            s,
+                            "restore.releases-leader-key",
+                            "this member may have taken the leader key for an undo that was dropped, so an election follows",
+                            new Action.ReleaseLeadership(Optional.empty())));
+        }
         boolean starts =
                 leadsFirst(s, wanted)
                         && RestoreFacts.atRest(s)
@@ -105,7 +113,7 @@ public record RestoreRules(RestoreFacts facts) implements Procedure {
             return releases(s);
         }
         return chosen && request.undoes() && s.vacant()
-                ? acquires(s)
+                ? acquires(Interlocks.notElected(s))
                 : waits(s, "the primary is being stopped");
     }
 

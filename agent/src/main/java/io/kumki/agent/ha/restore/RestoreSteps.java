@@ -11,6 +11,7 @@ import io.kumki.dcs.cluster.RestoreState;
 import io.kumki.dcs.cluster.RestoreState.Generation;
 import io.kumki.dcs.cluster.RestoreState.Origin;
 import io.kumki.dcs.cluster.RestoreState.Phase;
+import io.kumki.dcs.cluster.RestoreState.Report;
 import io.kumki.dcs.cluster.RestoreState.Request;
 import io.kumki.dcs.cluster.RestoreState.Stage;
 import java.time.Duration;
@@ -72,6 +73,10 @@ public final class RestoreSteps {
                                             || standby.receiver()
                                                     .filter(LocalServer.Receiver::streaming)
                                                     .isPresent());
+            if (works && facts.live().isPresent() && !facts.has(current)) {
+                // a later undo finds each member's kept data by the leader's mark
+                return when(s.ongoing().isEmpty(), Job.MARK, current.number());
+            }
             return when(
                     current.stage() == Stage.CONFIRMED
                             && works
@@ -174,7 +179,8 @@ public final class RestoreSteps {
         }
         if (request.phase() == Phase.CHECKING) {
             return facts.report(Job.CHECK, request.number())
-                    .map(report -> state.with(request.with(s.me(), report)));
+                    .map(report ->
+                            state.with(request.with(s.me(), objection(s, request).orElse(report))));
         }
         Optional<String> failure = failure(s, facts, request);
         if (failure.isPresent() || !request.member().equals(s.me())) {
@@ -201,6 +207,28 @@ public final class RestoreSteps {
                                                         Stage.SWITCHING,
                                                         0,
                                                         request.detail())))
+                : Optional.empty();
+    }
+
+    /**
+     * If such a member lost the leader key before a standby had its data, no member could be
+     * elected.
+     */
+    private static Optional<Report> objection(Situation s, Request request) {
+        boolean ledBefore =
+                s.cluster()
+                        .restore()
+                        .current()
+                        .filter(last -> last.origin().leader().equals(s.me()))
+                        .isPresent();
+        return request.undoes()
+                        && request.member().equals(s.me())
+                        && s.self().tags().nofailover()
+                        && !ledBefore
+                ? Optional.of(
+                        new Report(
+                                false,
+                                "it has the tag nofailover. Remove the tag, or choose another member with --member"))
                 : Optional.empty();
     }
 
@@ -249,10 +277,21 @@ public final class RestoreSteps {
             return Optional.of(
                     "the agent of " + member + " was restarted, or the request is outdated");
         }
+        if (request.undoes() && usedUpOrigin(s, facts)) {
+            return Optional.of("an earlier undo has already installed the kept data of " + member);
+        }
         if (fillsVolume(facts, request)) {
             return Optional.of("the volume of " + member + " is nearly full");
         }
         return facts.failure(Job.PREPARE, request.number());
+    }
+
+    /** An earlier undo continues while the next one is checked and prepared. */
+    private static boolean usedUpOrigin(Situation s, RestoreFacts facts) {
+        Generation last = s.cluster().restore().current().orElseThrow();
+        return last.undoes()
+                && facts.has(last)
+                && !facts.disk().orElseThrow().keeps(last.origin().number());
     }
 
     private static Optional<RestoreState> finish(

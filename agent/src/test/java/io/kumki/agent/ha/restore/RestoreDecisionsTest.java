@@ -372,6 +372,17 @@ public class RestoreDecisionsTest {
                                 .prepared(),
                         "restore.waits"),
                 argumentSet(
+                        "undo: no promotion after a cancellation",
+                        on(standby().held(standby().get().me().value()))
+                                .undo()
+                                .in(Phase.FAILED)
+                                .data(NEW),
+                        "restore.releases-leader-key"),
+                argumentSet(
+                        "unmarked data that works is marked",
+                        on(leader()).at(Stage.CONFIRMED).onOwnTimeline(),
+                        "usual MARK"),
+                argumentSet(
                         "undo: its member is lost",
                         on(standby().without("n3")).by("n3").undo().in(Phase.STOPPING),
                         "restore.waits FAILED"),
@@ -401,7 +412,7 @@ public class RestoreDecisionsTest {
                 argumentSet(
                         "an older backup that has caught up",
                         on(standby()).at(Stage.CONFIRMED).onOwnTimeline(),
-                        "usual"),
+                        "usual MARK"),
                 argumentSet(
                         "no copy from the repository",
                         on(emptyStandby().vacant().clonesWithoutSource())
