@@ -352,4 +352,15 @@ final class BrokenRules {
             Optional<SortedMap<MemberName, PeerAnswer>> peers) {
         return s.withCluster(cluster).withServer(server).withPeers(peers);
     }
+
+    /** Only the member that provides the new data takes part in a restore. */
+    static Decision electsReplacedData(Situation s) {
+        boolean ignores =
+                s.cluster()
+                        .restore()
+                        .current()
+                        .filter(current -> !current.member().equals(s.me()))
+                        .isPresent();
+        return Rules.decide(ignores ? s.withProcedures(List.of()) : s);
+    }
 }

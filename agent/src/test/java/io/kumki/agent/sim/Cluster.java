@@ -30,6 +30,7 @@ final class Cluster {
     private final Mishaps mishaps = new Mishaps();
     private final Invariants invariants;
     private final SimArchive archive;
+    private final RestoreInvariants restores = new RestoreInvariants(this);
     private final List<SimNode> nodes = new ArrayList<>();
     private @Nullable SimNode namesake;
 
@@ -41,7 +42,8 @@ final class Cluster {
         this.etcd = new SimEtcd(world, chance.fork());
         this.invariants = new Invariants(this);
         this.archive =
-                new SimArchive(world, scenario.weights().containsKey(Faults.Kind.COPY_PROMOTED));
+                new SimArchive(
+                        world, scenario.has(Faults.Kind.COPY_PROMOTED) || scenario.restoresData());
         for (String name : scenario.nodes()) {
             nodes.add(
                     new SimNode(
@@ -78,6 +80,10 @@ final class Cluster {
 
     SimArchive archive() {
         return archive;
+    }
+
+    RestoreInvariants restores() {
+        return restores;
     }
 
     Invariants invariants() {

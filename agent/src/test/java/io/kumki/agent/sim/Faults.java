@@ -73,7 +73,12 @@ final class Faults {
         /** See {@link PlannedStops}. */
         CLUSTER_STOPPED,
         /** etcd is lost, and returns without any key. */
-        STORE_EMPTIED
+        STORE_EMPTIED,
+        /**
+         * The operator cancels a restore. With this fault, {@link RestoreOperator} keeps requesting
+         * new ones.
+         */
+        RESTORE_CANCELLED
     }
 
     private final Cluster cluster;
@@ -103,6 +108,9 @@ final class Faults {
 
     void begin() {
         endsAt = world.now() + cluster.scenario().faultPhase();
+        if (cluster.scenario().restoresData()) {
+            new RestoreOperator(cluster, chance.fork(), this).begin();
+        }
         next();
     }
 
@@ -118,6 +126,13 @@ final class Faults {
                         next();
                     }
                 });
+    }
+
+    /** An extra fault, for a step that is too short to be hit at random. */
+    void strike() {
+        if (!over && world.now() >= quietUntil) {
+            happen(draw());
+        }
     }
 
     private Kind draw() {
@@ -284,6 +299,7 @@ final class Faults {
                 cure(300, 2_500, () -> cluster.etcd().resume(true));
             }
             case STORE_RESTORED -> restoreStore(cluster.etcd().backup());
+            case RESTORE_CANCELLED -> RestoreOperator.cancel(cluster.etcd());
             case STORE_EMPTIED -> emptyStore();
             case CLUSTER_STOPPED -> stops.stopAndStart(() -> {});
             case STORE_REVOKES_LEASES -> revoke();

@@ -113,6 +113,7 @@ final class Invariants {
     void committed(SimServer server) {
         commits++;
         flow.check();
+        cluster.restores().committed(server);
         boolean leads = cluster.etcd().leader().filter(server.name()::equals).isPresent();
         if (keyless.isSecondPrimary(server) || cluster.scenario().unfenced() && !leads) {
             return;
@@ -207,7 +208,7 @@ final class Invariants {
         }
     }
 
-    private void keepsWhatWasAcknowledged(SimServer server) {
+    void keepsWhatWasAcknowledged(SimServer server) {
         relied.lackedBy(server)
                 .ifPresent(lacking ->
                         world().violate(
@@ -265,6 +266,10 @@ final class Invariants {
     void startedAsPrimary(SimServer server) {
         mustBeOriginal(server);
         keyless.startedAsPrimary(server);
+        if (server.generation() > 0 && !begun.contains(server.branch())) {
+            cluster.archive().addUpTo(server.branch().timeline());
+            begins(server.branch());
+        }
         Branch branch = server.branch();
         if (!branch.writer().equals(server.name())) {
             world().violate(
@@ -289,11 +294,8 @@ final class Invariants {
                                     + server.name()
                                     + " is promoted with its log");
         }
-        if (begun.stream().anyMatch(other -> other.timeline() == branch.timeline())) {
-            twins.add(branch.timeline());
-            world().trace(() -> "timeline " + branch.timeline() + " exists twice");
-        }
-        begun.add(branch);
+        begins(branch);
+        cluster.restores().promoted(server);
         if (server.name().equals(chosen)) {
             leadsByChoice(server);
         }
@@ -325,6 +327,14 @@ final class Invariants {
             keepsWhatWasHandedOver(server);
         }
         lastCommit.values().forEach(commit -> lostCommits += holds(server, commit) ? 0 : 1);
+    }
+
+    private void begins(Branch branch) {
+        if (begun.stream().anyMatch(other -> other.timeline() == branch.timeline())) {
+            twins.add(branch.timeline());
+            world().trace(() -> "timeline " + branch.timeline() + " exists twice");
+        }
+        begun.add(branch);
     }
 
     private void keepsWhatWasHandedOver(SimServer server) {
@@ -387,6 +397,9 @@ final class Invariants {
     /** A member takes the free key, at the store. */
     void acquired(String name) {
         SimNode winner = cluster.node(name);
+        if (winner != null && cluster.restores().acquiredWithoutElection(winner)) {
+            return;
+        }
         if (isChosen(name)) {
             keyless.chosen(name);
         } else {
@@ -518,6 +531,17 @@ final class Invariants {
     void operatorChose() {
         requested();
         relied.clear();
+        owed = null;
+    }
+
+    /**
+     * A restore or undo has passed its point of no return. {@link RestoreInvariants} checks the
+     * kept commits.
+     */
+    void dataReplaced() {
+        relied.clear();
+        newest = null;
+        told = null;
         owed = null;
     }
 

@@ -12,6 +12,7 @@ final class LastCopies {
     /** After any work has removed or begun to overwrite a data directory. */
     static void afterLoss(SimNode node) {
         Cluster cluster = node.parts().cluster();
+        cluster.restores().afterLoss(node);
         if (cluster.invariants().sawCommits()
                 && cluster.nodes().stream().noneMatch(one -> one.server().hasCompleteCopy())) {
             cluster.world().violate("the last complete copy is never removed: " + node.name());

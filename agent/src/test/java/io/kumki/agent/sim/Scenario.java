@@ -66,6 +66,7 @@ record Scenario(
                                 Faults.Kind.REVERTED,
                                 Faults.Kind.CLUSTER_STOPPED,
                                 Faults.Kind.STORE_EMPTIED,
+                                Faults.Kind.RESTORE_CANCELLED,
                                 Faults.Kind.COPY_PROMOTED))) {
             weights.put(kind, chance.happens(0.3) ? 0.0 : chance.between(0.1, 1.0));
         }
@@ -143,8 +144,23 @@ record Scenario(
         return EnumSet.of(
                         Faults.Kind.CLUSTER_STOPPED,
                         Faults.Kind.STORE_EMPTIED,
+                        Faults.Kind.RESTORE_CANCELLED,
                         Faults.Kind.SWITCHOVER)
                 .containsAll(weights.keySet());
+    }
+
+    /**
+     * Restores in each mode of replication. In every fifth seed, a cancellation is the only fault.
+     */
+    Scenario withRestores(long seed) {
+        Scenario base = seed % 2 == 0 ? this : withSync(seed / 2);
+        return seed % 5 == 0
+                ? base.withOnly(Faults.Kind.RESTORE_CANCELLED)
+                : base.withMore(Faults.Kind.RESTORE_CANCELLED);
+    }
+
+    boolean restoresData() {
+        return has(Faults.Kind.RESTORE_CANCELLED);
     }
 
     boolean has(Faults.Kind kind) {

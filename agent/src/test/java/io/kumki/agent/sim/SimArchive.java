@@ -61,12 +61,24 @@ final class SimArchive {
 
     /** As PostgreSQL chooses it: the first number after the own one that the archive hasn't. */
     int next(int timeline) {
+        int next = freeAfter(timeline);
+        timelines.add(next);
+        return next;
+    }
+
+    int freeAfter(int timeline) {
         int next = timeline + 1;
         while (used && timelines.contains(next)) {
             next++;
         }
-        timelines.add(next);
         return next;
+    }
+
+    /** Restored data also archives the history files of the timelines that it skipped. */
+    void addUpTo(int timeline) {
+        for (int number = 2; number <= timeline; number++) {
+            timelines.add(number);
+        }
     }
 
     /** Whether a server on this timeline finds a later one. */

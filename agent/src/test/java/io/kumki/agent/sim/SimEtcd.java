@@ -8,6 +8,7 @@ import io.kumki.dcs.cluster.FailoverRequest;
 import io.kumki.dcs.cluster.Leadership;
 import io.kumki.dcs.cluster.Member;
 import io.kumki.dcs.cluster.MemberName;
+import io.kumki.dcs.cluster.RestoreState;
 import io.kumki.dcs.cluster.SyncState;
 import io.kumki.dcs.cluster.TimelineHistory;
 import java.time.Duration;
@@ -29,6 +30,7 @@ import org.jspecify.annotations.Nullable;
 final class SimEtcd {
 
     static final String LEADER = "leader";
+    static final String RESTORE = "restore";
     static final String MEMBERS = "members/";
 
     private final SimWorld world;
@@ -149,6 +151,7 @@ final class SimEtcd {
                 value("status", ClusterStatus.class).orElse(ClusterStatus.NONE),
                 value("history", TimelineHistory.class).orElse(TimelineHistory.UNKNOWN),
                 failsafe(),
+                restoreKey(),
                 revision);
     }
 
@@ -186,6 +189,13 @@ final class SimEtcd {
         @SuppressWarnings("unchecked")
         SortedMap<MemberName, String> members = (SortedMap<MemberName, String>) entry.value();
         return Optional.of(members);
+    }
+
+    private RestoreState restoreKey() {
+        Entry entry = keys.get(RESTORE);
+        return entry != null && entry.value() instanceof RestoreState state
+                ? new RestoreState(state.current(), state.request(), entry.modRevision())
+                : RestoreState.NONE;
     }
 
     private FailoverRequest failover() {
@@ -380,6 +390,7 @@ final class SimEtcd {
         Change change =
                 switch (key) {
                     case LEADER -> Change.LEADER;
+                    case RESTORE -> Change.ANY;
                     case "config" -> Change.CONFIG;
                     case "status" -> Change.STATUS;
                     case "failover" -> Change.FAILOVER;

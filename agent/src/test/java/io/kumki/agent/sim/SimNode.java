@@ -8,6 +8,7 @@ import io.kumki.agent.lease.LeaseNotes;
 import io.kumki.agent.node.HaLoop;
 import io.kumki.agent.node.LoopParts;
 import io.kumki.agent.postgres.programs.OperationResult;
+import io.kumki.agent.restore.Restorer;
 import io.kumki.agent.watchdog.Watchdog;
 import java.util.ArrayList;
 import java.util.List;
@@ -28,6 +29,7 @@ final class SimNode {
     private final Replication replication;
     private final SimCommits commits = new SimCommits(this);
     private final LeaseGuard guard;
+    private final SimShelf shelf = new SimShelf(this);
     private final SimWatchdog watchdog = new SimWatchdog(this);
     private @Nullable Agent agent;
     private long steadySince;
@@ -170,6 +172,10 @@ final class SimNode {
         return server;
     }
 
+    SimShelf shelf() {
+        return shelf;
+    }
+
     SimCommits commits() {
         return commits;
     }
@@ -293,6 +299,13 @@ final class SimNode {
                                 exit -> ended(fresh, exit.reason())));
         fresh.loop = loop;
         loop.keepLeases(leaseNotes);
+        if (parts.scenario().restoresData()) {
+            loop.takePartIn(
+                    new Restorer(
+                            new SimRestoreJobs(this, fresh, pgChance.fork()),
+                            store::putRestore,
+                            () -> clock.execute(loop::wake)));
+        }
         world.trace(() -> name + " agent starts");
         world.after(0, fresh, loop::start);
     }

@@ -115,6 +115,7 @@ final class SimPostgres implements PostgresServer {
                 agent,
                 () -> {
                     LocalServer seen = Observation.of(node, !silent);
+                    node.shelf().look();
                     world.after(chance.millis(0, 2), agent, () -> promise.complete(seen));
                 });
         return promise.future();

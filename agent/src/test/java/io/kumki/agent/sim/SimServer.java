@@ -38,6 +38,7 @@ final class SimServer {
     private Branch branch;
     private long end;
     private long oldest;
+    private long generation;
     private long backlog;
     private long replayed;
     private ClusterState state = ClusterState.SHUT_DOWN;
@@ -522,6 +523,7 @@ final class SimServer {
         branch = source.branch;
         end = source.end;
         oldest = source.oldest;
+        generation = source.generation;
         replayed = end;
         checkpointTimeline = source.checkpointTimeline;
         checkpointAt = source.checkpointAt;
@@ -576,6 +578,44 @@ final class SimServer {
         snapshotOf(disk);
         standbySignal = disk.standbySignal;
         reverted = true;
+    }
+
+    /** What the last restore or undo marked this data with; 0 without one. */
+    long generation() {
+        return generation;
+    }
+
+    void markGeneration(long number) {
+        generation = number;
+    }
+
+    /** Renames the data directory, and leaves none here. */
+    void moveTo(SimServer place) {
+        if (!runs(Phase.STOPPED) || place.data) {
+            world.violate("only stopped data is moved, and never over other data: " + name());
+        }
+        place.copyOf(this, state);
+        place.unfinished = unfinished;
+        place.standbySignal = standbySignal;
+        place.backupLabel = backupLabel;
+        place.earlierCopy = earlierCopy;
+        place.demoted = demoted;
+        place.upstream = upstream;
+        place.slots.putAll(slots);
+        data = false;
+        unfinished = null;
+        upstream = null;
+        demoted = false;
+    }
+
+    /** A server without clients replays this data up to a position, is promoted and stops. */
+    void promotePrivately(long target, int timeline) {
+        branch = branch.at(target).child(target, name(), timeline);
+        end = target;
+        standbySignal = false;
+        backupLabel = false;
+        upstream = null;
+        recoverAlone();
     }
 
     void writeWithoutCommit(long bytes) {

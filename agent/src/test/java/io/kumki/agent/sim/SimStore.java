@@ -11,6 +11,7 @@ import io.kumki.dcs.cluster.FailoverRequest;
 import io.kumki.dcs.cluster.Leadership;
 import io.kumki.dcs.cluster.Member;
 import io.kumki.dcs.cluster.MemberName;
+import io.kumki.dcs.cluster.RestoreState;
 import io.kumki.dcs.cluster.SyncState;
 import io.kumki.dcs.cluster.TimelineHistory;
 import io.vertx.core.Future;
@@ -375,6 +376,16 @@ final class SimStore implements ClusterStore {
     public Future<WriteOutcome> putFailsafe(
             MemberName leader, SortedMap<MemberName, String> members) {
         return guarded("failsafe", () -> leaderIs(leader), () -> etcd.put("failsafe", members, 0));
+    }
+
+    Future<WriteOutcome> putRestore(RestoreState state) {
+        return guarded(
+                SimEtcd.RESTORE,
+                () -> at(SimEtcd.RESTORE, OptionalLong.of(state.modRevision())),
+                () -> {
+                    node.parts().cluster().restores().writes(node, state);
+                    return etcd.put(SimEtcd.RESTORE, state, 0);
+                });
     }
 
     @Override

@@ -75,11 +75,17 @@ final class Simulation {
         /** The whole cluster is stopped cleanly, and started again. */
         STOPS,
         /** etcd returns empty. */
-        EMPTIED;
+        EMPTIED,
+        /**
+         * An operator restores the cluster to a point in time, and cancels, undoes or confirms
+         * that.
+         */
+        PITR;
 
         private Scenario of(Scenario drawn, long seed) {
             return switch (this) {
                 case PLAIN -> drawn;
+                case PITR -> drawn.withRestores(seed);
                 case STOPS -> drawn.withOrdinary(Faults.Kind.CLUSTER_STOPPED, seed);
                 case EMPTIED -> drawn.withOrdinary(Faults.Kind.STORE_EMPTIED, seed);
                 case SYNC -> drawn.withSync(seed);
@@ -160,7 +166,10 @@ final class Simulation {
                                 ? faults.onlyLastingOnesAreLeft()::nobodyIsLeft
                                 : () -> false;
                 awaitWhole(cluster, scenario.recoveryBound(), "after the faults", hopeless);
-                if (mode == Mode.PAUSED || mode == Mode.UNFENCED || scenario.isOrdinaryDay()) {
+                if (mode == Mode.PAUSED
+                        || mode == Mode.UNFENCED
+                        || mode == Mode.PITR
+                        || scenario.isOrdinaryDay()) {
                     cluster.invariants().leaderKeepsWhatWasAcknowledged();
                 }
             }
@@ -171,7 +180,7 @@ final class Simulation {
                 world.lines(),
                 world.events(),
                 world.now() / 1e9,
-                cluster.invariants().summary());
+                cluster.invariants().summary() + cluster.restores().summary());
     }
 
     /**
@@ -193,10 +202,12 @@ final class Simulation {
                                 + " s "
                                 + when
                                 + ": "
-                                + cluster.ailment().orElse("it flaps"));
+                                + cluster.ailment()
+                                        .or(cluster.restores()::unfinished)
+                                        .orElse("it flaps"));
             }
             world.runUntil(world.now() + SimWorld.SECOND);
-            whole = cluster.ailment().isEmpty() ? whole + 1 : 0;
+            whole = cluster.ailment().or(cluster.restores()::unfinished).isEmpty() ? whole + 1 : 0;
         }
     }
 }

@@ -41,7 +41,8 @@ class SimulationTest {
         "NAMESAKE, 10",
         "SNAPSHOT, 40",
         "STOPS, 90",
-        "EMPTIED, 90"
+        "EMPTIED, 90",
+        "PITR, 40"
     })
     @Timeout(value = 10, unit = TimeUnit.MINUTES)
     void invariantsHoldOverManySeeds(Mode mode, long seeds) throws Exception {
@@ -78,6 +79,11 @@ class SimulationTest {
 
     static Stream<Arguments> brokenRules() {
         return Stream.of(
+                argumentSet(
+                        "replaced data is elected",
+                        Mode.PITR,
+                        (Function<Situation, Decision>) BrokenRules::electsReplacedData,
+                        "replaced data takes no commits"),
                 argumentSet(
                         "a snapshot may lead",
                         Mode.SNAPSHOT,
@@ -218,6 +224,10 @@ class SimulationTest {
     static Stream<Arguments> foundDefectsOfModes() {
         return Stream.of(
                 argumentSet("a voter voted before it had replayed its log", Mode.SYNC, 715L),
+                argumentSet("data of the current generation stayed unmarked", Mode.PITR, 63L),
+                argumentSet("an undo chose a member that can't be elected", Mode.PITR, 65L),
+                argumentSet("a leader without etcd forgot its own timeline", Mode.PITR, 227L),
+                argumentSet("a second undo needed data that the first had used", Mode.PITR, 552L),
                 argumentSet("an outsider won by such a vote", Mode.SYNC, 1063L),
                 argumentSet("an unchecked stream counted as the leader's", Mode.GONE, 320_000_014L),
                 argumentSet(
