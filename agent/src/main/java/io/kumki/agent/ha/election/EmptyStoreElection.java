@@ -32,8 +32,7 @@ final class EmptyStoreElection {
         if (!applies(s) || !(s.server().answer().orElse(null) instanceof Answer.Standby standby)) {
             return Optional.empty();
         }
-        if (s.server().control().filter(LocalServer.ControlData::demoted).isEmpty()
-                || s.self().tags().nostream()) {
+        if (s.server().control().filter(LocalServer.ControlData::demoted).isEmpty()) {
             return Election.abstains(
                     s,
                     RULE,
@@ -77,7 +76,11 @@ final class EmptyStoreElection {
         standby.slots().stream()
                 .filter(slot -> !slot.logical())
                 .forEach(slot -> missing.add(slot.name()));
-        missing.removeAll(s.self().slots().permanent().keySet());
+        if (!s.self().slots().used()
+                || s.settings().memberSlotsTtl().isZero()
+                || s.self().tags().nostream()) {
+            missing.add("members that it has no slots for");
+        }
         s.cluster().members().keySet().forEach(name -> missing.remove(SlotNames.of(name)));
         for (Member member : asked) {
             boolean reported =

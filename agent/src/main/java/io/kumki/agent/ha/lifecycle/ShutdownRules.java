@@ -20,6 +20,9 @@ public final class ShutdownRules {
 
     private static final Duration SOON = Duration.ofMillis(100);
 
+    /** etcd may only be slow, for example if it shares a disk with the shutdown checkpoint. */
+    private static final Duration RELEASE_WAIT = Duration.ofSeconds(4);
+
     private ShutdownRules() {}
 
     public static Optional<Decision> decide(Situation s) {
@@ -72,6 +75,22 @@ public final class ShutdownRules {
                                     "shutdown.gives-up-lead",
                                     "the server is stopped")
                             .atOnce());
+        }
+        boolean justStopped =
+                s.memory()
+                        .leader()
+                        .stepDown()
+                        .flatMap(StepDown::shutdown)
+                        .filter(shutdown ->
+                                s.since(shutdown.knownNanos()).compareTo(RELEASE_WAIT) < 0)
+                        .isPresent();
+        if (s.leads() && justStopped) {
+            return Optional.of(
+                    Decision.of(
+                                    "leader.waits-for-etcd",
+                                    s.silence() + ", so the leader key isn't released yet",
+                                    s.memory())
+                            .after(SOON));
         }
         return Optional.of(exit(s, "shutdown.ends", "the server is stopped"));
     }

@@ -109,8 +109,12 @@ public final class ServerStopper {
                     "cannot signal the server (process " + server.pid() + "): not its owner?");
         }
         boolean told = mode == StopMode.IMMEDIATE;
+        Deadline reaction = Deadline.in(WITHOUT_PROGRESS);
         StopProgress progress = StopProgress.ofShutdown(server.pid(), WITHOUT_PROGRESS);
-        while (server.alive() && !deadline.passed() && !progress.hangs()) {
+        while (server.alive()
+                && !deadline.passed()
+                && !progress.hangs()
+                && !ignoresSignal(reaction)) {
             told = told || tell(shutDown);
             deadline.pause(STEP);
         }
@@ -133,6 +137,11 @@ public final class ServerStopper {
         return end(server, again)
                 ? withoutOrphans(new OperationResult.Done("stopped by force after its limit"))
                 : new OperationResult.Failed("process " + server.pid() + " cannot be killed");
+    }
+
+    /** The sessions of a frozen postmaster keep working, which isn't progress. */
+    private boolean ignoresSignal(Deadline reaction) {
+        return reaction.passed() && process.accepting();
     }
 
     /** The same result if no process of the server is left, or none after they were killed. */

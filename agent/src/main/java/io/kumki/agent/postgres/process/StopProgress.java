@@ -60,7 +60,7 @@ final class StopProgress {
 
     /** The logger doesn't count, because it writes a line for each refused client. */
     static StopProgress ofShutdown(long postmaster, Duration patience) {
-        return new StopProgress(postmaster, title -> !title.contains(": logger"), patience);
+        return new StopProgress(postmaster, title -> !title.trim().endsWith(": logger"), patience);
     }
 
     boolean hangs() {

@@ -52,6 +52,8 @@ public final class OrdinaryDayRows {
                         "the server can't be killed",
                         ending().steppingDown(Optional.empty(), Optional.of("failed")),
                         "shutdown.ends"),
+                row("etcd is slow after the stop", unreleasedFor(3), "leader.waits-for-etcd"),
+                row("etcd stays away", unreleasedFor(4), "shutdown.ends"),
                 row(
                         "the old primary archives",
                         archiving().yields(ofSeconds(1)),
@@ -154,6 +156,20 @@ public final class OrdinaryDayRows {
                         "election.requested"),
                 row("a former primary has a slot for a missing member", emptied().demoted(), WAITS),
                 row(
+                        "a former primary keeps no slots",
+                        emptied()
+                                .demoted()
+                                .answers(standbyAnswer(1000, false))
+                                .set("member_slots_ttl", 0),
+                        WAITS),
+                row(
+                        "a former primary is tagged nostream",
+                        emptied()
+                                .demoted()
+                                .tagged(Map.of("nostream", true))
+                                .vacantFor(ofSeconds(30)),
+                        "election.wins"),
+                row(
                         "that member doesn't return",
                         emptied().demoted().vacantFor(ofSeconds(30)),
                         "election.wins"),
@@ -165,6 +181,12 @@ public final class OrdinaryDayRows {
 
     private static Situations ending() {
         return leader().set("synchronous_mode", true).sync(0, "n1").command(END);
+    }
+
+    private static Situations unreleasedFor(int seconds) {
+        return ending().silent()
+                .stopped(LocalServer.ClusterState.SHUT_DOWN, false)
+                .steppingDown(Optional.of(ofSeconds(seconds)), Optional.empty());
     }
 
     private static Situations archiving() {

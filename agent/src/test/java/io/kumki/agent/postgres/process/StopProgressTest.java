@@ -11,7 +11,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 class StopProgressTest {
 
     @ParameterizedTest
-    @CsvSource({"checkpointer, false", "logger, true"})
+    @CsvSource({"checkpointer, false", "logger, true", "logger-db: checkpointer, false"})
     void onlyRealWorkIsProgress(String title, boolean hangs) throws Exception {
         String writes = "while :; do printf %65536s >/dev/null; sleep 0.05; done";
         Process parent =
