@@ -21,6 +21,7 @@ import java.util.Random;
 import java.util.TreeSet;
 import java.util.function.Consumer;
 import java.util.stream.Stream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.Arguments;
@@ -30,6 +31,7 @@ import org.junit.jupiter.params.provider.MethodSource;
  * Whatever PostgreSQL, its programs and its files say: it is read, left out or refused by an {@link
  * IllegalArgumentException}, in a short time.
  */
+@Tag("slow")
 class OutsideTextsFuzzTest {
 
     private static final int RUNS = 5_000;

@@ -8,6 +8,7 @@ import io.kumki.dcs.fuzz.Mutations;
 import java.util.Random;
 import java.util.function.Function;
 import java.util.stream.Stream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.Arguments;
 import org.junit.jupiter.params.provider.MethodSource;
@@ -16,6 +17,7 @@ import org.junit.jupiter.params.provider.MethodSource;
  * Whatever stands in etcd: reading doesn't fail, what makes no sense is named in short, and what
  * was understood is the same after it is written and read again.
  */
+@Tag("slow")
 class StoredValuesFuzzTest {
 
     private static final int RUNS = 20_000;

@@ -30,11 +30,13 @@ import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
 /** {@code GET /events} over real sockets. */
+@Tag("slow")
 class EventsTest {
 
     private static final RestConfig CONFIG = RestConfig.of("127.0.0.1", 0);

@@ -14,11 +14,13 @@ import java.util.List;
 import java.util.Random;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /**
  * Whatever a stranger sends: an answer that says what is wrong with it, never a failure of ours.
  */
+@Tag("slow")
 class DamagedRequestsTest {
 
     private static final int RUNS = 3_000;

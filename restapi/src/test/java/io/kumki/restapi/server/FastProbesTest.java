@@ -22,6 +22,7 @@ import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.stream.Stream;
 import org.awaitility.core.ConditionTimeoutException;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -30,6 +31,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 
 /** Probes that are answered before the HTTP layer are answered as by it. */
 @Timeout(60)
+@Tag("slow")
 class FastProbesTest {
 
     private static final String HEAD = " HTTP/1.1\r\nHost: n1:8008\r\n";

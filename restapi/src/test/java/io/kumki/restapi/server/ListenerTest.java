@@ -26,11 +26,13 @@ import java.util.Map;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
 /** Access, limits, addresses: what doesn't depend on the endpoint. */
+@Tag("slow")
 class ListenerTest {
 
     private static final RestConfig CONFIG = RestConfig.of("127.0.0.1", 0);

@@ -29,12 +29,14 @@ import java.util.logging.Handler;
 import java.util.logging.Level;
 import java.util.logging.LogRecord;
 import java.util.logging.Logger;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** Whatever strangers or defects do, a probe gets its answer. */
+@Tag("slow")
 class NeverDeafTest {
 
     private static final RestConfig CONFIG = RestConfig.of("127.0.0.1", 0);

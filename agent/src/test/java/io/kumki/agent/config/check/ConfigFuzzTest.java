@@ -20,12 +20,14 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Random;
 import org.jspecify.annotations.Nullable;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /**
  * Random trees made of real keys: whatever they hold, the answer is a configuration or its
  * problems.
  */
+@Tag("slow")
 class ConfigFuzzTest {
 
     private static final int RUNS = 3_000;

@@ -15,12 +15,14 @@ import io.kumki.dcs.cluster.SyncState;
 import java.util.List;
 import java.util.Optional;
 import java.util.OptionalLong;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /**
  * Whatever happens between any two steps, whoever the sync key lets take over has every
  * acknowledged commit. Some defects are put in to show that this test would find them.
  */
+@Tag("slow")
 class SyncSafetyTest {
 
     private static final int SEEDS = 500;

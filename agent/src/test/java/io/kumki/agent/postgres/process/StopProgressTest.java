@@ -4,10 +4,12 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.kumki.agent.time.Deadline;
 import java.time.Duration;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
 /** A shell stands in for the postmaster, and its child for a process of the server. */
+@Tag("slow")
 class StopProgressTest {
 
     @ParameterizedTest

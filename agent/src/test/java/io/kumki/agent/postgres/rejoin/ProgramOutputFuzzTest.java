@@ -11,6 +11,7 @@ import io.kumki.dcs.fuzz.Mutations;
 import java.util.Random;
 import java.util.function.Consumer;
 import java.util.stream.Stream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.Arguments;
@@ -20,6 +21,7 @@ import org.junit.jupiter.params.provider.MethodSource;
  * Whatever the programs that compare and rewind logs print: it is understood, or refused by an
  * {@link IllegalArgumentException}.
  */
+@Tag("slow")
 class ProgramOutputFuzzTest {
 
     private static final int RUNS = 5_000;
