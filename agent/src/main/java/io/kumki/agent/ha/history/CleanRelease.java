@@ -22,7 +22,9 @@ public final class CleanRelease {
         Optional<Writer> stopped =
                 s.server()
                         .control()
-                        .filter(control -> s.endingAsked() && control.isShutDownPrimary())
+                        .filter(control ->
+                                (s.endingAsked() || s.cluster().restore().started().isPresent())
+                                        && control.isShutDownPrimary())
                         .map(control ->
                                 new Writer(
                                         s.me(),

@@ -9,6 +9,7 @@ import io.kumki.agent.ha.model.LocalServer;
 import io.kumki.agent.ha.model.Operation;
 import io.kumki.agent.ha.model.Situation;
 import io.kumki.agent.ha.sync.SyncLeaveRules;
+import io.kumki.dcs.cluster.Lsn;
 import java.time.Duration;
 import java.util.Optional;
 
@@ -70,8 +71,7 @@ public final class ShutdownRules {
                                     s.memory()
                                             .leader()
                                             .stepDown()
-                                            .flatMap(StepDown::shutdown)
-                                            .map(shutdown -> shutdown.end().required(s.server())),
+                                            .flatMap(stop -> endOfWal(s, stop)),
                                     "shutdown.gives-up-lead",
                                     "the server is stopped")
                             .atOnce());
@@ -93,6 +93,13 @@ public final class ShutdownRules {
                             .after(SOON));
         }
         return Optional.of(exit(s, "shutdown.ends", "the server is stopped"));
+    }
+
+    /** The control file also shows a clean shutdown that the agent missed. */
+    private static Optional<Lsn> endOfWal(Situation s, StepDown stop) {
+        return stop.shutdown()
+                .map(shutdown -> shutdown.end().required(s.server()))
+                .or(s.server()::shutdownCheckpoint);
     }
 
     private static Optional<Decision> whileWorking(Situation s) {

@@ -472,6 +472,11 @@ public record LocalServer(
         return running() && answer.isEmpty() && !refuses;
     }
 
+    /** The last WAL record of a primary that was stopped cleanly. */
+    public Optional<Lsn> shutdownCheckpoint() {
+        return control().filter(ControlData::isShutDownPrimary).map(ControlData::checkpointLsn);
+    }
+
     public Optional<ControlData> control() {
         return data instanceof DataDirectory.Initialized initialized
                 ? Optional.of(initialized.control())

@@ -176,12 +176,16 @@ public record RestoreRules(RestoreFacts facts) implements Procedure {
                 s, "restore.stops-server", "a restore or undo replaces this server's data", action);
     }
 
+    /**
+     * The request may still be cancelled, and then the next leader needs this server's last
+     * commits.
+     */
     private static Decision releases(Situation s) {
         return does(
                 s,
                 "restore.releases-leader-key",
                 "another member has the new data",
-                new Action.ReleaseLeadership(Optional.empty()));
+                new Action.ReleaseLeadership(s.server().shutdownCheckpoint()));
     }
 
     private static Decision acquires(Situation s) {
