@@ -231,6 +231,7 @@ class SimulationTest {
                 argumentSet("a leader without etcd forgot its own timeline", Mode.PITR, 227L),
                 argumentSet("a second undo needed data that the first had used", Mode.PITR, 552L),
                 argumentSet("a cancelled undo lost the last commits", Mode.PITR, 460_000_350L),
+                argumentSet("new data was started and undone at once", Mode.PITR, 460_000_513L),
                 argumentSet("a missed shutdown wasn't published", Mode.STOPS, 460_000_756L),
                 argumentSet("an outsider won by such a vote", Mode.SYNC, 1063L),
                 argumentSet("an unchecked stream counted as the leader's", Mode.GONE, 320_000_014L),

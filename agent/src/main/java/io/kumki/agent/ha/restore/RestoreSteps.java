@@ -303,9 +303,11 @@ public final class RestoreSteps {
         if (!current.member().equals(s.me())) {
             return Optional.empty();
         }
+        // once the data is in place the server is started, so only that start can still fail
         Optional<String> failure =
-                facts.has(current) && s.memory().rejoin().failedStarts() >= START_TRIES
+                facts.has(current)
                         ? Optional.of("PostgreSQL doesn't start; see the log of " + s.me())
+                                .filter(_ -> s.memory().rejoin().failedStarts() >= START_TRIES)
                         : facts.failure(Job.INSTALL, current.number());
         if (current.undoes()) {
             return failure.map(why -> state.with(current.at(Stage.SWITCHING, 0, why)));
