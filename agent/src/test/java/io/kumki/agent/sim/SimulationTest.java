@@ -231,6 +231,14 @@ class SimulationTest {
                 argumentSet("a leader without etcd forgot its own timeline", Mode.PITR, 227L),
                 argumentSet("a second undo needed data that the first had used", Mode.PITR, 552L),
                 argumentSet("a cancelled undo lost the last commits", Mode.PITR, 460_000_350L),
+                argumentSet(
+                        "an undo waited for a member that failsafe mode bars",
+                        Mode.PITR,
+                        460_001_531L),
+                argumentSet(
+                        "an asynchronous leader forgot its own timeline", Mode.PITR, 460_001_562L),
+                argumentSet(
+                        "a diverged member blocked the last primary", Mode.EMPTIED, 460_001_883L),
                 argumentSet("new data was started and undone at once", Mode.PITR, 460_000_513L),
                 argumentSet("a missed shutdown wasn't published", Mode.STOPS, 460_000_756L),
                 argumentSet("an outsider won by such a vote", Mode.SYNC, 1063L),

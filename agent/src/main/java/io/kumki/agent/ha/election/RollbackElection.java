@@ -58,7 +58,7 @@ final class RollbackElection {
         SortedMap<MemberName, String> reasons = new TreeMap<>();
         for (MemberName name : others.keySet()) {
             mayLead(answer(s, name))
-                    .or(() -> commits ? mayHaveMore(own, answer(s, name)) : Optional.empty())
+                    .or(() -> commits ? mayHaveMore(s, own, answer(s, name)) : Optional.empty())
                     .ifPresent(why -> reasons.put(name, why));
         }
         if (reasons.isEmpty()) {
@@ -114,7 +114,17 @@ final class RollbackElection {
         };
     }
 
-    private static Optional<String> mayHaveMore(LocalServer.Answer own, PeerAnswer answer) {
+    private static Optional<String> mayHaveMore(
+            Situation s, LocalServer.Answer own, PeerAnswer answer) {
+        // A former primary has all of its timeline, and the member that began a later one must
+        // answer too.
+        boolean demoted = s.server().control().filter(LocalServer.ControlData::demoted).isPresent();
+        if (demoted
+                && answer instanceof PeerAnswer.Reached behind
+                && behind.timeline() > 0
+                && behind.timeline() < s.timeline()) {
+            return Optional.empty();
+        }
         if (!(answer instanceof PeerAnswer.Reached other)
                 || !other.complete()
                 || other.timeline() == 0) {

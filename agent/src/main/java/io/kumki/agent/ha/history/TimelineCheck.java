@@ -8,7 +8,6 @@ import io.kumki.agent.ha.model.PeerAnswer;
 import io.kumki.agent.ha.model.Situation;
 import io.kumki.agent.ha.model.StandbyTarget;
 import io.kumki.agent.ha.model.Timelines;
-import io.kumki.dcs.cluster.ClusterSettings.SynchronousMode;
 import io.kumki.dcs.cluster.ClusterView;
 import io.kumki.dcs.cluster.Leadership;
 import io.kumki.dcs.cluster.Member;
@@ -29,13 +28,8 @@ public final class TimelineCheck {
     public static Timelines refresh(Situation s) {
         Timelines before = s.memory().history().timelines();
         if (s.etcdSilent()) {
-            // If this leader later took its unpublished timeline for the archive's,
-            // the key "sync" would let no other member lead.
-            return before.exposed()
-                            && s.leadsByClock()
-                            && s.synchronousMode() != SynchronousMode.OFF
-                    ? before.including(begunHere(s))
-                    : before;
+            // otherwise this leader could later take its unpublished timeline for the archive's
+            return before.exposed() && s.leadsByClock() ? before.including(begunHere(s)) : before;
         }
         Optional<Member> leader = s.cluster().leaderMember().filter(TimelineCheck::tells);
         int published = leader.map(member -> member.wal().timeline()).orElse(0);

@@ -261,6 +261,18 @@ public final class RestoreSteps {
                         .isEmpty()) {
             return Optional.of("there is no restore to undo");
         }
+        if (request.undoes()
+                && s.settings().failsafeMode()
+                && !s.cluster().leadership().heldBy(member)
+                && s.cluster()
+                        .failsafe()
+                        .filter(listed -> !listed.isEmpty() && !listed.containsKey(member))
+                        .isPresent()) {
+            return Optional.of(
+                    "the key \"failsafe\" doesn't name "
+                            + member
+                            + ", so it can't lead. Choose another member, or switch failsafe_mode off");
+        }
         // any promotion may take the timeline number of the prepared data
         boolean demoted = member.equals(s.me()) && s.server().standby();
         if (!request.undoes() && (demoted || !s.cluster().leadership().heldBy(member))) {
