@@ -29,10 +29,7 @@ class EtcdRestoreIT {
             former.thawAgent();
 
             cluster.awaitDecision(former, "recovery.not-synchronous-gives-up-lead");
-            // both servers were restarted, so neither can prove where its WAL ends
-            cluster.awaitDecision(former, "election.set-back-waits");
-            cluster.awaitDecision(successor, "election.set-back-waits");
-            ctl.exits(0, "failover --force --candidate " + successor.name);
+            // the successor began the later timeline, so it needs no operator
             cluster.awaitHealthy();
             assertThat(cluster.leader()).containsSame(successor);
             assertThat(successor.query("SELECT count(*) FROM orders")).isEqualTo("100");
