@@ -28,6 +28,7 @@ import io.kumki.agent.postgres.files.VolumeLock;
 import io.kumki.agent.postgres.process.ServerHooks;
 import io.kumki.agent.restore.LocalRestoreJobs;
 import io.kumki.agent.restore.Restorer;
+import io.kumki.agent.roles.ClientHold;
 import io.kumki.agent.roles.RoleAnnouncer;
 import io.kumki.agent.time.LoopClock;
 import io.kumki.agent.time.VertxClock;
@@ -61,6 +62,7 @@ final class AgentParts {
     final HttpPeers peers;
     final Optional<CitusNode> citus;
     final Backups backups;
+    final ClientHold clients;
     final HaLoop loop;
     final LoopParts ofLoop;
     final Optional<DataDirectoryLock> lock;
@@ -95,6 +97,7 @@ final class AgentParts {
                 new HttpPeers(
                         vertx, clock, () -> Mapping.authorization(this.node), () -> this.peerTls);
         this.citus = node.citus().map(this::citusNode);
+        this.clients = ClientHold.NONE;
         RoleAnnouncer roles = new RoleAnnouncer(citus.stream().toList(), clock);
         this.server = new LocalPostgres(configuration.postgres(), hooks(roles));
         configuration.onPostgresChange(this::applyPostgres);
