@@ -52,6 +52,7 @@ final class ClusterWatch implements WatchStream.Receiver {
     private @Nullable Context listenerContext;
     private @Nullable ChangeListener listener;
     private @Nullable WatchStream stream;
+    private Runnable onChange = () -> {};
     private long startRevision;
     private boolean created;
     private boolean lost;
@@ -95,6 +96,15 @@ final class ClusterWatch implements WatchStream.Receiver {
         } else {
             askRevision();
         }
+    }
+
+    /** Runs on the store's context for each change, before the listener does. */
+    void onChange(Runnable action) {
+        onChange = action;
+    }
+
+    boolean established() {
+        return stream != null && created;
     }
 
     void close() {
@@ -209,6 +219,7 @@ final class ClusterWatch implements WatchStream.Receiver {
     }
 
     private void report(Change change) {
+        onChange.run();
         ChangeListener receiver = listener;
         if (receiver != null && listenerContext != null) {
             listenerContext.runOnContext(_ -> receiver.changed(change));

@@ -40,6 +40,11 @@ final class EtcdApi {
 
     private EtcdApi() {}
 
+    /** A linearizable read of all keys that begin with {@code prefix}. */
+    static RangeRequest below(String prefix) {
+        return RangeRequest.newBuilder().setKey(bytes(prefix)).setRangeEnd(endOf(prefix)).build();
+    }
+
     static ByteString bytes(String text) {
         return ByteString.copyFrom(text, StandardCharsets.UTF_8);
     }

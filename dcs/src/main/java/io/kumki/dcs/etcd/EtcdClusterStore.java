@@ -50,6 +50,7 @@ public final class EtcdClusterStore extends KeyValueStore {
     private final Endpoints endpoints;
     private final EtcdCalls calls;
     private final Leases leases;
+    private final Reads reads;
     private final Writes writes;
     private final ViewReader reader;
 
@@ -81,12 +82,14 @@ public final class EtcdClusterStore extends KeyValueStore {
                 new EtcdCalls(vertx, context, endpoints, tokens, nanoClock, this::suspectWatchOn);
         this.inspection = new Inspection(path, context, calls, endpoints, tokens, nanoClock);
         this.leases = new Leases(calls);
+        this.reads = new Reads(path.prefix());
         this.writes = new Writes(calls);
         this.reader = new ViewReader(path);
 
         this.watch =
                 new ClusterWatch(
                         vertx, context, calls, endpoints, tokens, path.prefix(), nanoClock);
+        watch.onChange(reads::expectChange);
         this.discovery = new Discovery(vertx, calls, endpoints, nanoClock);
         Optional<ServiceDiscovery> services =
                 config.srv().map(srv -> new ServiceDiscovery(srv, context, endpoints, nanoClock));
@@ -190,24 +193,31 @@ public final class EtcdClusterStore extends KeyValueStore {
 
     @Override
     public Future<ClusterView> read() {
-        return readBelow(
-                path.prefix(),
-                keys -> {
-                    readRevision = keys.getHeader().getRevision();
-                    return reader.view(keys.getKvsList(), readRevision);
+        return onContext(() -> readView().recover(EtcdClusterStore::unavailable));
+    }
+
+    private Future<ClusterView> readView() {
+        if (!watch.established()) {
+            reads.expectChange();
+        }
+        long deadlineNanos = calls.deadlineNanos();
+        return reads.read(request -> range(request, deadlineNanos))
+                .map(keys -> {
+                    readRevision = keys.revision();
+                    return reader.view(keys.all(), readRevision);
                 });
+    }
+
+    private Future<RangeResponse> range(RangeRequest request, long deadlineNanos) {
+        return calls.call(EtcdApi.RANGE, request, Repeat.FREELY, deadlineNanos)
+                .map(EtcdCalls.Answered::message);
     }
 
     @Override
     <T> Future<T> readBelow(String prefix, Function<RangeResponse, T> parse) {
-        RangeRequest request =
-                RangeRequest.newBuilder()
-                        .setKey(EtcdApi.bytes(prefix))
-                        .setRangeEnd(EtcdApi.endOf(prefix))
-                        .build();
         return onContext(() ->
-                calls.call(EtcdApi.RANGE, request, Repeat.FREELY, calls.deadlineNanos())
-                        .map(answer -> parse.apply(answer.message()))
+                range(EtcdApi.below(prefix), calls.deadlineNanos())
+                        .map(parse)
                         .recover(EtcdClusterStore::unavailable));
     }
 
@@ -258,7 +268,8 @@ public final class EtcdClusterStore extends KeyValueStore {
 
     @Override
     Future<WriteOutcome> perform(Write write) {
-        return onContext(() -> writes.perform(write, calls.deadlineNanos()));
+        return onContext(() ->
+                writes.perform(write, calls.deadlineNanos()).andThen(_ -> reads.expectChange()));
     }
 
     private void suspectWatchOn(Endpoint endpoint) {

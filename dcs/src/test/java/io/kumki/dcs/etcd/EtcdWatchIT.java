@@ -3,6 +3,7 @@ package io.kumki.dcs.etcd;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.kumki.dcs.ClusterStore.Change;
+import io.kumki.dcs.cluster.ClusterView;
 import io.vertx.core.Context;
 import io.vertx.core.Vertx;
 import java.net.URI;
@@ -53,6 +54,22 @@ class EtcdWatchIT {
 
         awaitChange(changes, Change.ANY);
         stillWatches(changes);
+    }
+
+    @Test
+    void an_idle_read_transfers_no_values() {
+        etcd.ctl("put", "/service/" + scope + "/initialize", "7".repeat(5_000));
+        EtcdClusterStore store = open(etcd.endpoint(0));
+        ClusterView first = StoreTests.await(store.read());
+        StoreTests.watch(store);
+        String sent = "etcd_network_client_grpc_sent_bytes_total";
+
+        Awaitility.await()
+                .untilAsserted(() -> {
+                    double before = etcd.metric(0, sent);
+                    assertThat(StoreTests.await(store.read())).isEqualTo(first);
+                    assertThat(etcd.metric(0, sent) - before).isBetween(1.0, 150.0);
+                });
     }
 
     @Test
