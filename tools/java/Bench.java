@@ -1,167 +1,125 @@
-import java.net.URI;
-import java.net.http.HttpClient;
-import java.net.http.HttpRequest;
-import java.net.http.HttpResponse;
 import java.nio.file.Path;
-import java.time.Duration;
 import java.util.ArrayList;
-import java.util.Collections;
+import java.util.LinkedHashMap;
 import java.util.List;
-import java.util.Locale;
+import java.util.Map;
 import java.util.concurrent.Callable;
-import java.util.concurrent.TimeUnit;
 
-/**
- * Measures a cluster of the distribution on this machine ({@code ttl: 20, loop_wait: 2, retry_timeout: 5}) and prints one line per figure, with the goal beside it.
- */
+/** Measures Kumki and Patroni in one run, and prints one table. Each has a cluster and an etcd, which idle while the other is measured. */
 public class Bench {
 
-    private static final Duration LIMIT = Duration.ofSeconds(90);
-    private static final int IDLE_SECONDS = 60;
-    private static final int ROUNDS =
-            Integer.parseInt(System.getenv().getOrDefault("BENCH_ROUNDS", "3"));
+    private static final int ROUNDS = count("BENCH_ROUNDS", 3);
+    private static final int SWITCHOVERS = count("BENCH_SWITCHOVERS", 40);
+    private static final int NODE_DEATHS = count("BENCH_NODE_DEATHS", ROUNDS);
+    private static final int IDLE_SECONDS = count("BENCH_IDLE_SECONDS", 60);
 
-    private final LocalCluster cluster;
+    private final Figures figures = new Figures();
+    private final Map<String, LocalCluster> clusters = new LinkedHashMap<>();
+    private final Path home;
+    private final List<String> asUser;
+    private final List<String> parts;
 
-    Bench(LocalCluster cluster) {
-        this.cluster = cluster;
+    private Bench(Path home, List<String> asUser, List<String> parts) {
+        this.home = home;
+        this.asUser = asUser;
+        this.parts = parts;
     }
 
+    /** Arguments: distribution, directory for data, command prefix that drops root, parts with commas, and optionally Patroni's directory. */
     public static void main(String[] args) throws Exception {
         List<String> prefix = args[2].isBlank() ? List.of() : List.of(args[2].split(" "));
-        LocalCluster cluster = new LocalCluster(Path.of(args[0]), Path.of(args[1]), prefix);
-        Runtime.getRuntime().addShutdownHook(new Thread(cluster::close));
-        new Bench(cluster).run();
+        Bench bench = new Bench(Path.of(args[1]), prefix, List.of(args[3].split(",")));
+        // a run that fails or is interrupted still prints what it has measured
+        Runtime.getRuntime().addShutdownHook(new Thread(bench.figures::print));
+        bench.start(Figures.KUMKI, Path.of(args[0]), "bin/kumki");
+        if (args.length > 4) {
+            bench.start(Figures.PATRONI, Path.of(args[4]), "bin/patroni");
+        }
+        bench.run();
         System.exit(0);
     }
 
+    private static int count(String variable, int standard) {
+        String value = System.getenv().getOrDefault(variable, "" + standard);
+        if (!value.matches("[1-9][0-9]{0,5}")) {
+            System.err.println("bench: " + variable + " is '" + value + "'; set it to a positive whole number");
+            System.exit(2);
+        }
+        return Integer.parseInt(value);
+    }
+
+    /** The last cluster stays for the other parts. */
+    private void start(String product, Path distribution, String program) throws Exception {
+        boolean measured = parts.contains("start");
+        for (int round = 1; round <= (measured ? ROUNDS : 1); round++) {
+            LocalCluster cluster = new LocalCluster(distribution, home.resolve(product + "-" + round), asUser);
+            LocalCluster previous = clusters.put(product, cluster);
+            if (previous != null) {
+                previous.close();
+            }
+            Runtime.getRuntime().addShutdownHook(new Thread(cluster::close));
+            cluster.program = program;
+            cluster.startEtcd();
+            long begun = System.nanoTime();
+            cluster.startNodes(3);
+            cluster.await("answer of a REST API", LocalCluster.HEALTHY_LIMIT,
+                    () -> cluster.nodes.stream().anyMatch(node -> cluster.status(node.rest() + "/liveness") != 0));
+            double answers = secondsSince(begun);
+            cluster.await("writable server", LocalCluster.HEALTHY_LIMIT, () -> WriteProbe.createsTable(cluster));
+            double writable = secondsSince(begun);
+            new Outages(cluster).awaitHealthy();
+            if (measured) {
+                figures.add(product, "cold start: until the REST API answers, s", answers);
+                figures.add(product, "cold start: until writable, s", writable);
+                figures.add(product, "cold start: until all members are healthy, s", secondsSince(begun));
+            }
+        }
+    }
+
     private void run() throws Exception {
-        long begun = System.nanoTime();
-        cluster.start();
-        print("cold start until all three are healthy", millis(System.nanoTime() - begun) + " ms", "<= 3500 ms");
-        WriteProbe.createTable(cluster);
-        idle();
-        RestBench.throughput(cluster);
-        rounds("switchover: longest time without an acknowledged write", "median < 1000 ms", this::switchover);
-        rounds("postmaster of the primary killed: until writable", "<= 1000 ms", this::postmasterCrash);
-        rounds("whole node killed (ttl 20): until writable elsewhere", "<= 20500 ms", this::nodeDeath);
-    }
-
-    private void rounds(String what, String goal, Callable<Long> round) throws Exception {
-        List<Long> gaps = new ArrayList<>();
-        for (int i = 0; i < ROUNDS; i++) {
-            healthy();
-            gaps.add(round.call());
+        if (parts.contains("idle")) {
+            IdleBench.measure(clusters, IDLE_SECONDS, figures);
         }
-        List<Long> sorted = new ArrayList<>(gaps);
-        Collections.sort(sorted);
-        print(
-                what,
-                "median " + sorted.get(sorted.size() / 2) + " ms (" + sorted.getFirst() + "-" + sorted.getLast() + ", " + ROUNDS + " rounds)",
-                goal);
-    }
-
-    long switchover() throws Exception {
-        try (WriteProbe probe = new WriteProbe(cluster)) {
-            acknowledged(probe, 100);
-            LocalCluster.Node leader = cluster.leader().orElseThrow();
-            String answer = send(leader, "POST", "/switchover", "{\"leader\":\"" + leader.name() + "\"}");
-            if (!answer.startsWith("Successfully")) {
-                throw new IllegalStateException("switchover: " + answer);
-            }
-            acknowledged(probe, probe.acknowledged() + 100);
-            probe.close();
-            return probe.longestGapMs();
-        }
-    }
-
-    /** Switches the detection of crash loops off, because it would turn every third round into a failover. */
-    long postmasterCrash() throws Exception {
-        send(cluster.leader().orElseThrow(), "PATCH", "/config", "{\"crash_loop_limit\":0}");
-        try (WriteProbe probe = new WriteProbe(cluster)) {
-            acknowledged(probe, 100);
-            LocalCluster.Node leader = cluster.leader().orElseThrow();
-            LocalCluster.kill("-KILL", LocalCluster.postmaster(leader).orElseThrow());
-            acknowledged(probe, probe.acknowledged() + 100);
-            probe.close();
-            return probe.longestGapMs();
-        }
-    }
-
-    private long nodeDeath() throws Exception {
-        try (WriteProbe probe = new WriteProbe(cluster)) {
-            acknowledged(probe, 100);
-            LocalCluster.Node leader = cluster.leader().orElseThrow();
-            cluster.killNode(leader);
-            acknowledged(probe, probe.acknowledged() + 100);
-            probe.close();
-            cluster.startAgent(leader);
-            return probe.longestGapMs();
-        }
-    }
-
-    private void acknowledged(WriteProbe probe, int writes) {
-        cluster.await("acknowledged writes", LIMIT, () -> probe.acknowledged() >= writes);
-    }
-
-    private void healthy() {
-        cluster.await("healthy cluster", LIMIT, cluster::healthy);
-    }
-
-    // ---- at idle -------------------------------------------------------------------------------------------------------
-
-    private void idle() throws Exception {
-        healthy();
-        TimeUnit.SECONDS.sleep(10); // start-up is over then
-        double requests = etcdMessages();
-        List<Double> cpu = new ArrayList<>();
-        for (LocalCluster.Node node : cluster.nodes) {
-            cpu.add(new AgentUsage(node).cpuSeconds());
-        }
-        TimeUnit.SECONDS.sleep(IDLE_SECONDS);
-        double perMemberAndMinute = (etcdMessages() - requests) / cluster.nodes.size() / (IDLE_SECONDS / 60.0);
-        print("etcd requests a member and minute at idle", format(perMemberAndMinute), "<= 32.7");
-        for (int i = 0; i < cluster.nodes.size(); i++) {
-            LocalCluster.Node node = cluster.nodes.get(i);
-            AgentUsage usage = new AgentUsage(node);
-            print(
-                    "agent " + node.name() + " at idle",
-                    "PSS " + (long) usage.megabytes("Pss") + " MB, anonymous " + (long) usage.megabytes("Anonymous") + " MB, "
-                            + usage.threads() + " threads, " + format((usage.cpuSeconds() - cpu.get(i)) * 60 / IDLE_SECONDS) + " s CPU a minute",
-                    "PSS <= 72, anonymous <= 40, threads <= 25, CPU <= 0.10");
-        }
-    }
-
-    /** Messages that etcd's gRPC server received, its own peers' excluded. */
-    private double etcdMessages() throws Exception {
-        double sum = 0;
-        for (String line : get("http://127.0.0.1:" + cluster.etcdPort + "/metrics").split("\n")) {
-            if (line.startsWith("grpc_server_msg_received_total")) {
-                sum += Double.parseDouble(line.substring(line.lastIndexOf(' ') + 1));
+        for (String part : List.of("switchover", "rest", "crash", "node", "sync")) {
+            if (parts.contains(part)) {
+                for (String product : clusters.keySet()) {
+                    measure(part, product);
+                }
             }
         }
-        return sum;
     }
 
-    private static String send(LocalCluster.Node node, String method, String path, String body) throws Exception {
-        HttpRequest request = HttpRequest.newBuilder(URI.create(node.rest() + path)).timeout(LIMIT)
-                .method(method, HttpRequest.BodyPublishers.ofString(body)).build();
-        return HttpClient.newHttpClient().send(request, HttpResponse.BodyHandlers.ofString()).body();
+    private void measure(String part, String product) throws Exception {
+        Outages outages = new Outages(clusters.get(product));
+        switch (part) {
+            case "switchover" -> switchovers(product, "switchover", outages);
+            case "rest" -> RestBench.throughput(clusters.get(product), product, figures);
+            case "crash" -> gaps(product, "postmaster killed", ROUNDS, outages::postmasterCrash);
+            case "node" -> gaps(product, "node killed", NODE_DEATHS, outages::nodeDeath);
+            case "sync" -> {
+                outages.becomeSynchronous();
+                switchovers(product, "synchronous switchover", outages);
+            }
+            default -> throw new IllegalArgumentException(part);
+        }
     }
 
-    private static String get(String url) throws Exception {
-        return HttpClient.newHttpClient().send(HttpRequest.newBuilder(URI.create(url)).build(), HttpResponse.BodyHandlers.ofString()).body();
+    private void switchovers(String product, String event, Outages outages) throws Exception {
+        List<Double> gaps = gaps(product, event, product.equals(Figures.KUMKI) ? SWITCHOVERS : ROUNDS, outages::switchover);
+        figures.add(product, event + ": the same, 95th percentile, s", Figures.percentile(gaps, 95));
     }
 
-    private static long millis(long nanos) {
-        return nanos / 1_000_000;
+    private List<Double> gaps(String product, String event, int rounds, Callable<Long> gapMillis) throws Exception {
+        List<Double> gaps = new ArrayList<>();
+        for (int round = 0; round < rounds; round++) {
+            gaps.add(gapMillis.call() / 1000.0);
+            figures.add(product, event + ": time without writes, s", gaps.getLast());
+            new Outages(clusters.get(product)).awaitHealthy();
+        }
+        return gaps;
     }
 
-    private static String format(double number) {
-        return String.format(Locale.ROOT, "%.2f", number);
-    }
-
-    private static void print(String what, String figure, String goal) {
-        System.out.printf("%-60s %-60s goal %s%n", what, figure, goal);
+    private static double secondsSince(long nanos) {
+        return (System.nanoTime() - nanos) / 1e9;
     }
 }

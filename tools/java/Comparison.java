@@ -45,8 +45,8 @@ public class Comparison {
             Measurement rate = cluster -> RestBench.requestsPerSecond(cluster, path);
             compare(path + ", requests/s", rate);
         }
-        compare("switchover gap, ms", cluster -> new Bench(cluster).switchover());
-        compare("crash gap, ms", cluster -> new Bench(cluster).postmasterCrash());
+        compare("switchover gap, ms", cluster -> new Outages(cluster).switchover());
+        compare("crash gap, ms", cluster -> new Outages(cluster).postmasterCrash());
     }
 
     private void compare(String what, Measurement measurement) throws Exception {

@@ -46,6 +46,9 @@ final class LocalCluster implements AutoCloseable {
     private Process etcd;
     int etcdPort;
 
+    /** The agent, relative to the distribution. */
+    String program = "bin/kumki";
+
     record Node(String name, int restPort, int pgPort, Path dir, Process[] agent) {
         Path data() {
             return dir.resolve("data");
@@ -76,10 +79,14 @@ final class LocalCluster implements AutoCloseable {
 
     void start(int count) throws IOException {
         startEtcd();
+        startNodes(count);
+        await("a healthy cluster", HEALTHY_LIMIT, this::healthy);
+    }
+
+    void startNodes(int count) throws IOException {
         for (int i = 1; i <= count; i++) {
             nodes.add(startNode("n" + i, 8007 + i, 5431 + i));
         }
-        await("a healthy cluster", HEALTHY_LIMIT, this::healthy);
     }
 
     /** Starts a node's agent (again). */
@@ -88,7 +95,7 @@ final class LocalCluster implements AutoCloseable {
                 run(
                         node.dir().resolve("agent.log"),
                         List.of(
-                                distribution.resolve("bin/kumki").toString(),
+                                distribution.resolve(program).toString(),
                                 node.config().toString()));
     }
 
@@ -99,7 +106,7 @@ final class LocalCluster implements AutoCloseable {
         postmaster.ifPresent(pid -> kill("-KILL", pid));
     }
 
-    private void startEtcd() throws IOException {
+    void startEtcd() throws IOException {
         etcdPort = port(2379);
         int peerPort = port(2380);
         Path dir = home.resolve("etcd");

@@ -60,7 +60,7 @@ public class RestBench {
     }
 
     /** On a busy machine only the CPU time per request is meaningful, so each line shows the load. */
-    static void throughput(LocalCluster cluster) throws Exception {
+    private static void throughput(LocalCluster cluster) throws Exception {
         for (String path : PATHS) {
             LocalCluster.Node node = nodeFor(cluster, path);
             AgentUsage usage = new AgentUsage(node);
@@ -72,6 +72,21 @@ public class RestBench {
                     path, find(RATE, output), find("99%\\s+([0-9]\\S+)", output), microsEach,
                     Files.readString(Path.of("/proc/loadavg")).split(" ")[0],
                     path.equals("/primary") ? "   goal >= 20000/s, p99 < 10 ms" : "");
+        }
+    }
+
+    static void throughput(LocalCluster cluster, String product, Figures figures) throws Exception {
+        for (String path : PATHS) {
+            LocalCluster.Node node = nodeFor(cluster, path);
+            wrk(node, path, 2);
+            String output = wrk(node, path, 3);
+            figures.add(product, "`GET " + path + "`: requests per second", Double.parseDouble(find(RATE, output)));
+            double unitMillis = switch (find("99%\\s+[0-9.]+([a-z]+)", output)) {
+                case "us" -> 0.001;
+                case "ms" -> 1;
+                default -> 1000;
+            };
+            figures.add(product, "`GET " + path + "`: 99th percentile, ms", unitMillis * Double.parseDouble(find("99%\\s+([0-9.]+)[a-z]", output)));
         }
     }
 

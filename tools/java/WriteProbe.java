@@ -29,6 +29,18 @@ final class WriteProbe implements AutoCloseable {
         cluster.execute(cluster.leader().orElseThrow(), "CREATE TABLE probe (id bigint)");
     }
 
+    /** False while no server accepts the write. */
+    static boolean createsTable(LocalCluster cluster) {
+        return cluster.nodes.stream().anyMatch(node -> {
+            try {
+                cluster.execute(node, "CREATE TABLE IF NOT EXISTS probe (id bigint)");
+                return true;
+            } catch (SQLException refused) {
+                return false;
+            }
+        });
+    }
+
     private void write(LocalCluster.Node node) {
         while (running) {
             try (Connection connection = cluster.connect(node);

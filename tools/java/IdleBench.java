@@ -1,0 +1,56 @@
+import java.io.IOException;
+import java.net.URI;
+import java.nio.charset.StandardCharsets;
+import java.util.HashMap;
+import java.util.LinkedHashMap;
+import java.util.Map;
+import java.util.concurrent.TimeUnit;
+
+/** Measures what idle agents use. All clusters are measured at the same time. */
+final class IdleBench {
+
+    private static final int SETTLE_SECONDS = 15;
+
+    private IdleBench() {}
+
+    static void measure(Map<String, LocalCluster> clusters, int seconds, Figures figures) throws Exception {
+        TimeUnit.SECONDS.sleep(Math.min(seconds, SETTLE_SECONDS));
+        Map<String, Map<String, Double>> before = new HashMap<>();
+        for (String product : clusters.keySet()) {
+            before.put(product, counters(clusters.get(product)));
+        }
+        TimeUnit.SECONDS.sleep(seconds);
+        for (String product : clusters.keySet()) {
+            LocalCluster cluster = clusters.get(product);
+            counters(cluster).forEach((row, total) ->
+                    figures.add(product, row, (total - before.get(product).get(row)) / cluster.nodes.size() * 60 / seconds));
+            for (LocalCluster.Node node : cluster.nodes) {
+                AgentUsage usage = new AgentUsage(node);
+                figures.add(product, "idle agent: private memory, MB", usage.megabytes("Private_Clean") + usage.megabytes("Private_Dirty"));
+                figures.add(product, "idle agent: anonymous memory, MB", usage.megabytes("Anonymous"));
+                figures.add(product, "idle agent: PSS, MB", usage.megabytes("Pss"));
+                figures.add(product, "idle agent: threads", usage.threads());
+            }
+        }
+    }
+
+    /** Sums over the cluster, by the name of their row. */
+    private static Map<String, Double> counters(LocalCluster cluster) throws IOException {
+        Map<String, Double> counters = new LinkedHashMap<>();
+        for (LocalCluster.Node node : cluster.nodes) {
+            counters.merge("idle agent: CPU time per minute, s", new AgentUsage(node).cpuSeconds(), Double::sum);
+        }
+        try (var in = URI.create("http://127.0.0.1:" + cluster.etcdPort + "/metrics").toURL().openStream()) {
+            String metrics = new String(in.readAllBytes(), StandardCharsets.UTF_8);
+            counters.put("idle agent: bytes from etcd per minute", sum(metrics, "etcd_network_client_grpc_sent_bytes_total"));
+            counters.put("idle agent: requests to etcd per minute", sum(metrics, "grpc_server_msg_received_total"));
+        }
+        return counters;
+    }
+
+    private static double sum(String metrics, String name) {
+        return metrics.lines().filter(line -> line.startsWith(name))
+                .mapToDouble(line -> Double.parseDouble(line.substring(line.lastIndexOf(' ') + 1)))
+                .reduce(Double::sum).orElseThrow(() -> new IllegalStateException("etcd has no metric " + name));
+    }
+}
