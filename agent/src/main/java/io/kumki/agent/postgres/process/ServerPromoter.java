@@ -100,12 +100,11 @@ public final class ServerPromoter {
             return new OperationResult.Failed("cannot promote: the server can't be signalled");
         }
         OperationResult result = await(server, request, limit, cancellation);
-        if (result.done()) {
+        // an unread request would promote a standby unexpectedly later
+Files.deleteIfExists(request);
+if (result.done()) {
             PromotionMarker.remove(installation.dataDir());
             finishFetching();
-        } else {
-            // an unread request would promote the standby unexpectedly later
-            Files.deleteIfExists(request);
         }
         return result;
     }
@@ -175,10 +174,7 @@ public final class ServerPromoter {
                 return new OperationResult.Failed("the server ended while being promoted");
             }
             if (nextSignal.passed()) {
-                if (Files.exists(request)
-                        && !cancellation.cancelled()
-                        && cancellation.lostGround().isEmpty()) {
-                    process.signal(server, Signal.USR1);
+                if (!cancellation.cancelled() && cancellation.lostGround().isEmpty()) { requestAgain(server, request);
                 }
                 nextSignal = Deadline.in(SIGNAL_AGAIN);
             }
@@ -204,7 +200,14 @@ public final class ServerPromoter {
                         + (ended ? "was stopped" : "can't be stopped"));
     }
 
-    /** 0 if the server doesn't answer. */
+    /** The standby may read the request and then sleep. The postmaster wakes it only while the file exists. */
+private void requestAgain(ProcessIdentity server, Path request) {
+try { Files.writeString(request, ""); } catch (IOException e) {
+LOG.atDebug().addKeyValue("error", e.getMessage()).log("can't repeat the request for promotion"); }
+process.signal(server, Signal.USR1);
+}
+
+/** 0 if the server doesn't answer. */
     private long replayedBytes(ProcessIdentity server) {
         try {
             return heartbeat.ask(server, Duration.ofSeconds(2), ServerPromoter::replayPosition);
