@@ -229,7 +229,7 @@ public final class HandOverRules {
         return Decision.of(
                         rule,
                         why,
-                        s.memory().inElection(it -> it.withYieldUntilNanos(until)),
+                        s.memory().inElection(it -> it.withYieldUntilNanos(until).withHandOverUntilNanos(last.isPresent() ? until : OptionalLong.empty())),
                         new Action.ReleaseLeadership(last))
                 .atOnce();
     }

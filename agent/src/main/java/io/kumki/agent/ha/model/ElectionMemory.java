@@ -18,6 +18,7 @@ import java.util.TreeMap;
  * @param request the stored request for another leader, and when it was first seen
  * @param yieldUntilNanos until then this member doesn't run for leader: it has just given
  *     leadership away or couldn't take it
+ * @param handOverUntilNanos what the last planned hand-over set {@code yieldUntilNanos} to
  * @param electedOn the revision of the sync key by which this member won the last election; 0 if
  *     there was no key
  * @param leaderlessSinceNanos when the time without a working leader began
@@ -29,7 +30,7 @@ public record ElectionMemory(
         Optional<LastLocked> lastLocked,
         Optional<Vacancy> vacancy,
         Optional<RequestSeen> request,
-        OptionalLong yieldUntilNanos,
+        OptionalLong yieldUntilNanos, OptionalLong handOverUntilNanos,
         OptionalLong electedOn,
         OptionalLong leaderlessSinceNanos,
         OptionalLong voteRetryAtNanos)
@@ -40,7 +41,7 @@ public record ElectionMemory(
                     Optional.empty(),
                     Optional.empty(),
                     Optional.empty(),
-                    OptionalLong.empty(),
+                    OptionalLong.empty(), OptionalLong.empty(),
                     OptionalLong.empty(),
                     OptionalLong.empty(),
                     OptionalLong.empty());
