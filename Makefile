@@ -63,7 +63,7 @@ demo: ## three nodes and an etcd on this machine until Ctrl-C; ARGS=--check kill
 	tools/make-distribution
 	tools/demo $(ARGS)
 
-bench: ## failover gaps, REST throughput and memory on this machine
+bench: ## Kumki beside Patroni 4.1 on this machine; ARGS= chooses parts, see docs/bench.md
 	tools/install-deps bench
 	tools/make-distribution
 	bench/run $(ARGS)

@@ -1,5 +1,6 @@
 package io.kumki.agent.sim;
 
+import io.kumki.dcs.ClusterStore;
 import io.kumki.agent.ha.model.Decision;
 import io.kumki.agent.ha.model.Situation;
 import io.kumki.agent.lease.Guard;
@@ -275,7 +276,10 @@ final class SimNode {
 
     // ---- what can happen to it
 
-    void startAgent() {
+    void startAgent() { startAgentOn(Optional.empty()); }
+
+/** @param realStore replaces the simulated etcd */
+void startAgentOn(Optional<ClusterStore> realStore) {
         if (machine.down || switchedOff || agent != null && !agent.dead) {
             return;
         }
@@ -289,8 +293,7 @@ final class SimNode {
                 new HaLoop(
                         new LoopParts(
                                 "sim",
-                                new SimConfig(parts.scenario(), name),
-                                store,
+                                new SimConfig(parts.scenario(), name), realStore.orElse(store),
                                 new SimPostgres(this, fresh, pgChance.fork()),
                                 new SimPeers(this, fresh, clock),
                                 guardOf(clock),
