@@ -1,5 +1,7 @@
 package io.kumki.agent.changes;
 
+import io.kumki.dcs.cluster.LeaderChanges.Phase;
+import java.util.List;
 import io.kumki.agent.ha.lifecycle.Published;
 import io.kumki.agent.ha.model.Action;
 import io.kumki.agent.ha.model.Decision;
@@ -138,13 +140,19 @@ public final class LeaderChangeRecorder {
         if (s.cluster().leadership() instanceof Leadership.Held held && s.iHoldKey()) {
             store.putResignation(
                             new LeaderChanges.Resignation(
-                                    s.me(), held.createRevision(), reason, lastLsn))
+                                    s.me(), held.createRevision(), reason, lastLsn, phases(s)))
                     .compose(LeaderChangeRecorder::applied)
                     .onFailure(LeaderChangeRecorder::warn);
         }
     }
 
-    private void append(Takeover done, Situation leading, int triesLeft) {
+    /** Empty unless the server was stopped cleanly for a hand-over. */
+private static List<Phase> phases(Situation s) {
+return s.memory().leader().stepDown().flatMap(step -> step.shutdown().map(down -> List.of(
+Phase.between("checkpoint and shutdown", step.startedNanos(), down.knownNanos()),
+Phase.between("hand-over", down.knownNanos(), s.nowNanos())))).orElse(List.of()); }
+
+private void append(Takeover done, Situation leading, int triesLeft) {
         store.readLeaderChanges()
                 .compose(stored -> {
                     LeaderChanges.Entry entry = done.entry(leading, stored);

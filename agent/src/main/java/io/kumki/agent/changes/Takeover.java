@@ -1,5 +1,9 @@
 package io.kumki.agent.changes;
 
+import io.kumki.dcs.cluster.LeaderChanges.Phase;
+import java.util.List;
+import java.util.ArrayList;
+import io.kumki.agent.ha.model.ElectionMemory;
 import io.kumki.agent.ha.model.Situation;
 import io.kumki.dcs.cluster.ClusterSettings;
 import io.kumki.dcs.cluster.FailoverRequest;
@@ -44,8 +48,16 @@ record Takeover(Situation election, Optional<Leadership.Held> former, boolean le
                 election.me(),
                 reason(resignation.or(() -> unseen)),
                 request().flatMap(FailoverRequest::requestedBy),
-                loss(resignation.flatMap(LeaderChanges.Resignation::lastLsn)));
-    }
+                loss(resignation.flatMap(LeaderChanges.Resignation::lastLsn)), phases(resignation, leading)); }
+
+private List<Phase> phases(Optional<LeaderChanges.Resignation> resignation, Situation leading) {
+List<Phase> phases = new ArrayList<>(resignation.map(LeaderChanges.Resignation::phases).orElse(List.of()));
+if (!phases.isEmpty()) {
+long elected = election.nowNanos();
+long vacant = election.memory().election().vacancy().map(ElectionMemory.Vacancy::sinceNanos).orElse(elected);
+phases.add(Phase.between("election", vacant, elected));
+phases.add(Phase.between("promotion", elected, leading.nowNanos())); }
+return phases; }
 
     private boolean promotes() {
         return election.server().standby() && election.settings().standbyCluster().isEmpty();

@@ -1,5 +1,8 @@
 package io.kumki.agent.changes;
 
+import io.kumki.dcs.cluster.LeaderChanges.Phase;
+import java.time.Duration;
+import io.kumki.dcs.json.LeaderChangesJson;
 import static io.kumki.agent.ha.Situations.leader;
 import static io.kumki.agent.ha.Situations.standby;
 import static org.assertj.core.api.Assertions.assertThat;
@@ -87,7 +90,20 @@ class LeaderChangeRecorderTest {
     }
 
     @Test
-    void aNewAgentNamesTheLeaderThatResignedBeforeItStarted() {
+void theNewestEntryHasThePhasesOfBothMembers() {
+decide(new LeaderChangeRecorder(store), leader().steppingDown(Optional.of(Duration.ofMillis(30)), Optional.empty()), new Action.ReleaseLeadership(Optional.of(Situations.POSITION)));
+decide(recorder, standby());
+decide(recorder, standby().vacantFor(Duration.ofMillis(20)), new Action.AcquireLeadership());
+decide(recorder, leader().named("n2").held("n2").at(Situations.NOW + 90_000_000));
+LeaderChanges.Entry entry = store.changes.entries().getLast();
+assertThat(entry.phases()).hasSize(4).endsWith(new Phase("hand-over", 30), new Phase("election", 20), new Phase("promotion", 90));
+assertThat(LeaderChangesJson.readEntries(LeaderChangesJson.write(List.of(entry))).value()).containsExactly(entry);
+LeaderChanges.Resignation resigned = store.changes.resignation().orElseThrow();
+assertThat(LeaderChangesJson.readResignation(LeaderChangesJson.write(resigned)).value()).contains(resigned);
+assertThat(store.changes.with(entry).entries().getFirst().phases()).isEmpty();
+}
+
+@Test void aNewAgentNamesTheLeaderThatResignedBeforeItStarted() {
         resigns();
         assertThat(
                         wins(

@@ -1,5 +1,7 @@
 package io.kumki.ctl.command;
 
+import io.kumki.ctl.explain.PhaseTimes;
+import io.kumki.dcs.cluster.Leadership;
 import io.kumki.ctl.console.CtlException;
 import io.kumki.ctl.console.Progress;
 import io.kumki.ctl.output.Timestamps;
@@ -120,7 +122,9 @@ abstract class LeaderChange extends ClusterCommand {
                         .or(() -> chosen.flatMap(view::member))
                         .orElseThrow(() -> new CtlException("This cluster has no leader"));
         try (Progress _ = console().progress("Waiting for the " + action())) {
-            report(cluster, send(target, wish));
+            ApiAnswer answer = send(target, wish); report(cluster, answer);
+if (answer.status() == 200 && leader.isPresent() && view.leadership() instanceof Leadership.Held ended) {
+PhaseTimes.read(session(), cluster, ended).ifPresent(this::print); }
         } catch (ApiUnreachableException e) {
             LOG.warn("{}", e.getMessage());
             print(now() + " Could not " + action() + " using Patroni api, falling back to DCS");
