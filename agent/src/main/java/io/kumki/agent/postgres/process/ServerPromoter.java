@@ -49,6 +49,9 @@ public final class ServerPromoter {
      */
     private static final Duration SIGNAL_AGAIN = Duration.ofMillis(100);
 
+/** Only the first repetition is this early, because a long replay needs none. */
+private static final Duration SECOND_SIGNAL = Duration.ofMillis(15);
+
     private final Installation installation;
     private final ServerProcess process;
     private final Heartbeat heartbeat;
@@ -163,7 +166,7 @@ if (result.done()) {
         Deadline begun = Deadline.in(limit);
         Deadline deadline = begun;
         Deadline nextCheck = Deadline.in(REPLAY_CHECK);
-        Deadline nextSignal = Deadline.in(SIGNAL_AGAIN);
+        Deadline nextSignal = Deadline.in(SECOND_SIGNAL);
         long replayed = 0;
         while (!deadline.passed()) {
             if (inProduction() && takesWrites(server)) {
