@@ -11,6 +11,10 @@ import java.util.concurrent.atomic.AtomicLong;
 final class WriteProbe implements AutoCloseable {
 
     private static final long PAUSE_MS = 10;
+    private static final String READ_ONLY = "25006";
+
+    /** The logins to the standbys take CPU time from the cluster, which matters on a small machine. */
+    private static final boolean KEEP_SESSIONS = "1".equals(System.getenv("BENCH_KEEP_SESSIONS"));
 
     private final LocalCluster cluster;
     private final AtomicLong next = new AtomicLong();
@@ -46,12 +50,22 @@ final class WriteProbe implements AutoCloseable {
             try (Connection connection = cluster.connect(node);
                     Statement statement = connection.createStatement()) {
                 while (running) {
-                    statement.execute("INSERT INTO probe VALUES (" + next.incrementAndGet() + ")");
-                    ackNanos.add(System.nanoTime());
+                    insert(statement);
                     pause();
                 }
             } catch (SQLException refused) {
                 pause();
+            }
+        }
+    }
+
+    private void insert(Statement statement) throws SQLException {
+        try {
+            statement.execute("INSERT INTO probe VALUES (" + next.incrementAndGet() + ")");
+            ackNanos.add(System.nanoTime());
+        } catch (SQLException e) {
+            if (!KEEP_SESSIONS || !READ_ONLY.equals(e.getSQLState())) {
+                throw e;
             }
         }
     }

@@ -96,7 +96,7 @@ public final class GrowthBench {
     }
 
     private void startAgent(SimNode node, ClusterPath path) {
-        ClusterStore store = EtcdClusterStore.open(vertx, etcd.config(), path, System::nanoTime);
+        ClusterStore store = EtcdClusterStore.open(vertx, etcd.config(), path, () -> node.rate().at(node.world().now()));
         stores.put(node, store);
         node.startAgentOn(Optional.of(store));
     }
