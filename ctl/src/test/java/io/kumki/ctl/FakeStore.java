@@ -52,9 +52,12 @@ public final class FakeStore implements OperatorStore {
     }
 
     public void changed(LeaderChanges.Entry entry) {
-        changes = changes.with(entry); }
+        changes = changes.with(entry);
+    }
 
-public void resigned(LeaderChanges.Resignation resignation) { changes = new LeaderChanges(changes.entries(), 1, Optional.of(resignation)); }
+    public void resigned(LeaderChanges.Resignation resignation) {
+        changes = new LeaderChanges(changes.entries(), 1, Optional.of(resignation));
+    }
 
     /** This store for the cluster batman, and an empty one for other names. */
     public StoreOpener asBatman() {

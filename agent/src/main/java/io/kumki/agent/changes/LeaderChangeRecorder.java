@@ -1,7 +1,5 @@
 package io.kumki.agent.changes;
 
-import io.kumki.dcs.cluster.LeaderChanges.Phase;
-import java.util.List;
 import io.kumki.agent.ha.lifecycle.Published;
 import io.kumki.agent.ha.model.Action;
 import io.kumki.agent.ha.model.Decision;
@@ -9,9 +7,11 @@ import io.kumki.agent.ha.model.Situation;
 import io.kumki.dcs.LeaderChangeStore;
 import io.kumki.dcs.WriteOutcome;
 import io.kumki.dcs.cluster.LeaderChanges;
+import io.kumki.dcs.cluster.LeaderChanges.Phase;
 import io.kumki.dcs.cluster.Leadership;
 import io.kumki.dcs.cluster.Lsn;
 import io.vertx.core.Future;
+import java.util.List;
 import java.util.Optional;
 import java.util.function.Function;
 import org.slf4j.Logger;
@@ -147,12 +147,26 @@ public final class LeaderChangeRecorder {
     }
 
     /** Empty unless the server was stopped cleanly for a hand-over. */
-private static List<Phase> phases(Situation s) {
-return s.memory().leader().stepDown().flatMap(step -> step.shutdown().map(down -> List.of(
-Phase.between("checkpoint and shutdown", step.startedNanos(), down.knownNanos()),
-Phase.between("hand-over", down.knownNanos(), s.nowNanos())))).orElse(List.of()); }
+    private static List<Phase> phases(Situation s) {
+        return s.memory()
+                .leader()
+                .stepDown()
+                .flatMap(step ->
+                        step.shutdown()
+                                .map(down ->
+                                        List.of(
+                                                Phase.between(
+                                                        "checkpoint and shutdown",
+                                                        step.startedNanos(),
+                                                        down.knownNanos()),
+                                                Phase.between(
+                                                        "hand-over",
+                                                        down.knownNanos(),
+                                                        s.nowNanos()))))
+                .orElse(List.of());
+    }
 
-private void append(Takeover done, Situation leading, int triesLeft) {
+    private void append(Takeover done, Situation leading, int triesLeft) {
         store.readLeaderChanges()
                 .compose(stored -> {
                     LeaderChanges.Entry entry = done.entry(leading, stored);

@@ -1,13 +1,11 @@
 package io.kumki.agent.changes;
 
-import io.kumki.dcs.cluster.LeaderChanges.Phase;
-import java.util.List;
-import java.util.ArrayList;
 import io.kumki.agent.ha.model.ElectionMemory;
 import io.kumki.agent.ha.model.Situation;
 import io.kumki.dcs.cluster.ClusterSettings;
 import io.kumki.dcs.cluster.FailoverRequest;
 import io.kumki.dcs.cluster.LeaderChanges;
+import io.kumki.dcs.cluster.LeaderChanges.Phase;
 import io.kumki.dcs.cluster.Leadership;
 import io.kumki.dcs.cluster.Lsn;
 import io.kumki.dcs.cluster.MemberName;
@@ -16,6 +14,8 @@ import java.time.Instant;
 import java.time.OffsetDateTime;
 import java.time.format.DateTimeParseException;
 import java.time.temporal.ChronoUnit;
+import java.util.ArrayList;
+import java.util.List;
 import java.util.Optional;
 
 /**
@@ -48,16 +48,27 @@ record Takeover(Situation election, Optional<Leadership.Held> former, boolean le
                 election.me(),
                 reason(resignation.or(() -> unseen)),
                 request().flatMap(FailoverRequest::requestedBy),
-                loss(resignation.flatMap(LeaderChanges.Resignation::lastLsn)), phases(resignation, leading)); }
+                loss(resignation.flatMap(LeaderChanges.Resignation::lastLsn)),
+                phases(resignation, leading));
+    }
 
-private List<Phase> phases(Optional<LeaderChanges.Resignation> resignation, Situation leading) {
-List<Phase> phases = new ArrayList<>(resignation.map(LeaderChanges.Resignation::phases).orElse(List.of()));
-if (!phases.isEmpty()) {
-long elected = election.nowNanos();
-long vacant = election.memory().election().vacancy().map(ElectionMemory.Vacancy::sinceNanos).orElse(elected);
-phases.add(Phase.between("election", vacant, elected));
-phases.add(Phase.between("promotion", elected, leading.nowNanos())); }
-return phases; }
+    private List<Phase> phases(Optional<LeaderChanges.Resignation> resignation, Situation leading) {
+        List<Phase> phases =
+                new ArrayList<>(
+                        resignation.map(LeaderChanges.Resignation::phases).orElse(List.of()));
+        if (!phases.isEmpty()) {
+            long elected = election.nowNanos();
+            long vacant =
+                    election.memory()
+                            .election()
+                            .vacancy()
+                            .map(ElectionMemory.Vacancy::sinceNanos)
+                            .orElse(elected);
+            phases.add(Phase.between("election", vacant, elected));
+            phases.add(Phase.between("promotion", elected, leading.nowNanos()));
+        }
+        return phases;
+    }
 
     private boolean promotes() {
         return election.server().standby() && election.settings().standbyCluster().isEmpty();

@@ -1,8 +1,5 @@
 package io.kumki.agent.changes;
 
-import io.kumki.dcs.cluster.LeaderChanges.Phase;
-import java.time.Duration;
-import io.kumki.dcs.json.LeaderChangesJson;
 import static io.kumki.agent.ha.Situations.leader;
 import static io.kumki.agent.ha.Situations.standby;
 import static org.assertj.core.api.Assertions.assertThat;
@@ -15,9 +12,12 @@ import io.kumki.dcs.LeaderChangeStore;
 import io.kumki.dcs.WriteOutcome;
 import io.kumki.dcs.cluster.ClusterStatus;
 import io.kumki.dcs.cluster.LeaderChanges;
+import io.kumki.dcs.cluster.LeaderChanges.Phase;
 import io.kumki.dcs.cluster.Lsn;
 import io.kumki.dcs.cluster.MemberName;
+import io.kumki.dcs.json.LeaderChangesJson;
 import io.vertx.core.Future;
+import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
 import org.junit.jupiter.api.Test;
@@ -90,20 +90,34 @@ class LeaderChangeRecorderTest {
     }
 
     @Test
-void theNewestEntryHasThePhasesOfBothMembers() {
-decide(new LeaderChangeRecorder(store), leader().steppingDown(Optional.of(Duration.ofMillis(30)), Optional.empty()), new Action.ReleaseLeadership(Optional.of(Situations.POSITION)));
-decide(recorder, standby());
-decide(recorder, standby().vacantFor(Duration.ofMillis(20)), new Action.AcquireLeadership());
-decide(recorder, leader().named("n2").held("n2").at(Situations.NOW + 90_000_000));
-LeaderChanges.Entry entry = store.changes.entries().getLast();
-assertThat(entry.phases()).hasSize(4).endsWith(new Phase("hand-over", 30), new Phase("election", 20), new Phase("promotion", 90));
-assertThat(LeaderChangesJson.readEntries(LeaderChangesJson.write(List.of(entry))).value()).containsExactly(entry);
-LeaderChanges.Resignation resigned = store.changes.resignation().orElseThrow();
-assertThat(LeaderChangesJson.readResignation(LeaderChangesJson.write(resigned)).value()).contains(resigned);
-assertThat(store.changes.with(entry).entries().getFirst().phases()).isEmpty();
-}
+    void theNewestEntryHasThePhasesOfBothMembers() {
+        decide(
+                new LeaderChangeRecorder(store),
+                leader().steppingDown(Optional.of(Duration.ofMillis(30)), Optional.empty()),
+                new Action.ReleaseLeadership(Optional.of(Situations.POSITION)));
+        decide(recorder, standby());
+        decide(
+                recorder,
+                standby().vacantFor(Duration.ofMillis(20)),
+                new Action.AcquireLeadership());
+        decide(recorder, leader().named("n2").held("n2").at(Situations.NOW + 90_000_000));
+        LeaderChanges.Entry entry = store.changes.entries().getLast();
+        assertThat(entry.phases())
+                .hasSize(4)
+                .endsWith(
+                        new Phase("hand-over", 30),
+                        new Phase("election", 20),
+                        new Phase("promotion", 90));
+        assertThat(LeaderChangesJson.readEntries(LeaderChangesJson.write(List.of(entry))).value())
+                .containsExactly(entry);
+        LeaderChanges.Resignation resigned = store.changes.resignation().orElseThrow();
+        assertThat(LeaderChangesJson.readResignation(LeaderChangesJson.write(resigned)).value())
+                .contains(resigned);
+        assertThat(store.changes.with(entry).entries().getFirst().phases()).isEmpty();
+    }
 
-@Test void aNewAgentNamesTheLeaderThatResignedBeforeItStarted() {
+    @Test
+    void aNewAgentNamesTheLeaderThatResignedBeforeItStarted() {
         resigns();
         assertThat(
                         wins(

@@ -1,8 +1,5 @@
 package io.kumki.agent.postgres;
 
-import java.net.Socket;
-import java.net.ServerSocket;
-import java.net.InetAddress;
 import static io.kumki.agent.postgres.ServerFixture.LIMIT;
 import static io.kumki.agent.postgres.ServerFixture.await;
 import static io.kumki.agent.postgres.ServerFixture.expectDone;
@@ -26,6 +23,9 @@ import io.kumki.dcs.TimeLimit;
 import io.kumki.dcs.cluster.Lsn;
 import io.kumki.dcs.cluster.TimelineHistory;
 import java.io.IOException;
+import java.net.InetAddress;
+import java.net.ServerSocket;
+import java.net.Socket;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -138,21 +138,26 @@ class StandbyIT {
     }
 
     /** After two failed connections in a row, a standby sleeps even if it has read the request. */
-@Test
-void isPromotedAtOnceWhileItReconnects() throws IOException {
-expectDone(primary.server.stop(StopMode.FAST, Optional.empty(), ShutdownListener.NONE));
-Files.writeString(standby.dataDir().resolve("postgresql.auto.conf"), "wal_retrieve_retry_interval = '30s'\n");
-try (ServerSocket silent = new ServerSocket(primary.port, 5, InetAddress.getLoopbackAddress())) {
-silent.setSoTimeout(10_000);
-expectDone(standby.server.startAsStandby(followPrimary(), LIMIT, new Cancellation()));
-silent.accept().close();
-try (Socket _ = silent.accept()) {
-expectDone(standby.server.promote(Duration.ofSeconds(10), new Cancellation()));
-} }
-assertThat(standby.dataDir().resolve("promote")).doesNotExist();
-}
+    @Test
+    void isPromotedAtOnceWhileItReconnects() throws IOException {
+        expectDone(primary.server.stop(StopMode.FAST, Optional.empty(), ShutdownListener.NONE));
+        Files.writeString(
+                standby.dataDir().resolve("postgresql.auto.conf"),
+                "wal_retrieve_retry_interval = '30s'\n");
+        try (ServerSocket silent =
+                new ServerSocket(primary.port, 5, InetAddress.getLoopbackAddress())) {
+            silent.setSoTimeout(10_000);
+            expectDone(standby.server.startAsStandby(followPrimary(), LIMIT, new Cancellation()));
+            silent.accept().close();
+            try (Socket _ = silent.accept()) {
+                expectDone(standby.server.promote(Duration.ofSeconds(10), new Cancellation()));
+            }
+        }
+        assertThat(standby.dataDir().resolve("promote")).doesNotExist();
+    }
 
-@Test void restartsOnlyOnceToStayOffALaterTimeline() throws IOException {
+    @Test
+    void restartsOnlyOnceToStayOffALaterTimeline() throws IOException {
         expectDone(standby.server.startAsStandby(followPrimary(), LIMIT, new Cancellation()));
         String first = startTimeAfterCheck();
         assertThat(startTimeAfterCheck()).as("no later timeline").isEqualTo(first);

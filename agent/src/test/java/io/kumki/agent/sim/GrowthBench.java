@@ -35,10 +35,23 @@ public final class GrowthBench {
     private static final Duration LIMIT = Duration.ofSeconds(60);
     private static final long TICK_MILLIS = 5;
     private static final long START_INTERVAL = 30 * SimWorld.MILLI;
-    private static final List<String> COUNTERS = List.of("grpc_server_msg_received_total",
-            "etcd_network_client_grpc_sent_bytes_total", "process_cpu_seconds_total");
-    private static final Scenario SCENARIO = new Scenario(List.of("n1", "n2", "n3"),
-            Map.of("ttl", 20, "loop_wait", 2, "retry_timeout", 5), new TreeMap<>(), true, true, true, 0, 0, 0, new TreeMap<>());
+    private static final List<String> COUNTERS =
+            List.of(
+                    "grpc_server_msg_received_total",
+                    "etcd_network_client_grpc_sent_bytes_total",
+                    "process_cpu_seconds_total");
+    private static final Scenario SCENARIO =
+            new Scenario(
+                    List.of("n1", "n2", "n3"),
+                    Map.of("ttl", 20, "loop_wait", 2, "retry_timeout", 5),
+                    new TreeMap<>(),
+                    true,
+                    true,
+                    true,
+                    0,
+                    0,
+                    0,
+                    new TreeMap<>());
 
     private final Vertx vertx = Vertx.vertx(new VertxOptions().setEventLoopPoolSize(1));
     private final Context context = vertx.getOrCreateContext();
@@ -58,7 +71,8 @@ public final class GrowthBench {
             System.exit(2);
         }
         Logger.getLogger("").setLevel(Level.SEVERE);
-        System.out.println("| Clusters | Requests per second | Bytes from etcd per second | etcd's CPU, % of a core | Failover, s |");
+        System.out.println(
+                "| Clusters | Requests per second | Bytes from etcd per second | etcd's CPU, percent of a core | Failover, s |");
         System.out.println("|---|---|---|---|---|");
         for (String count : counts) {
             try (EtcdProcess etcd = EtcdProcess.single()) {
@@ -78,13 +92,22 @@ public final class GrowthBench {
         Thread.sleep(SETTLING);
         List<Double> rates = idleRates();
         List<Double> failovers = failoverSeconds();
-        System.out.printf(Locale.ROOT, "| %d | %,.0f | %,.0f | %.1f | %.1f (%.1f to %.1f) |%n", count,
-                rates.get(0), rates.get(1), 100 * rates.get(2), failovers.get(count / 2), failovers.getFirst(), failovers.getLast());
+        System.out.printf(
+                Locale.ROOT,
+                "| %d | %,.0f | %,.0f | %.1f | %.1f (%.1f to %.1f) |%n",
+                count,
+                rates.get(0),
+                rates.get(1),
+                100 * rates.get(2),
+                failovers.get(count / 2),
+                failovers.getFirst(),
+                failovers.getLast());
     }
 
     private void start(int count) {
         for (int i = 0; i < count; i++) {
-            Cluster cluster = new Cluster(new SimWorld(false), SCENARIO, new Chance(i), Rules::decide);
+            Cluster cluster =
+                    new Cluster(new SimWorld(false), SCENARIO, new Chance(i), Rules::decide);
             clusters.add(cluster);
             for (SimNode node : cluster.nodes()) {
                 ClusterPath path = ClusterPath.of("/service/", "cluster" + i);
@@ -92,11 +115,17 @@ public final class GrowthBench {
             }
         }
         long begun = System.nanoTime();
-        vertx.setPeriodic(TICK_MILLIS, _ -> clusters.forEach(cluster -> cluster.world().runUntil(System.nanoTime() - begun)));
+        vertx.setPeriodic(
+                TICK_MILLIS,
+                _ ->
+                        clusters.forEach(
+                                cluster -> cluster.world().runUntil(System.nanoTime() - begun)));
     }
 
     private void startAgent(SimNode node, ClusterPath path) {
-        ClusterStore store = EtcdClusterStore.open(vertx, etcd.config(), path, () -> node.rate().at(node.world().now()));
+        ClusterStore store =
+                EtcdClusterStore.open(
+                        vertx, etcd.config(), path, () -> node.rate().at(node.world().now()));
         stores.put(node, store);
         node.startAgentOn(Optional.of(store));
     }
@@ -104,46 +133,66 @@ public final class GrowthBench {
     private List<Double> idleRates() throws InterruptedException {
         List<Double> before = COUNTERS.stream().map(name -> etcd.metric(0, name)).toList();
         Thread.sleep(IDLE);
-        return COUNTERS.stream().map(name -> (etcd.metric(0, name) - before.get(COUNTERS.indexOf(name))) / IDLE.toSeconds()).toList();
+        return COUNTERS.stream()
+                .map(name ->
+                        (etcd.metric(0, name) - before.get(COUNTERS.indexOf(name)))
+                                / IDLE.toSeconds())
+                .toList();
     }
 
     /** All primaries' machines die at once. The result is sorted. */
     private List<Double> failoverSeconds() {
-        run(() -> clusters.forEach(cluster -> {
-            SimNode node = primary(cluster).orElseThrow();
-            node.crash();
-            Objects.requireNonNull(stores.remove(node)).close();
-        }));
+        run(() ->
+                clusters.forEach(cluster -> {
+                    SimNode node = primary(cluster).orElseThrow();
+                    node.crash();
+                    Objects.requireNonNull(stores.remove(node)).close();
+                }));
         long killed = System.nanoTime();
         Map<Cluster, Double> seconds = new HashMap<>();
-        awaitOnLoop("new primaries", () -> {
-            clusters.stream().filter(cluster -> primary(cluster).isPresent())
-                    .forEach(cluster -> seconds.putIfAbsent(cluster, (System.nanoTime() - killed) / 1e9));
-            return seconds.size() == clusters.size();
-        });
+        awaitOnLoop(
+                "new primaries",
+                () -> {
+                    clusters.stream()
+                            .filter(cluster -> primary(cluster).isPresent())
+                            .forEach(cluster ->
+                                    seconds.putIfAbsent(
+                                            cluster, (System.nanoTime() - killed) / 1e9));
+                    return seconds.size() == clusters.size();
+                });
         return seconds.values().stream().sorted().toList();
     }
 
     private static Optional<SimNode> primary(Cluster cluster) {
-        cluster.world().violation().ifPresent(violation -> {
-            throw new IllegalStateException(violation);
-        });
+        cluster.world()
+                .violation()
+                .ifPresent(violation -> {
+                    throw new IllegalStateException(violation);
+                });
         return cluster.nodes().stream().filter(node -> node.server().writable()).findFirst();
     }
 
     private static boolean healthy(Cluster cluster) {
-        return primary(cluster).filter(primary -> cluster.nodes().stream()
-                .allMatch(node -> node.equals(primary) || node.replication().streamsFrom(primary.name()))).isPresent();
+        return primary(cluster)
+                .filter(primary ->
+                        cluster.nodes().stream()
+                                .allMatch(node ->
+                                        node.equals(primary)
+                                                || node.replication().streamsFrom(primary.name())))
+                .isPresent();
     }
 
     private void close() {
         run(() -> stores.keySet().forEach(SimNode::crash));
-        stores.values().forEach(store -> store.close().toCompletionStage().toCompletableFuture().join());
+        stores.values()
+                .forEach(store -> store.close().toCompletionStage().toCompletableFuture().join());
         vertx.close().toCompletionStage().toCompletableFuture().join();
     }
 
     private void awaitOnLoop(String what, Supplier<Boolean> reached) {
-        await(what).atMost(LIMIT).until(() -> CompletableFuture.supplyAsync(reached, this::submit).join());
+        await(what)
+                .atMost(LIMIT)
+                .until(() -> CompletableFuture.supplyAsync(reached, this::submit).join());
     }
 
     private void run(Runnable task) {

@@ -1,6 +1,5 @@
 package io.kumki.agent.sim;
 
-import io.kumki.dcs.ClusterStore;
 import io.kumki.agent.ha.model.Decision;
 import io.kumki.agent.ha.model.Situation;
 import io.kumki.agent.lease.Guard;
@@ -11,6 +10,7 @@ import io.kumki.agent.node.LoopParts;
 import io.kumki.agent.postgres.programs.OperationResult;
 import io.kumki.agent.restore.Restorer;
 import io.kumki.agent.watchdog.Watchdog;
+import io.kumki.dcs.ClusterStore;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
@@ -276,10 +276,14 @@ final class SimNode {
 
     // ---- what can happen to it
 
-    void startAgent() { startAgentOn(Optional.empty()); }
+    void startAgent() {
+        startAgentOn(Optional.empty());
+    }
 
-/** @param realStore replaces the simulated etcd */
-void startAgentOn(Optional<ClusterStore> realStore) {
+    /**
+     * @param realStore replaces the simulated etcd
+     */
+    void startAgentOn(Optional<ClusterStore> realStore) {
         if (machine.down || switchedOff || agent != null && !agent.dead) {
             return;
         }
@@ -293,7 +297,8 @@ void startAgentOn(Optional<ClusterStore> realStore) {
                 new HaLoop(
                         new LoopParts(
                                 "sim",
-                                new SimConfig(parts.scenario(), name), realStore.orElse(store),
+                                new SimConfig(parts.scenario(), name),
+                                realStore.orElse(store),
                                 new SimPostgres(this, fresh, pgChance.fork()),
                                 new SimPeers(this, fresh, clock),
                                 guardOf(clock),

@@ -1,9 +1,8 @@
 package io.kumki.ctl.command;
 
-import io.kumki.ctl.explain.PhaseTimes;
-import io.kumki.dcs.cluster.Leadership;
 import io.kumki.ctl.console.CtlException;
 import io.kumki.ctl.console.Progress;
+import io.kumki.ctl.explain.PhaseTimes;
 import io.kumki.ctl.output.Timestamps;
 import io.kumki.ctl.rest.ApiAnswer;
 import io.kumki.ctl.rest.ApiUnreachableException;
@@ -14,6 +13,7 @@ import io.kumki.dcs.WriteOutcome;
 import io.kumki.dcs.cluster.ClusterSettings.SynchronousMode;
 import io.kumki.dcs.cluster.ClusterView;
 import io.kumki.dcs.cluster.FailoverRequest;
+import io.kumki.dcs.cluster.Leadership;
 import io.kumki.dcs.cluster.Member;
 import io.kumki.dcs.cluster.MemberName;
 import java.time.OffsetDateTime;
@@ -122,9 +122,13 @@ abstract class LeaderChange extends ClusterCommand {
                         .or(() -> chosen.flatMap(view::member))
                         .orElseThrow(() -> new CtlException("This cluster has no leader"));
         try (Progress _ = console().progress("Waiting for the " + action())) {
-            ApiAnswer answer = send(target, wish); report(cluster, answer);
-if (answer.status() == 200 && leader.isPresent() && view.leadership() instanceof Leadership.Held ended) {
-PhaseTimes.read(session(), cluster, ended).ifPresent(this::print); }
+            ApiAnswer answer = send(target, wish);
+            report(cluster, answer);
+            if (answer.status() == 200
+                    && leader.isPresent()
+                    && view.leadership() instanceof Leadership.Held ended) {
+                PhaseTimes.read(session(), cluster, ended).ifPresent(this::print);
+            }
         } catch (ApiUnreachableException e) {
             LOG.warn("{}", e.getMessage());
             print(now() + " Could not " + action() + " using Patroni api, falling back to DCS");

@@ -23,23 +23,34 @@ public final class PhaseTimes {
     private PhaseTimes() {}
 
     /** Empty unless both members recorded their phases. Patroni and older agents don't. */
-    public static Optional<String> read(Session session, ClusterAccess cluster, Leadership.Held ended) {
+    public static Optional<String> read(
+            Session session, ClusterAccess cluster, Leadership.Held ended) {
         try {
             LeaderChanges changes = cluster.await(cluster.store().readLeaderChanges());
             return changes.resignation()
-                    .filter(resigned -> resigned.term() == ended.createRevision() && !resigned.phases().isEmpty())
-                    .flatMap(resigned -> line(changes, resigned).or(() -> {
-                        session.sleep(ENTRY_DELAY);
-                        return line(cluster.await(cluster.store().readLeaderChanges()), resigned);
-                    }));
+                    .filter(resigned ->
+                            resigned.term() == ended.createRevision()
+                                    && !resigned.phases().isEmpty())
+                    .flatMap(resigned ->
+                            line(changes, resigned)
+                                    .or(() -> {
+                                        session.sleep(ENTRY_DELAY);
+                                        return line(
+                                                cluster.await(cluster.store().readLeaderChanges()),
+                                                resigned);
+                                    }));
         } catch (CtlException e) {
-            LOG.warn("the leader has changed, but the times of the phases can't be read: {}", e.getMessage());
+            LOG.warn(
+                    "the leader has changed, but the times of the phases can't be read: {}",
+                    e.getMessage());
             return Optional.empty();
         }
     }
 
-    private static Optional<String> line(LeaderChanges changes, LeaderChanges.Resignation resigned) {
-        return changes.entries().reversed().stream().findFirst()
+    private static Optional<String> line(
+            LeaderChanges changes, LeaderChanges.Resignation resigned) {
+        return changes.entries().reversed().stream()
+                .findFirst()
                 .filter(entry -> entry.from().equals(Optional.of(resigned.member())))
                 .map(LeaderChanges.Entry::phases)
                 .filter(phases -> phases.containsAll(resigned.phases()))
@@ -47,7 +58,8 @@ public final class PhaseTimes {
     }
 
     private static String text(List<LeaderChanges.Phase> phases) {
-        return phases.stream().map(phase -> phase.name() + " " + phase.millis() + " ms")
+        return phases.stream()
+                .map(phase -> phase.name() + " " + phase.millis() + " ms")
                 .collect(Collectors.joining(", ", "Phases: ", ""));
     }
 }

@@ -1,10 +1,5 @@
 package io.kumki.ctl.command;
 
-import io.kumki.dcs.cluster.Leadership;
-import io.kumki.dcs.cluster.LeaderChanges;
-import io.kumki.dcs.cluster.LeaderChanges.Phase;
-import java.util.List;
-import java.time.Instant;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.kumki.ctl.CommandLineUnderTest;
@@ -13,8 +8,13 @@ import io.kumki.ctl.FakeApi;
 import io.kumki.ctl.FakeStore;
 import io.kumki.ctl.Views;
 import io.kumki.dcs.cluster.FailoverRequest;
+import io.kumki.dcs.cluster.LeaderChanges;
+import io.kumki.dcs.cluster.LeaderChanges.Phase;
+import io.kumki.dcs.cluster.Leadership;
 import io.kumki.dcs.cluster.MemberName;
 import java.io.IOException;
+import java.time.Instant;
+import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import org.junit.jupiter.api.AfterEach;
@@ -68,21 +68,44 @@ class LeaderChangeTest {
     }
 
     @Test
-void phases_are_printed_only_if_both_members_recorded_this_switchover() {
-api.answers("POST /switchover", 200, DONE);
-Leadership.Held held = (Leadership.Held) Views.batman().build().leadership();
-Phase first = new Phase("hand-over", 12);
-store.resigned(new LeaderChanges.Resignation(held.holder(), held.createRevision(), "", Optional.empty(), List.of(first)));
-assertThat(tail(kumkictl.run("switchover", "--force"))).isEmpty();
+    void phases_are_printed_only_if_both_members_recorded_this_switchover() {
+        api.answers("POST /switchover", 200, DONE);
+        Leadership.Held held = (Leadership.Held) Views.batman().build().leadership();
+        Phase first = new Phase("hand-over", 12);
+        store.resigned(
+                new LeaderChanges.Resignation(
+                        held.holder(),
+                        held.createRevision(),
+                        "",
+                        Optional.empty(),
+                        List.of(first)));
+        assertThat(tail(kumkictl.run("switchover", "--force"))).isEmpty();
 
-store.changed(new LeaderChanges.Entry(Instant.EPOCH, 2, Optional.of(held.holder()), new MemberName("postgresql1"), "switchover", Optional.empty(), "", List.of(first, new Phase("promotion", 80))));
-assertThat(tail(kumkictl.run("switchover", "--force"))).isEqualTo("Phases: hand-over 12 ms, promotion 80 ms\n");
+        store.changed(
+                new LeaderChanges.Entry(
+                        Instant.EPOCH,
+                        2,
+                        Optional.of(held.holder()),
+                        new MemberName("postgresql1"),
+                        "switchover",
+                        Optional.empty(),
+                        "",
+                        List.of(first, new Phase("promotion", 80))));
+        assertThat(tail(kumkictl.run("switchover", "--force")))
+                .isEqualTo("Phases: hand-over 12 ms, promotion 80 ms\n");
 
-store.resigned(new LeaderChanges.Resignation(held.holder(), held.createRevision() - 1, "", Optional.empty(), List.of(first)));
-assertThat(tail(kumkictl.run("switchover", "--force"))).isEmpty();
-}
+        store.resigned(
+                new LeaderChanges.Resignation(
+                        held.holder(),
+                        held.createRevision() - 1,
+                        "",
+                        Optional.empty(),
+                        List.of(first)));
+        assertThat(tail(kumkictl.run("switchover", "--force"))).isEmpty();
+    }
 
-@Test void force_asks_nothing_and_names_no_candidate() {
+    @Test
+    void force_asks_nothing_and_names_no_candidate() {
         api.answers("POST /switchover", 200, DONE);
         assertThat(kumkictl.run("switchover", "batman", "--force").exitCode()).isZero();
         assertThat(api.requests())

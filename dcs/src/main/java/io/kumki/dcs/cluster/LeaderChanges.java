@@ -30,7 +30,7 @@ public record LeaderChanges(
      * @param timeline the timeline that the new leader started; 0 if it started none
      * @param from empty if the former leader isn't known
      * @param loss what was lost, or that nothing was
- * @param phases of a planned hand-over, in order. Only the newest entry keeps them
+     * @param phases of a planned hand-over, in order. Only the newest entry keeps them
      */
     public record Entry(
             Instant time,
@@ -39,14 +39,27 @@ public record LeaderChanges(
             MemberName to,
             String reason,
             Optional<String> requestedBy,
-            String loss, List<Phase> phases) {
+            String loss,
+            List<Phase> phases) {
 
-public Entry { phases = List.copyOf(phases); }
+        public Entry {
+            phases = List.copyOf(phases);
+        }
 
-public Entry(Instant time, int timeline, Optional<MemberName> from, MemberName to, String reason, Optional<String> requestedBy, String loss) {
-this(time, timeline, from, to, reason, requestedBy, loss, List.of()); }
+        public Entry(
+                Instant time,
+                int timeline,
+                Optional<MemberName> from,
+                MemberName to,
+                String reason,
+                Optional<String> requestedBy,
+                String loss) {
+            this(time, timeline, from, to, reason, requestedBy, loss, List.of());
+        }
 
-private Entry withoutPhases() { return new Entry(time, timeline, from, to, reason, requestedBy, loss); }
+        private Entry withoutPhases() {
+            return new Entry(time, timeline, from, to, reason, requestedBy, loss);
+        }
 
         /** Such as {@code switchover, requested by admin from 10.0.0.7; nothing was lost}. */
         public String explanation() {
@@ -61,19 +74,32 @@ private Entry withoutPhases() { return new Entry(time, timeline, from, to, reaso
      *
      * @param term the create revision of the leader key
      * @param lastLsn the end of its WAL, if it stopped cleanly
- * @param phases its part of a planned hand-over
+     * @param phases its part of a planned hand-over
      */
-    public record Resignation(MemberName member, long term, String reason, Optional<Lsn> lastLsn, List<Phase> phases) { public Resignation { phases = List.copyOf(phases); } }
+    public record Resignation(
+            MemberName member,
+            long term,
+            String reason,
+            Optional<Lsn> lastLsn,
+            List<Phase> phases) {
+        public Resignation {
+            phases = List.copyOf(phases);
+        }
+    }
 
-/** How long one step of a hand-over took, on the clock of the member that performed it. */
-public record Phase(String name, long millis) {
+    /** How long one step of a hand-over took, on the clock of the member that performed it. */
+    public record Phase(String name, long millis) {
 
-public static Phase between(String name, long fromNanos, long toNanos) { return new Phase(name, (toNanos - fromNanos) / 1_000_000); } }
+        public static Phase between(String name, long fromNanos, long toNanos) {
+            return new Phase(name, (toNanos - fromNanos) / 1_000_000);
+        }
+    }
 
     /** With one more entry, and without those that are too old. */
     public LeaderChanges with(Entry entry) {
         List<Entry> all = new ArrayList<>(entries);
-        all.replaceAll(Entry::withoutPhases); all.add(entry);
+        all.replaceAll(Entry::withoutPhases);
+        all.add(entry);
         return new LeaderChanges(
                 all.subList(Math.max(0, all.size() - KEPT), all.size()), modRevision, resignation);
     }

@@ -24,7 +24,8 @@ public final class LeaderChangesJson {
         fields.put("member", resignation.member().value());
         fields.put("term", resignation.term());
         fields.put("reason", resignation.reason());
-        resignation.lastLsn().ifPresent(lsn -> fields.put("last_lsn", lsn.bytes())); putPhases(fields, resignation.phases());
+        resignation.lastLsn().ifPresent(lsn -> fields.put("last_lsn", lsn.bytes()));
+        putPhases(fields, resignation.phases());
         return JsonText.write(fields);
     }
 
@@ -41,7 +42,8 @@ public final class LeaderChangesJson {
 
     public static Parsed<Optional<LeaderChanges.Resignation>> readResignation(String text) {
         List<String> problems = new ArrayList<>();
-        Object item = parse(text, problems); Fields fields = fields(item, problems);
+        Object item = parse(text, problems);
+        Fields fields = fields(item, problems);
         return new Parsed<>(
                 fields.memberName("member")
                         .map(member ->
@@ -49,7 +51,8 @@ public final class LeaderChangesJson {
                                         member,
                                         fields.integer("term").orElse(0),
                                         fields.text("reason").orElse(""),
-                                        fields.lsn("last_lsn"), phases(item))),
+                                        fields.lsn("last_lsn"),
+                                        phases(item))),
                 problems);
     }
 
@@ -61,11 +64,13 @@ public final class LeaderChangesJson {
         fields.put("to", entry.to().value());
         fields.put("reason", entry.reason());
         entry.requestedBy().ifPresent(who -> fields.put("requested_by", who));
-        fields.put("loss", entry.loss()); putPhases(fields, entry.phases());
+        fields.put("loss", entry.loss());
+        putPhases(fields, entry.phases());
         return fields;
     }
 
-    private static Optional<LeaderChanges.Entry> entry(Fields fields, List<LeaderChanges.Phase> phases) {
+    private static Optional<LeaderChanges.Entry> entry(
+            Fields fields, List<LeaderChanges.Phase> phases) {
         String time = fields.text("time").orElse("");
         try {
             Instant instant = Instant.parse(time);
@@ -81,24 +86,39 @@ public final class LeaderChangesJson {
                                     to,
                                     fields.text("reason").orElse(""),
                                     fields.text("requested_by"),
-                                    fields.text("loss").orElse(""), phases));
+                                    fields.text("loss").orElse(""),
+                                    phases));
         } catch (DateTimeParseException _) {
             return fields.wrong("time", "a time", time);
         }
     }
 
     private static void putPhases(Map<String, Object> fields, List<LeaderChanges.Phase> phases) {
-if (!phases.isEmpty()) { fields.put("phases_ms", phases.stream().map(phase -> List.<Object>of(phase.name(), phase.millis())).toList()); } }
+        if (!phases.isEmpty()) {
+            fields.put(
+                    "phases_ms",
+                    phases.stream()
+                            .map(phase -> List.<Object>of(phase.name(), phase.millis()))
+                            .toList());
+        }
+    }
 
-private static List<LeaderChanges.Phase> phases(@Nullable Object item) {
-List<LeaderChanges.Phase> phases = new ArrayList<>();
-if (item instanceof Map<?, ?> object && object.get("phases_ms") instanceof List<?> pairs) {
-for (Object each : pairs) {
-if (each instanceof List<?> pair && pair.size() == 2 && pair.get(0) instanceof String name && pair.get(1) instanceof Number millis) {
-phases.add(new LeaderChanges.Phase(name, millis.longValue())); } } }
-return phases; }
+    private static List<LeaderChanges.Phase> phases(@Nullable Object item) {
+        List<LeaderChanges.Phase> phases = new ArrayList<>();
+        if (item instanceof Map<?, ?> object && object.get("phases_ms") instanceof List<?> pairs) {
+            for (Object each : pairs) {
+                if (each instanceof List<?> pair
+                        && pair.size() == 2
+                        && pair.get(0) instanceof String name
+                        && pair.get(1) instanceof Number millis) {
+                    phases.add(new LeaderChanges.Phase(name, millis.longValue()));
+                }
+            }
+        }
+        return phases;
+    }
 
-private static Fields fields(@Nullable Object item, List<String> problems) {
+    private static Fields fields(@Nullable Object item, List<String> problems) {
         return new Fields(item instanceof Map<?, ?> object ? object : Map.of(), problems);
     }
 

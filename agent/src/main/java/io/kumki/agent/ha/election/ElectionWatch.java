@@ -47,15 +47,24 @@ public final class ElectionWatch {
                 : known;
     }
 
-    /** The successor is a primary, so a switchover back needn't wait. Any other reason to yield lasts its full time. */
-private static boolean handOverIsComplete(Situation s) {
-ElectionMemory known = s.memory().election();
-return known.yieldUntilNanos().equals(known.handOverUntilNanos()) && s.server().standby()
- && s.cluster().leadership() instanceof Leadership.Held held && !held.isByFailsafeCall() && !held.holder().equals(s.me())
- && s.cluster().leaderMember().filter(leader -> leader.status().role().equals("primary")).isPresent();
-}
+    /**
+     * The successor is a primary, so a switchover back needn't wait. Any other reason to yield
+     * lasts its full time.
+     */
+    private static boolean handOverIsComplete(Situation s) {
+        ElectionMemory known = s.memory().election();
+        return known.yieldUntilNanos().equals(known.handOverUntilNanos())
+                && s.server().standby()
+                && s.cluster().leadership() instanceof Leadership.Held held
+                && !held.isByFailsafeCall()
+                && !held.holder().equals(s.me())
+                && s.cluster()
+                        .leaderMember()
+                        .filter(leader -> leader.status().role().equals("primary"))
+                        .isPresent();
+    }
 
-private static Optional<RequestSeen> request(Situation s) {
+    private static Optional<RequestSeen> request(Situation s) {
         if (!s.cluster().failover().present()) {
             return Optional.empty();
         }

@@ -229,7 +229,13 @@ public final class HandOverRules {
         return Decision.of(
                         rule,
                         why,
-                        s.memory().inElection(it -> it.withYieldUntilNanos(until).withHandOverUntilNanos(last.isPresent() ? until : OptionalLong.empty())),
+                        s.memory()
+                                .inElection(it ->
+                                        it.withYieldUntilNanos(until)
+                                                .withHandOverUntilNanos(
+                                                        last.isPresent()
+                                                                ? until
+                                                                : OptionalLong.empty())),
                         new Action.ReleaseLeadership(last))
                 .atOnce();
     }

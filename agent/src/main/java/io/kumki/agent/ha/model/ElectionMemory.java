@@ -30,7 +30,8 @@ public record ElectionMemory(
         Optional<LastLocked> lastLocked,
         Optional<Vacancy> vacancy,
         Optional<RequestSeen> request,
-        OptionalLong yieldUntilNanos, OptionalLong handOverUntilNanos,
+        OptionalLong yieldUntilNanos,
+        OptionalLong handOverUntilNanos,
         OptionalLong electedOn,
         OptionalLong leaderlessSinceNanos,
         OptionalLong voteRetryAtNanos)
@@ -41,7 +42,8 @@ public record ElectionMemory(
                     Optional.empty(),
                     Optional.empty(),
                     Optional.empty(),
-                    OptionalLong.empty(), OptionalLong.empty(),
+                    OptionalLong.empty(),
+                    OptionalLong.empty(),
                     OptionalLong.empty(),
                     OptionalLong.empty(),
                     OptionalLong.empty());

@@ -49,8 +49,8 @@ public final class ServerPromoter {
      */
     private static final Duration SIGNAL_AGAIN = Duration.ofMillis(100);
 
-/** Only the first repetition is this early, because a long replay needs none. */
-private static final Duration SECOND_SIGNAL = Duration.ofMillis(15);
+    /** Only the first repetition is this early, because a long replay needs none. */
+    private static final Duration SECOND_SIGNAL = Duration.ofMillis(15);
 
     private final Installation installation;
     private final ServerProcess process;
@@ -104,8 +104,8 @@ private static final Duration SECOND_SIGNAL = Duration.ofMillis(15);
         }
         OperationResult result = await(server, request, limit, cancellation);
         // an unread request would promote a standby unexpectedly later
-Files.deleteIfExists(request);
-if (result.done()) {
+        Files.deleteIfExists(request);
+        if (result.done()) {
             PromotionMarker.remove(installation.dataDir());
             finishFetching();
         }
@@ -177,7 +177,8 @@ if (result.done()) {
                 return new OperationResult.Failed("the server ended while being promoted");
             }
             if (nextSignal.passed()) {
-                if (!cancellation.cancelled() && cancellation.lostGround().isEmpty()) { requestAgain(server, request);
+                if (!cancellation.cancelled() && cancellation.lostGround().isEmpty()) {
+                    requestAgain(server, request);
                 }
                 nextSignal = Deadline.in(SIGNAL_AGAIN);
             }
@@ -203,14 +204,22 @@ if (result.done()) {
                         + (ended ? "was stopped" : "can't be stopped"));
     }
 
-    /** The standby may read the request and then sleep. The postmaster wakes it only while the file exists. */
-private void requestAgain(ProcessIdentity server, Path request) {
-try { Files.writeString(request, ""); } catch (IOException e) {
-LOG.atDebug().addKeyValue("error", e.getMessage()).log("can't repeat the request for promotion"); }
-process.signal(server, Signal.USR1);
-}
+    /**
+     * The standby may read the request and then sleep. The postmaster wakes it only while the file
+     * exists.
+     */
+    private void requestAgain(ProcessIdentity server, Path request) {
+        try {
+            Files.writeString(request, "");
+        } catch (IOException e) {
+            LOG.atDebug()
+                    .addKeyValue("error", e.getMessage())
+                    .log("can't repeat the request for promotion");
+        }
+        process.signal(server, Signal.USR1);
+    }
 
-/** 0 if the server doesn't answer. */
+    /** 0 if the server doesn't answer. */
     private long replayedBytes(ProcessIdentity server) {
         try {
             return heartbeat.ask(server, Duration.ofSeconds(2), ServerPromoter::replayPosition);

@@ -16,7 +16,8 @@ class ElectionWatchTest {
         assertThat(stillYields(handedOver())).isFalse();
         assertThat(stillYields(handedOver().vacant())).isTrue();
         assertThat(stillYields(handedOver().held("n3"))).isTrue();
-        assertThat(stillYields(handedOver().stopped(LocalServer.ClusterState.SHUT_DOWN, false))).isTrue();
+        assertThat(stillYields(handedOver().stopped(LocalServer.ClusterState.SHUT_DOWN, false)))
+                .isTrue();
     }
 
     @Test
@@ -27,7 +28,9 @@ class ElectionWatchTest {
     }
 
     private static Situations handedOver() {
-        return standby().yields(Duration.ofSeconds(3)).memory(m -> m.inElection(it -> it.withHandOverUntilNanos(it.yieldUntilNanos())));
+        return standby()
+                .yields(Duration.ofSeconds(3))
+                .memory(m -> m.inElection(it -> it.withHandOverUntilNanos(it.yieldUntilNanos())));
     }
 
     private static boolean stillYields(Situations situation) {
