@@ -6,6 +6,7 @@ import io.kumki.agent.config.reader.NodeConfigReader;
 import io.kumki.agent.config.source.LocalConfigLoader;
 import io.kumki.agent.host.LogOutput;
 import io.kumki.agent.host.Signals;
+import io.kumki.agent.linux.SystemCalls;
 import io.vertx.core.Vertx;
 import io.vertx.core.VertxOptions;
 import io.vertx.core.file.FileSystemOptions;
@@ -62,7 +63,12 @@ public final class AgentProcess {
             return 1;
         }
         CompletableFuture<Integer> ended = new CompletableFuture<>();
-        Agent agent = new Agent(vertx(), loader, node, ended::complete);
+        // both are slow on a cold JVM, so they run in parallel
+        CompletableFuture<Vertx> vertx =
+                CompletableFuture.supplyAsync(
+                        AgentProcess::vertx, task -> Thread.ofPlatform().name("start").start(task));
+        SystemCalls.link();
+        Agent agent = new Agent(vertx.join(), loader, node, ended::complete);
         AtomicBoolean ends = new AtomicBoolean();
         Runnable term =
                 () -> {

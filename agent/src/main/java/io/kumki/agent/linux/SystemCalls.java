@@ -90,6 +90,11 @@ public final class SystemCalls {
 
     private SystemCalls() {}
 
+    /** Links all calls now instead of at the first one. */
+    public static void link() {
+        // the class's initialization does the work
+    }
+
     /**
      * @return the new file descriptor
      */

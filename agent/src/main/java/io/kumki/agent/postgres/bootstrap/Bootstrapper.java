@@ -30,6 +30,7 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.sql.Connection;
+import java.sql.DriverManager;
 import java.sql.SQLException;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -95,6 +96,8 @@ public final class Bootstrapper {
         if (!bootstrap.method().equals("initdb")) {
             return custom.run(bootstrap, cancellation, () -> markMade(dataDir));
         }
+        // loads the JDBC driver while initdb runs
+        Thread.startVirtualThread(DriverManager::getDrivers);
         ProgramRun run = initdb(bootstrap, cancellation);
         markMade(dataDir);
         if (cancellation.cancelled()) {

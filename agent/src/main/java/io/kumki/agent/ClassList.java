@@ -1,0 +1,50 @@
+package io.kumki.agent;
+
+import java.io.IOException;
+import java.io.InputStream;
+import java.lang.classfile.ClassFile;
+import java.lang.classfile.constantpool.InvokeDynamicEntry;
+import java.lang.classfile.constantpool.PoolEntry;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.LinkedHashSet;
+import java.util.Set;
+
+/**
+ * Merges class lists for {@code lib/make-class-archives}, and adds the lambdas and string
+ * concatenations of Kumki's classes. The JVM names those by their place in a class file, so a
+ * recorded list of them would be outdated by the next edit.
+ */
+public final class ClassList {
+    private ClassList() {}
+
+    public static void main(String[] files) throws IOException {
+        Set<String> lines = new LinkedHashSet<>();
+        for (String file : files) {
+            Files.readAllLines(Path.of(file)).forEach(line -> lines.add(line.split(" id: ", 2)[0]));
+        }
+        lines.forEach(System.out::println);
+        for (String line : lines) {
+            if (line.startsWith("io/kumki/")) {
+                printCallSites(line);
+            }
+        }
+    }
+
+    private static void printCallSites(String name) throws IOException {
+        try (InputStream file = ClassLoader.getSystemResourceAsStream(name + ".class")) {
+            if (file == null) {
+                return; // removed since the list was recorded
+            }
+            StringBuilder places = new StringBuilder();
+            for (PoolEntry entry : ClassFile.of().parse(file.readAllBytes()).constantPool()) {
+                if (entry instanceof InvokeDynamicEntry) {
+                    places.append(' ').append(entry.index());
+                }
+            }
+            if (!places.isEmpty()) {
+                System.out.println("@cp " + name + places);
+            }
+        }
+    }
+}
