@@ -3,9 +3,10 @@ package io.kumki.agent.peers;
 import io.kumki.agent.ha.model.PeerAnswer;
 import io.kumki.dcs.cluster.Lsn;
 import io.kumki.dcs.cluster.Tags;
+import io.kumki.dcs.json.JsonTrees;
 import io.kumki.restapi.Lease;
-import io.vertx.core.json.DecodeException;
 import io.vertx.core.json.JsonObject;
+import java.io.IOException;
 import java.time.Duration;
 import java.util.Optional;
 import java.util.SortedSet;
@@ -21,8 +22,8 @@ final class PeerDocument {
 
     static PeerAnswer read(String body) {
         try {
-            return read(new JsonObject(body));
-        } catch (DecodeException noJson) {
+            return read(new JsonObject(JsonTrees.object(body)));
+        } catch (IOException noJson) {
             return new PeerAnswer.Unreachable("its answer isn't a JSON object");
         } catch (RuntimeException nonsense) {
             return new PeerAnswer.Unreachable("a value in its answer is invalid");
@@ -32,7 +33,7 @@ final class PeerDocument {
     /** The lease that a leader reports; empty if it is missing or invalid. */
     static Optional<Lease> lease(String body) {
         try {
-            JsonObject lease = new JsonObject(body).getJsonObject("lease");
+            JsonObject lease = new JsonObject(JsonTrees.object(body)).getJsonObject("lease");
             if (lease == null) {
                 return Optional.empty();
             }
@@ -41,7 +42,7 @@ final class PeerDocument {
             return left.isNegative() || left.compareTo(ttl) > 0
                     ? Optional.empty()
                     : Optional.of(new Lease(left, ttl));
-        } catch (RuntimeException nonsense) {
+        } catch (IOException | RuntimeException nonsense) {
             return Optional.empty();
         }
     }

@@ -16,6 +16,7 @@ import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -48,7 +49,7 @@ public final class JsonText {
             if (token == null) {
                 throw new IllegalArgumentException("not JSON: empty text");
             }
-            Object value = value(parser, token);
+            Object value = value(parser, token, JsonText::fraction);
             if (parser.nextToken() != null) {
                 throw new IllegalArgumentException("not JSON: text after the value");
             }
@@ -102,13 +103,15 @@ public final class JsonText {
         return FACTORY.createParser(text);
     }
 
-    private static @Nullable Object value(JsonParser parser, JsonToken token) throws IOException {
+    private static @Nullable Object value(
+            JsonParser parser, JsonToken token, Function<String, Number> fractions)
+            throws IOException {
         return switch (token) {
-            case START_OBJECT -> object(parser);
-            case START_ARRAY -> array(parser);
+            case START_OBJECT -> object(parser, fractions);
+            case START_ARRAY -> array(parser, fractions);
             case VALUE_STRING -> parser.getText();
             case VALUE_NUMBER_INT -> parser.getNumberValue();
-            case VALUE_NUMBER_FLOAT -> fraction(parser.getText());
+            case VALUE_NUMBER_FLOAT -> fractions.apply(parser.getText());
             case VALUE_TRUE -> true;
             case VALUE_FALSE -> false;
             case VALUE_NULL -> null;
@@ -116,20 +119,22 @@ public final class JsonText {
         };
     }
 
-    private static Map<String, @Nullable Object> object(JsonParser parser) throws IOException {
+    static Map<String, @Nullable Object> object(
+            JsonParser parser, Function<String, Number> fractions) throws IOException {
         Map<String, @Nullable Object> object = new LinkedHashMap<>();
         for (String name = parser.nextFieldName(); name != null; name = parser.nextFieldName()) {
-            object.put(name, value(parser, parser.nextToken()));
+            object.put(name, value(parser, parser.nextToken(), fractions));
         }
         return object;
     }
 
-    private static List<@Nullable Object> array(JsonParser parser) throws IOException {
+    private static List<@Nullable Object> array(
+            JsonParser parser, Function<String, Number> fractions) throws IOException {
         List<@Nullable Object> array = new ArrayList<>();
         for (JsonToken token = parser.nextToken();
                 token != JsonToken.END_ARRAY;
                 token = parser.nextToken()) {
-            array.add(value(parser, token));
+            array.add(value(parser, token, fractions));
         }
         return array;
     }

@@ -1,9 +1,9 @@
 package io.kumki.agent.config.source;
 
 import com.fasterxml.jackson.core.JsonProcessingException;
-import com.fasterxml.jackson.core.type.TypeReference;
-import com.fasterxml.jackson.databind.ObjectMapper;
 import io.kumki.dcs.json.ConfigSize;
+import io.kumki.dcs.json.JsonText;
+import io.kumki.dcs.json.JsonTrees;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.channels.FileChannel;
@@ -30,7 +30,6 @@ public final class DynamicConfigCache {
     public static final String FILE = "patroni.dynamic.json";
 
     private static final long MAX_BYTES = 4 << 20;
-    private static final ObjectMapper JSON = new ObjectMapper();
 
     private final Path dataDir;
 
@@ -54,8 +53,9 @@ public final class DynamicConfigCache {
             if (tooLarge.isPresent()) {
                 throw new IOException(file + " is ignored: " + tooLarge.get());
             }
-            Map<String, @Nullable Object> values = JSON.readValue(text, new TypeReference<>() {});
-            return Optional.ofNullable(values);
+            return text.strip().equals("null")
+                    ? Optional.empty()
+                    : Optional.of(JsonTrees.object(text));
         } catch (NoSuchFileException e) {
             return Optional.empty();
         } catch (JsonProcessingException e) {
@@ -83,9 +83,7 @@ public final class DynamicConfigCache {
         Files.createFile(fresh, PosixFilePermissions.asFileAttribute(mode));
         try {
             try (FileChannel channel = FileChannel.open(fresh, StandardOpenOption.WRITE)) {
-                ByteBuffer content =
-                        ByteBuffer.wrap(
-                                JSON.writeValueAsString(values).getBytes(StandardCharsets.UTF_8));
+                ByteBuffer content = ByteBuffer.wrap(json(values).getBytes(StandardCharsets.UTF_8));
                 while (content.hasRemaining()) {
                     channel.write(content);
                 }
@@ -104,5 +102,14 @@ public final class DynamicConfigCache {
             directory.force(true);
         }
         return true;
+    }
+
+    private String json(Map<String, ?> values) throws IOException {
+        try {
+            return JsonText.write(values);
+        } catch (IllegalArgumentException e) {
+            throw new IOException(
+                    dataDir.resolve(FILE) + " can't be written: " + e.getMessage(), e);
+        }
     }
 }

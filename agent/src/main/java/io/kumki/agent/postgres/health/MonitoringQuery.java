@@ -1,7 +1,5 @@
 package io.kumki.agent.postgres.health;
 
-import com.fasterxml.jackson.databind.JsonNode;
-import com.fasterxml.jackson.databind.ObjectMapper;
 import io.kumki.agent.ha.model.Confirmation;
 import io.kumki.agent.ha.model.LocalServer.Answer;
 import io.kumki.agent.ha.model.LocalServer.Receiver;
@@ -12,14 +10,15 @@ import io.kumki.agent.ha.model.LocalServer.SyncSetting;
 import io.kumki.agent.postgres.settings.RecoverySettings;
 import io.kumki.agent.postgres.sql.ConnInfo;
 import io.kumki.dcs.cluster.Lsn;
+import io.kumki.dcs.json.JsonTrees;
 import java.io.IOException;
 import java.sql.Connection;
 import java.sql.PreparedStatement;
 import java.sql.ResultSet;
 import java.sql.SQLException;
 import java.time.Duration;
-import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
@@ -29,8 +28,6 @@ import org.jspecify.annotations.Nullable;
  * are JSON.
  */
 public final class MonitoringQuery {
-
-    private static final ObjectMapper JSON = new ObjectMapper();
 
     private static final String TIME = "'YYYY-MM-DD HH24:MI:SS.USTZH:TZM'";
 
@@ -225,51 +222,63 @@ public final class MonitoringQuery {
                 json,
                 slot ->
                         new Slot(
-                                slot.path("slot_name").asText(),
-                                slot.path("slot_type").asText().equals("logical"),
-                                slot.path("database").asText(""),
-                                slot.path("plugin").asText(""),
-                                slot.path("active").asBoolean(),
-                                new Lsn(slot.path("restart").asLong(0)),
-                                new Lsn(slot.path("confirmed").asLong(0)),
-                                slot.path("xmin").asBoolean(),
-                                slot.path("wal_status").asText(""),
-                                Slot.Sync.valueOf(slot.path("sync").asText("NONE"))));
+                                slot.text("slot_name"),
+                                slot.text("slot_type").equals("logical"),
+                                slot.text("database"),
+                                slot.text("plugin"),
+                                slot.flag("active"),
+                                new Lsn(slot.number("restart")),
+                                new Lsn(slot.number("confirmed")),
+                                slot.flag("xmin"),
+                                slot.text("wal_status"),
+                                Slot.Sync.valueOf(slot.optional("sync").orElse("NONE"))));
     }
 
     private static List<Sender> senders(@Nullable String json) throws SQLException {
         return rows(
                 json,
                 sender -> {
-                    String address = sender.path("client_addr").asText("");
                     return new Sender(
-                            sender.path("usename").asText(""),
-                            sender.path("application_name").asText(""),
-                            sender.path("client_addr").isTextual()
-                                    ? Optional.of(address)
-                                    : Optional.empty(),
-                            sender.path("state").asText(""),
-                            sender.path("sync_state").asText(""),
-                            sender.path("sync_priority").asInt(0),
-                            new Lsn(sender.path("write").asLong(0)),
-                            new Lsn(sender.path("flush").asLong(0)),
-                            new Lsn(sender.path("replay").asLong(0)),
-                            sender.path("slot").asText(""));
+                            sender.text("usename"),
+                            sender.text("application_name"),
+                            sender.optional("client_addr"),
+                            sender.text("state"),
+                            sender.text("sync_state"),
+                            (int) sender.number("sync_priority"),
+                            new Lsn(sender.number("write")),
+                            new Lsn(sender.number("flush")),
+                            new Lsn(sender.number("replay")),
+                            sender.text("slot"));
                 });
     }
 
+    /** A slot or a sender. A missing or null field is empty, false or 0. */
+    private record Row(Map<String, @Nullable Object> fields) {
+        Optional<String> optional(String name) {
+            return Optional.ofNullable(fields.get(name)).map(Object::toString);
+        }
+
+        String text(String name) {
+            return optional(name).orElse("");
+        }
+
+        boolean flag(String name) {
+            return fields.get(name) instanceof Boolean flag && flag;
+        }
+
+        long number(String name) {
+            return fields.get(name) instanceof Number number ? number.longValue() : 0;
+        }
+    }
+
     /** Reads one row at a time, because a tree of thousands of slots takes megabytes. */
-    private static <T> List<T> rows(@Nullable String json, Function<JsonNode, T> convert)
+    private static <T> List<T> rows(@Nullable String json, Function<Row, T> convert)
             throws SQLException {
         if (json == null) {
             return List.of();
         }
-        try (var rows = JSON.readerFor(JsonNode.class).<JsonNode>readValues(json)) {
-            List<T> converted = new ArrayList<>();
-            while (rows.hasNextValue()) {
-                converted.add(convert.apply(rows.nextValue()));
-            }
-            return converted;
+        try {
+            return JsonTrees.rows(json, fields -> convert.apply(new Row(fields)));
         } catch (IOException e) {
             throw new SQLException("the monitoring query gave broken JSON", e);
         }
