@@ -31,7 +31,7 @@ import java.util.logging.Logger;
 public final class GrowthBench {
 
     private static final Duration SETTLING = Duration.ofSeconds(4);
-    private static final Duration IDLE = Duration.ofSeconds(20);
+    private static final Duration IDLE = Duration.ofSeconds(10);
     private static final Duration LIMIT = Duration.ofSeconds(60);
     private static final long TICK_MILLIS = 5;
     private static final long START_INTERVAL = 30 * SimWorld.MILLI;

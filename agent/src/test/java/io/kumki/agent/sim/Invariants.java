@@ -285,6 +285,9 @@ final class Invariants {
     }
 
     void promoted(SimServer server) {
+        if (server.node().onRealStore()) {
+            return; // these checks read the simulated etcd
+        }
         mustBeOriginal(server);
         promotions++;
         Branch branch = server.branch();

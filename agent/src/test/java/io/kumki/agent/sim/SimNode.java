@@ -35,6 +35,7 @@ final class SimNode {
     private @Nullable Agent agent;
     private long steadySince;
     private boolean switchedOff;
+    private boolean onRealStore;
     private OptionalLong clocksStoppedAt = OptionalLong.empty();
     private String lastRule = "";
     private Optional<String> asksPerson = Optional.empty();
@@ -161,6 +162,10 @@ final class SimNode {
         }
     }
 
+    boolean onRealStore() {
+        return onRealStore;
+    }
+
     String name() {
         return name;
     }
@@ -284,6 +289,7 @@ final class SimNode {
      * @param realStore replaces the simulated etcd
      */
     void startAgentOn(Optional<ClusterStore> realStore) {
+        onRealStore = realStore.isPresent();
         if (machine.down || switchedOff || agent != null && !agent.dead) {
             return;
         }
