@@ -111,7 +111,7 @@ RUN set -eux; \
     echo 'create_main_cluster = false' >/etc/postgresql-common/createcluster.conf; \
     apt-get update; \
     DEBIAN_FRONTEND=noninteractive apt-get install -y --no-install-recommends "postgresql-$PG_MAJOR" \
-        tini locales libnss-wrapper openssl ca-certificates zstd pgbackrest $CITUS_PACKAGE \
+        tini locales libnss-wrapper openssl ca-certificates zstd pgbackrest pgbouncer $CITUS_PACKAGE \
         $(for name in $EXTENSIONS; do echo "postgresql-$PG_MAJOR-$name"; done); \
     for name in $LOCALES; do localedef -i "$name" -c -f UTF-8 "$name.UTF-8"; done; \
     apt-get clean; \
@@ -145,7 +145,7 @@ LABEL org.opencontainers.image.title="Kumki" \
       org.opencontainers.image.licenses="Apache-2.0"
 USER postgres
 VOLUME /var/lib/postgresql
-EXPOSE 5432 8008
+EXPOSE 5432 6432 8008
 STOPSIGNAL SIGTERM
 # Failures don't count until the first success, because the first base backup may take hours.
 HEALTHCHECK --interval=5s --timeout=3s --start-period=24h --retries=3 CMD ["kumki", "healthcheck", "postgresql"]

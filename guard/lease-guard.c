@@ -69,7 +69,10 @@ struct order {
     long long sequence;
 };
 
-static long long now(void) {
+/* From pooler-timer.c. */
+int pooler_timer(const char *directory, pid_t pooler, long long start);
+
+long long now(void) {
     struct timespec t;
     clock_gettime(CLOCK_BOOTTIME, &t);
     return t.tv_sec * SECOND + t.tv_nsec;
@@ -80,7 +83,7 @@ static void sleep_until(long long until) {
     while (clock_nanosleep(CLOCK_BOOTTIME, TIMER_ABSTIME, &t, NULL) == EINTR) continue;
 }
 
-static int read_text(int directory, const char *path, char *text, size_t size) {
+int read_text(int directory, const char *path, char *text, size_t size) {
     int file = openat(directory, path, O_RDONLY | O_CLOEXEC);
     if (file < 0) return -1;
     ssize_t length = read(file, text, size - 1);
@@ -365,6 +368,7 @@ static int usable(const char *what, int result) {
 }
 
 int main(int argc, char **argv) {
+    if (argc == 5 && strcmp(argv[1], "--pooler") == 0) return pooler_timer(argv[2], atoi(argv[3]), atoll(argv[4]));
     if (argc != 3) {
         dprintf(STDERR_FILENO, "usage: kumki-lease-guard DIRECTORY DATA_DIRECTORY\n");
         return 1;

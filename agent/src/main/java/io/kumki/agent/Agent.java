@@ -122,7 +122,8 @@ public final class Agent {
                                 parts.clock,
                                 parts.server::walPosition,
                                 parts.citus,
-                                parts.backups::status),
+                                parts.backups::status,
+                                Optional.of(parts.pooler)),
                         new AgentControl(
                                 parts.loop,
                                 parts.ofLoop,
@@ -301,10 +302,11 @@ public final class Agent {
                 parts.node().image().isPresent() && rest != null
                         ? LastStop.of(parts.server)
                         : Future.succeededFuture();
+        Future<Void> pooled = parts.pooler.close(parts.store);
         Future.join(
-                        parts.store.close(),
+                        pooled.compose(_ -> parts.store.close()),
                         stopped.compose(_ -> parts.server.close()),
-                        parts.peers.close())
+                        pooled.compose(_ -> parts.peers.close()))
                 .onComplete(_ -> exit.accept(code));
     }
 }

@@ -23,6 +23,7 @@ import io.kumki.agent.node.HaLoop;
 import io.kumki.agent.node.LoopParts;
 import io.kumki.agent.peers.HttpPeers;
 import io.kumki.agent.peers.PeerTls;
+import io.kumki.agent.pooler.Pooler;
 import io.kumki.agent.postgres.LocalPostgres;
 import io.kumki.agent.postgres.files.VolumeLock;
 import io.kumki.agent.postgres.process.ServerHooks;
@@ -30,6 +31,7 @@ import io.kumki.agent.restore.LocalRestoreJobs;
 import io.kumki.agent.restore.Restorer;
 import io.kumki.agent.roles.ClientHold;
 import io.kumki.agent.roles.RoleAnnouncer;
+import io.kumki.agent.roles.RoleListener;
 import io.kumki.agent.time.LoopClock;
 import io.kumki.agent.time.VertxClock;
 import io.kumki.agent.watchdog.Watchdog;
@@ -47,6 +49,7 @@ import java.sql.SQLException;
 import java.time.Duration;
 import java.util.Optional;
 import java.util.function.Consumer;
+import java.util.stream.Stream;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -63,6 +66,7 @@ final class AgentParts {
     final Optional<CitusNode> citus;
     final Backups backups;
     final ClientHold clients;
+    final Pooler pooler;
     final HaLoop loop;
     final LoopParts ofLoop;
     final Optional<DataDirectoryLock> lock;
@@ -97,8 +101,20 @@ final class AgentParts {
                 new HttpPeers(
                         vertx, clock, () -> Mapping.authorization(this.node), () -> this.peerTls);
         this.citus = node.citus().map(this::citusNode);
-        this.clients = ClientHold.NONE;
-        RoleAnnouncer roles = new RoleAnnouncer(citus.stream().toList(), clock);
+        this.pooler =
+                new Pooler(
+                        new Pooler.Parts(
+                                this::node,
+                                configuration::postgres,
+                                peers,
+                                clock,
+                                StartChecks.runtimeBase(),
+                                guardProgram()));
+        this.clients = pooler;
+        RoleAnnouncer roles =
+                new RoleAnnouncer(
+                        Stream.<RoleListener>concat(citus.stream(), Stream.of(pooler)).toList(),
+                        clock);
         this.server = new LocalPostgres(configuration.postgres(), hooks(roles));
         configuration.onPostgresChange(this::applyPostgres);
         this.watchdog = watchdog(node.watchdog());
@@ -118,6 +134,7 @@ final class AgentParts {
         this.loop = new HaLoop(ofLoop);
         keepCrashes();
         keepLeases();
+        loop.accompany(pooler);
         citus.ifPresent(loop::accompany);
         loop.accompany(roles);
         loop.accompany(new NameWarnings());
@@ -250,13 +267,17 @@ final class AgentParts {
         }
     }
 
+    private static Optional<Path> guardProgram() {
+        return Optional.ofNullable(System.getProperty("kumki.lease-guard"))
+                .filter(path -> !path.isEmpty())
+                .map(Path::of);
+    }
+
     private Guard guard() throws RefusedConfigException {
         try {
             return LeaseGuard.of(
                     node.leaseGuard(),
-                    Optional.ofNullable(System.getProperty("kumki.lease-guard"))
-                            .filter(path -> !path.isEmpty())
-                            .map(Path::of),
+                    guardProgram(),
                     StartChecks.runtimeBase(),
                     configuration.postgres().files().dataDir(),
                     clock);

@@ -11,6 +11,7 @@ import io.kumki.restapi.DecisionEntry;
 import io.kumki.restapi.LoopMetrics;
 import io.kumki.restapi.NodeSnapshot;
 import io.kumki.restapi.NodeView;
+import io.kumki.restapi.PoolerControl;
 import io.kumki.restapi.events.EventJournal;
 import io.vertx.core.Future;
 import io.vertx.core.Promise;
@@ -26,6 +27,7 @@ final class AgentView implements NodeView {
     private final LoopClock clock;
     private final Supplier<Future<Optional<Lsn>>> walPosition;
     private final Optional<CitusNode> citus;
+    private final Optional<PoolerControl> pooler;
     private final Supplier<Optional<BackupStatus>> backup;
 
     /**
@@ -36,7 +38,9 @@ final class AgentView implements NodeView {
             LoopClock clock,
             Supplier<Future<Optional<Lsn>>> walPosition,
             Optional<CitusNode> citus,
-            Supplier<Optional<BackupStatus>> backup) {
+            Supplier<Optional<BackupStatus>> backup,
+            Optional<PoolerControl> pooler) {
+        this.pooler = pooler;
         this.backup = backup;
         this.publisher = publisher;
         this.clock = clock;
@@ -47,6 +51,11 @@ final class AgentView implements NodeView {
     @Override
     public Optional<BackupStatus> backup() {
         return backup.get();
+    }
+
+    @Override
+    public Optional<PoolerControl> pooler() {
+        return pooler;
     }
 
     @Override

@@ -139,7 +139,8 @@ final class SelfTest {
                                     clock,
                                     server::walPosition,
                                     Optional.empty(),
-                                    Optional::empty),
+                                    Optional::empty,
+                                    Optional.empty()),
                             new AgentControl(
                                     loop, parts, () -> {}, Optional.empty(), Optional.empty()))
                     .compose(rest -> {

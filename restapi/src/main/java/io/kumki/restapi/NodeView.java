@@ -36,6 +36,11 @@ public interface NodeView {
         return Optional.empty();
     }
 
+    /** Empty on a node that has no support for a pooler. */
+    default Optional<PoolerControl> pooler() {
+        return Optional.empty();
+    }
+
     /** Empty unless this member takes the scheduled backups. */
     default Optional<BackupStatus> backup() {
         return Optional.empty();

@@ -1036,6 +1036,26 @@ paths:
         '403': {$ref: '#/components/responses/Forbidden'}
         '409': {$ref: '#/components/responses/BackupError'}
         default: {$ref: '#/components/responses/Refused'}
+  /pooler:
+    post:
+      tags: [members]
+      summary: Hold the pooler's clients until a member serves as the primary, or wait up to a second for this member to do so
+      security: [{basic: []}, {}]
+      requestBody:
+        required: true
+        content:
+          application/json:
+            schema: {type: object, required: [action], properties: {action: {type: string, enum: [hold, await]}}}
+      responses:
+        '200':
+          description: the transactions that outlasted the drain, or whether this member takes writes from clients
+          content:
+            application/json:
+              schema: {type: object, properties: {open_transactions: {type: integer}, serving: {type: boolean}}}
+        '400': {$ref: '#/components/responses/BadBody'}
+        '401': {$ref: '#/components/responses/Unauthorized'}
+        '403': {$ref: '#/components/responses/Forbidden'}
+        default: {$ref: '#/components/responses/Refused'}
   /reload:
     post:
       tags: [control]
@@ -1426,8 +1446,27 @@ components:
         foreign_timeline: {type: string}
         citus: {$ref: '#/components/schemas/Citus'}
         backup: {$ref: '#/components/schemas/BackupStatus'}
+        pooler: {$ref: '#/components/schemas/Pooler'}
         archiver_stuck: {type: string, description: the WAL segment that the primary's archiver is stuck on}
         multiple_primaries: {type: array, items: {type: string}}
+    Pooler:
+      type: object
+      properties:
+        primary: {$ref: '#/components/schemas/PoolerPort'}
+        standby: {$ref: '#/components/schemas/PoolerPort'}
+        problems: {type: array, items: {type: string}}
+    PoolerPort:
+      type: object
+      required: [port, state, pools, clients, waiting, servers, longest_wait_ms]
+      properties:
+        port: {type: integer}
+        state: {type: string, enum: [running, held, down]}
+        target: {type: string, description: the member that it leads to}
+        pools: {type: integer}
+        clients: {type: integer}
+        waiting: {type: integer}
+        servers: {type: integer}
+        longest_wait_ms: {type: integer}
     BackupStatus:
       type: object
       description: the status document has it only on the leader and on the chosen standby

@@ -33,6 +33,7 @@ public record NodeConfig(
         int threadPoolSize,
         Map<String, @Nullable Object> postgresql,
         Optional<ImageSetup> image,
+        Optional<PoolerSettings> pooler,
         Optional<BackupSettings> backup) {
 
     // not the compact form: it loses the annotation on the map's values for other modules
@@ -52,7 +53,9 @@ public record NodeConfig(
             int threadPoolSize,
             Map<String, @Nullable Object> postgresql,
             Optional<ImageSetup> image,
+            Optional<PoolerSettings> pooler,
             Optional<BackupSettings> backup) {
+        this.pooler = pooler;
         this.backup = backup;
         this.image = image;
         this.scope = scope;

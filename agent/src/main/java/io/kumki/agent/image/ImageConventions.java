@@ -85,6 +85,9 @@ public final class ImageConventions implements LocalConfigLoader.Conventions {
                                     TIMEOUT,
                                     PG_TUNE_MEMORY,
                                     PG_TUNE_CPUS,
+                                    PGBOUNCER_ENABLED,
+                                    PGBOUNCER_MAX_CLIENT_CONN,
+                                    PGBOUNCER_DEFAULT_POOL_SIZE,
                                     BACKUP_ENABLED ->
                                     true;
                             default ->
@@ -109,6 +112,7 @@ public final class ImageConventions implements LocalConfigLoader.Conventions {
             Identity.apply(draft, container);
             modes.apply();
             modes.applyBackups(container);
+            modes.applyPooler();
             parameters.apply();
             List<String> extensions =
                     modes.applyCitus(parameters, firstStart.databases().getFirst());

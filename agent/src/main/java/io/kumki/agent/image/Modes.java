@@ -68,6 +68,30 @@ final class Modes {
                 .ifPresent(seconds -> draft.set("postgresql.pg_ctl_timeout", seconds, "TIMEOUT"));
     }
 
+    void applyPooler() {
+        draft.flag(Variable.PGBOUNCER_ENABLED)
+                .ifPresent(enabled -> draft.set("pgbouncer.enabled", enabled, "PGBOUNCER_ENABLED"));
+        if (draft.at("pgbouncer.enabled") == null) {
+            draft.ignore(
+                    "PGBOUNCER_ENABLED isn't true",
+                    Variable.PGBOUNCER_POOL_MODE,
+                    Variable.PGBOUNCER_MAX_CLIENT_CONN,
+                    Variable.PGBOUNCER_DEFAULT_POOL_SIZE);
+            return;
+        }
+        draft.choice(Variable.PGBOUNCER_POOL_MODE, List.of("transaction", "session", "statement"))
+                .ifPresent(mode -> draft.set("pgbouncer.pool_mode", mode, "PGBOUNCER_POOL_MODE"));
+        draft.number(Variable.PGBOUNCER_MAX_CLIENT_CONN, 1)
+                .ifPresent(most ->
+                        draft.set("pgbouncer.max_client_conn", most, "PGBOUNCER_MAX_CLIENT_CONN"));
+        draft.number(Variable.PGBOUNCER_DEFAULT_POOL_SIZE, 1)
+                .ifPresent(size ->
+                        draft.set(
+                                "pgbouncer.default_pool_size",
+                                size,
+                                "PGBOUNCER_DEFAULT_POOL_SIZE"));
+    }
+
     void applyBackups(Container container) throws IOException {
         draft.flag(Variable.BACKUP_ENABLED)
                 .ifPresent(enabled -> draft.set("backup.enabled", enabled, "BACKUP_ENABLED"));

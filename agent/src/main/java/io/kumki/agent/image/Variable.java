@@ -84,6 +84,12 @@ enum Variable {
     BACKUP_ENABLED(
             Family.MODES,
             "`true`: scheduled [backups](#backups). Needs a repository in `PGBACKREST_REPO1_*`"),
+    PGBOUNCER_ENABLED(
+            Family.MODES, "`true`: a [pooler](pooler.md) on port 6432 that leads to the primary"),
+    PGBOUNCER_POOL_MODE(Family.MODES, "`transaction` (default), `session` or `statement`"),
+    PGBOUNCER_MAX_CLIENT_CONN(Family.MODES, "the most clients of the pooler; default 1000"),
+    PGBOUNCER_DEFAULT_POOL_SIZE(
+            Family.MODES, "its server connections for one role and database; default 20"),
     CITUS_ENABLE(Family.MODES, "`true`: use Citus. The image must be built with `CITUS_PACKAGE`"),
     CITUS_ROLE(
             Family.MODES,

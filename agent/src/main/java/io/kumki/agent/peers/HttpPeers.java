@@ -25,10 +25,12 @@ import java.net.URI;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Asks the other members over HTTP. Like Patroni, it verifies their certificates only if it has a
@@ -144,6 +146,26 @@ public final class HttpPeers implements Peers {
                                                 + " answered "
                                                 + reply.status()
                                                 + "; check that its restapi.authentication and restapi.allowlist admit this node"));
+    }
+
+    /** {@code POST /pooler}. Empty for Patroni and older agents, which lack the route. */
+    public Future<Optional<Map<String, @Nullable Object>>> callPooler(
+            Member member, String action, Duration limit) {
+        String url = member.addresses().apiUrl().orElse("");
+        return post(url, "/pooler", Json.write(Map.of("action", action)).toString(), limit)
+                .compose(reply ->
+                        switch (reply.status()) {
+                            case 200 ->
+                                    Future.succeededFuture(
+                                            Json.object(Buffer.buffer(reply.body())));
+                            case 404, 405, 501 -> Future.succeededFuture(Optional.empty());
+                            default ->
+                                    Future.failedFuture(
+                                            url
+                                                    + " answered "
+                                                    + reply.status()
+                                                    + "; check that its restapi.authentication and restapi.allowlist admit this node");
+                        });
     }
 
     private record Reply(int status, MultiMap headers, String body) {}

@@ -63,6 +63,8 @@ class VariableEffectsTest {
                     PATRONI_WATCHDOG_DEVICE=/dev/other           | device: /dev/other
                     PATRONI_WATCHDOG_SAFETY_MARGIN=7             | safety_margin: 7
                     BACKUP_ENABLED=true;PGBACKREST_REPO1_TYPE=s3 | archive-push
+                    PGBOUNCER_ENABLED=true;PGBOUNCER_POOL_MODE=session | pool_mode: session
+                    PGBOUNCER_ENABLED=true;PGBOUNCER_MAX_CLIENT_CONN=77 | max_client_conn: 77
                     """)
     void isHonoured(String variables, String effect) throws Exception {
         assertThat(ResultingConfig.print(container.load(variables)).replace("'", ""))

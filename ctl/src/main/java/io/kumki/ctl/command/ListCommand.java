@@ -2,6 +2,7 @@ package io.kumki.ctl.command;
 
 import io.kumki.ctl.members.MemberTable;
 import io.kumki.ctl.members.MemberTable.Style;
+import io.kumki.ctl.members.PoolerTable;
 import io.kumki.ctl.members.ReplayTime;
 import io.kumki.ctl.output.OutputFormat;
 import io.kumki.ctl.output.Timestamps;
@@ -31,6 +32,11 @@ final class ListCommand extends ClusterCommand {
             description =
                     "ask the standbys for their last replayed commit and their lag in seconds")
     private boolean replay;
+
+    @Option(
+            names = "--pooler",
+            description = "list only the poolers, with their pools and waiting clients")
+    private boolean pooler;
 
     @Option(
             names = {"-t", "--timestamp"},
@@ -82,6 +88,10 @@ final class ListCommand extends ClusterCommand {
                 print(Timestamps.seconds(session().clock()));
             }
             Groups groups = cluster.readGroups();
+            if (pooler) {
+                print(PoolerTable.format(session(), groups, format));
+                return;
+            }
             print(
                     MemberTable.format(
                             cluster,
@@ -91,6 +101,9 @@ final class ListCommand extends ClusterCommand {
                             replay
                                     ? Optional.of(ReplayTime.ask(session(), groups))
                                     : Optional.empty()));
+            if (format == OutputFormat.pretty && !all && PoolerTable.configured(session())) {
+                print(PoolerTable.format(session(), groups, format));
+            }
         }
     }
 }

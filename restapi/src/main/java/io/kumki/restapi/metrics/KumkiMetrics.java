@@ -5,6 +5,7 @@ import io.kumki.restapi.BackupStatus;
 import io.kumki.restapi.CitusStatus;
 import io.kumki.restapi.LoopMetrics;
 import io.kumki.restapi.NodeSnapshot;
+import io.kumki.restapi.PoolerStatus;
 import io.kumki.restapi.WatchdogMetrics;
 import io.kumki.restapi.documents.CitusDocument;
 import io.kumki.restapi.probes.Probes;
@@ -38,6 +39,7 @@ final class KumkiMetrics {
             condition(probes.node().condition());
             probes.citus().ifPresent(this::citus);
             probes.backup().ifPresent(this::backup);
+            probes.pooler().ifPresent(this::pooler);
             jvm();
         });
     }
@@ -162,6 +164,42 @@ final class KumkiMetrics {
                 "kumki_backup_failing",
                 "1 if the last attempt failed",
                 backup.error().isPresent() ? 1 : 0);
+    }
+
+    private void pooler(PoolerStatus pooler) {
+        meters.gauge(
+                "kumki_pooler_problems",
+                "The pooler's problems listed by /patroni",
+                pooler.problems().size());
+        pooler.ports().forEach((name, port) -> poolerPort(port, "port", name));
+    }
+
+    private void poolerPort(PoolerStatus.Port port, String... tags) {
+        PoolerStatus.Counts counts = port.counts();
+        meters.gauge(
+                "kumki_pooler_up",
+                "1 if PgBouncer answers",
+                port.state() == PoolerStatus.State.DOWN ? 0 : 1,
+                tags);
+        meters.gauge(
+                "kumki_pooler_held",
+                "1 while clients are held",
+                port.state() == PoolerStatus.State.HELD ? 1 : 0,
+                tags);
+        meters.gauge(
+                "kumki_pooler_pools", "Pairs of database and role in use", counts.pools(), tags);
+        meters.gauge("kumki_pooler_clients", "Connected clients", counts.clients(), tags);
+        meters.gauge(
+                "kumki_pooler_waiting_clients",
+                "Clients that wait for a server connection",
+                counts.waiting(),
+                tags);
+        meters.gauge("kumki_pooler_servers", "Server connections", counts.servers(), tags);
+        meters.gauge(
+                "kumki_pooler_longest_wait_seconds",
+                "How long the first waiting client has waited",
+                counts.longestWaitMillis() / 1e3,
+                tags);
     }
 
     private void citus(CitusStatus citus) {

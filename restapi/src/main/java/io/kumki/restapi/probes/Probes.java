@@ -11,6 +11,7 @@ import io.kumki.restapi.Lease;
 import io.kumki.restapi.NodeSnapshot;
 import io.kumki.restapi.NodeSnapshot.Wal;
 import io.kumki.restapi.NodeView;
+import io.kumki.restapi.PoolerStatus;
 import io.kumki.restapi.http.Query;
 import java.time.Duration;
 import java.util.List;
@@ -35,7 +36,17 @@ public record Probes(
         NodeSnapshot node,
         long nowNanos,
         Optional<CitusStatus> citus,
-        Optional<BackupStatus> backup) {
+        Optional<BackupStatus> backup,
+        Optional<PoolerStatus> pooler) {
+
+    /** Without the pooler's counts, which health checks omit. */
+    public Probes(
+            NodeSnapshot node,
+            long nowNanos,
+            Optional<CitusStatus> citus,
+            Optional<BackupStatus> backup) {
+        this(node, nowNanos, citus, backup, Optional.empty());
+    }
 
     /** For a node without Citus and backups. */
     public Probes(NodeSnapshot node, long nowNanos) {
@@ -90,6 +101,10 @@ public record Probes(
                     && leads == probes.leads()
                     && citusProblems.equals(probes.citus.map(CitusStatus::problems));
         }
+    }
+
+    public Probes withPooler(Optional<PoolerStatus> status) {
+        return new Probes(node, nowNanos, citus, backup, status);
     }
 
     public Moment moment() {

@@ -76,6 +76,9 @@ public final class Endpoints {
         table.put("POST sigterm", Endpoint.unsafe(Body.NONE, node::sigterm).uncounted());
         table.put("POST citus", Endpoint.unsafe(Body.REQUIRED, node::citusEvent).uncounted());
         table.put("POST mpp", Endpoint.unsafe(Body.REQUIRED, node::citusEvent).uncounted());
+        table.put(
+                "POST pooler",
+                Endpoint.unsafe(Body.REQUIRED, new PoolerHandler(view)::post).uncounted());
         table.put("GET failsafe", Endpoint.open(node::failsafeMembers));
         table.put(
                 "POST failsafe",

@@ -8,15 +8,19 @@ import io.kumki.restapi.Lease;
 import io.kumki.restapi.NodeControl;
 import io.kumki.restapi.NodeSnapshot;
 import io.kumki.restapi.NodeView;
+import io.kumki.restapi.PoolerControl;
+import io.kumki.restapi.PoolerStatus;
 import io.kumki.restapi.documents.ClusterDocument;
 import io.kumki.restapi.documents.StatusBody;
 import io.kumki.restapi.documents.StatusDocument;
 import io.kumki.restapi.http.Answer;
 import io.kumki.restapi.http.Endpoint;
+import io.kumki.restapi.http.ListenerThread;
 import io.kumki.restapi.metrics.MetricsBody;
 import io.kumki.restapi.metrics.MetricsFormat;
 import io.kumki.restapi.metrics.RestMeter;
 import io.kumki.restapi.probes.Probes;
+import io.vertx.core.Context;
 import io.vertx.core.Future;
 import io.vertx.core.Promise;
 import io.vertx.core.Vertx;
@@ -37,6 +41,9 @@ final class ReadHandler {
      * seconds.
      */
     private static final long OBSERVE_MILLIS = 3_000;
+
+    /** After this, the answer has the pooler's last counts. */
+    private static final long POOLER_MILLIS = 200;
 
     private final Vertx vertx;
     private final NodeView view;
@@ -60,19 +67,43 @@ final class ReadHandler {
     Future<Answer> status(Endpoint.Call call) {
         boolean led = probes().cluster().flatMap(ClusterView::leader).isPresent();
         boolean recentIsEnough = led && call.query().get("fresh").isEmpty();
-        return observeServer(recentIsEnough ? RECENT : Duration.ZERO)
+        Future<Void> counted =
+                call.query().get("fresh").isEmpty() ? countClients() : Future.succeededFuture();
+        return counted.compose(_ -> observeServer(recentIsEnough ? RECENT : Duration.ZERO))
                 .map(node -> new Probes(node, view.nowNanos(), view.citus(), view.backup()))
                 .map(this::statusAnswer);
     }
 
     private Answer statusAnswer(Probes probes) {
         long lost = view.logRecordsLost();
-        if (lost == 0) {
+        Optional<PoolerStatus> pooler = pooler();
+        if (lost == 0 && pooler.isEmpty()) {
             return Answer.json(200, body.withLease(probes));
         }
         Map<String, @Nullable Object> document = StatusDocument.withLease(probes);
-        document.put("logger_records_lost", lost);
+        if (lost > 0) {
+            document.put("logger_records_lost", lost);
+        }
+        pooler.ifPresent(status -> document.put("pooler", status.toDocument()));
         return Answer.json(200, document);
+    }
+
+    private Optional<PoolerStatus> pooler() {
+        return view.pooler().flatMap(PoolerControl::status);
+    }
+
+    /** Completes on the caller's event loop, even if the agent's loop hangs. */
+    private Future<Void> countClients() {
+        Future<Void> counted =
+                view.pooler().map(PoolerControl::refresh).orElseGet(Future::succeededFuture);
+        if (counted.isComplete()) {
+            return Future.succeededFuture();
+        }
+        Context context = vertx.getOrCreateContext();
+        Promise<Void> first = Promise.promise();
+        vertx.setTimer(POOLER_MILLIS, _ -> first.tryComplete());
+        counted.onComplete(_ -> ListenerThread.run(context, first::tryComplete));
+        return first.future();
     }
 
     /** If the loop hangs, this returns the short form, which keeps this node out of elections. */
@@ -162,8 +193,12 @@ final class ReadHandler {
 
     Future<Answer> metrics(Endpoint.Call call) {
         MetricsFormat format = metrics.formatFor(call.accept());
-        return Future.succeededFuture(
-                new Answer.Document(
-                        200, format.contentType(), metrics.of(probes(), format), Map.of()));
+        return countClients()
+                .map(_ ->
+                        new Answer.Document(
+                                200,
+                                format.contentType(),
+                                metrics.of(probes().withPooler(pooler()), format),
+                                Map.of()));
     }
 }

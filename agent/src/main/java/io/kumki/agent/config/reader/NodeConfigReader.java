@@ -130,6 +130,7 @@ public final class NodeConfigReader {
                 poolSize(NodeKey.THREAD_POOL_SIZE, root),
                 postgresql.values(),
                 image,
+                PoolerReader.of(root, warnings),
                 BackupReader.of(root));
     }
 

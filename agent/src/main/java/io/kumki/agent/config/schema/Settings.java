@@ -24,6 +24,7 @@ public final class Settings {
                             OtherStoreKey.values(),
                             CitusKey.values(),
                             BackupKey.values(),
+                            PoolerKey.values(),
                             PostgresKey.values(),
                             WatchdogKey.values(),
                             TagKey.values())

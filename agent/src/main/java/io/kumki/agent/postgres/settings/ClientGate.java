@@ -28,7 +28,7 @@ final class ClientGate {
      */
     private static final String LAST_LINES = "local all all reject\nhost all all all reject\n";
 
-    private static final String FIRST_LINE =
+    static final String FIRST_LINE =
             "# Kumki holds clients off until standbys have confirmed the end of the log.";
 
     private final Installation installation;

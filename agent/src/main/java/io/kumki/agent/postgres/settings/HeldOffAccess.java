@@ -59,6 +59,27 @@ public final class HeldOffAccess {
         return left;
     }
 
+    /** Whether these are the lines of a file that blocks clients. */
+    public static boolean narrowed(List<String> lines) {
+        return !lines.isEmpty() && lines.getFirst().startsWith(ClientGate.FIRST_LINE);
+    }
+
+    /** The fields of each record. A field is a list of tokens, which keep their quotes. */
+    public static List<List<List<String>>> fields(List<String> lines) {
+        List<List<List<String>>> records = new ArrayList<>();
+        for (String whole : joined(lines)) {
+            Cursor cursor = new Cursor(withoutComment(whole));
+            List<List<String>> fields = new ArrayList<>();
+            while (!cursor.rest().isEmpty()) {
+                fields.add(cursor.list());
+            }
+            if (!fields.isEmpty()) {
+                records.add(fields);
+            }
+        }
+        return records;
+    }
+
     private static boolean names(String token, String role) {
         return token.equals("all") || token.equals(role) || token.equals(quoted(role));
     }

@@ -51,6 +51,7 @@ final class SettingsPage {
             case "etcd3" -> "etcd";
             case "restapi" -> "REST API";
             case "ctl" -> "Calls to members";
+            case "pgbouncer" -> "Pooler";
             case "tags" -> "Tags";
             case "watchdog" -> "Watchdog";
             case "log" -> "Log";

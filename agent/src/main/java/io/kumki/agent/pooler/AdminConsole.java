@@ -1,0 +1,158 @@
+package io.kumki.agent.pooler;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import io.kumki.agent.postgres.socket.UnixSocketFactory;
+import io.kumki.restapi.PoolerStatus;
+import java.io.BufferedInputStream;
+import java.io.ByteArrayOutputStream;
+import java.io.DataInputStream;
+import java.io.IOException;
+import java.net.Socket;
+import java.nio.ByteBuffer;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.stream.Stream;
+
+/**
+ * PgBouncer's console, through its private socket. The connection stays open. Calls block.
+ *
+ * <p>It speaks PostgreSQL's simple query protocol itself, because pgjdbc begins with a {@code SET}
+ * that the console refuses.
+ */
+final class AdminConsole implements AutoCloseable {
+
+    /** A pooler that doesn't answer in this time counts as down. */
+    private static final int LIMIT_MILLIS = 3000;
+
+    private static final int PROTOCOL_3 = 3 << 16;
+
+    /** What follows a column's name in a row description. */
+    private static final int TYPE_BYTES = 18;
+
+    private final Socket socket;
+    private final DataInputStream in;
+
+    AdminConsole(Path path) throws IOException {
+        socket = new UnixSocketFactory(path.toString()).createSocket();
+        socket.setSoTimeout(LIMIT_MILLIS);
+        in = new DataInputStream(new BufferedInputStream(socket.getInputStream()));
+        byte[] login = "user\0pgbouncer\0database\0pgbouncer\0\0".getBytes(UTF_8);
+        exchange(
+                "the agent's login",
+                ByteBuffer.allocate(8 + login.length)
+                        .putInt(8 + login.length)
+                        .putInt(PROTOCOL_3)
+                        .put(login));
+    }
+
+    /**
+     * Returns the rows by the names of their columns, which differ between versions. A failure
+     * closes the console.
+     */
+    List<Map<String, String>> run(String command) throws IOException {
+        byte[] text = (command + "\0").getBytes(UTF_8);
+        return exchange(
+                command,
+                ByteBuffer.allocate(5 + text.length)
+                        .put((byte) 'Q')
+                        .putInt(4 + text.length)
+                        .put(text));
+    }
+
+    PoolerStatus.Counts counts() throws IOException {
+        long pools = 0;
+        long clients = 0;
+        long waiting = 0;
+        long servers = 0;
+        long longest = 0;
+        for (Map<String, String> pool : run("SHOW POOLS")) {
+            if ("pgbouncer".equals(pool.get("database"))) {
+                continue;
+            }
+            long itsClients = sum(pool, "cl_active", "cl_waiting");
+            long itsServers = sum(pool, "sv_active", "sv_idle", "sv_used", "sv_tested");
+            pools +=
+                    itsClients + itsServers > 0 && !LoginRole.NAME.equals(pool.get("user")) ? 1 : 0;
+            clients += itsClients;
+            servers += itsServers;
+            waiting += sum(pool, "cl_waiting");
+            longest =
+                    Math.max(longest, sum(pool, "maxwait") * 1000 + sum(pool, "maxwait_us") / 1000);
+        }
+        return new PoolerStatus.Counts(pools, clients, waiting, servers, longest);
+    }
+
+    @Override
+    public void close() throws IOException {
+        socket.close();
+    }
+
+    private static long sum(Map<String, String> row, String... columns) {
+        return Stream.of(columns)
+                .mapToLong(column -> Long.parseLong(row.getOrDefault(column, "0")))
+                .sum();
+    }
+
+    private List<Map<String, String>> exchange(String what, ByteBuffer request) throws IOException {
+        List<String> columns = new ArrayList<>();
+        List<Map<String, String>> rows = new ArrayList<>();
+        try {
+            socket.getOutputStream()
+                    .write(request.array(), request.arrayOffset(), request.position());
+            for (int type = 0; type != 'Z'; ) {
+                type = in.readByte();
+                ByteBuffer body = ByteBuffer.wrap(in.readNBytes(in.readInt() - 4));
+                switch (type) {
+                    case 'T' -> {
+                        for (int left = body.getShort(); left > 0; left--) {
+                            columns.add(word(body));
+                            body.position(body.position() + TYPE_BYTES);
+                        }
+                    }
+                    case 'D' -> rows.add(row(columns, body));
+                    case 'E' -> throw new IOException(message(body));
+                    default -> {}
+                }
+            }
+            return rows;
+        } catch (IOException e) {
+            close();
+            throw new IOException(
+                    "PgBouncer didn't complete "
+                            + what
+                            + ": "
+                            + Objects.toString(e.getMessage(), "it closed the connection"),
+                    e);
+        }
+    }
+
+    private static Map<String, String> row(List<String> columns, ByteBuffer body) {
+        Map<String, String> row = new HashMap<>();
+        for (String column : columns.subList(0, body.getShort())) {
+            byte[] value = new byte[Math.max(0, body.getInt())];
+            body.get(value);
+            row.put(column, new String(value, UTF_8));
+        }
+        return row;
+    }
+
+    private static String message(ByteBuffer error) {
+        while (error.get() != 'M') {
+            word(error);
+        }
+        return word(error);
+    }
+
+    private static String word(ByteBuffer body) {
+        ByteArrayOutputStream word = new ByteArrayOutputStream();
+        for (byte next = body.get(); next != 0; next = body.get()) {
+            word.write(next);
+        }
+        return word.toString(UTF_8);
+    }
+}

@@ -1,0 +1,305 @@
+package io.kumki.agent.pooler;
+
+import io.kumki.agent.config.NodeConfig;
+import io.kumki.agent.config.PoolerSettings;
+import io.kumki.agent.config.PostgresConfig;
+import io.kumki.agent.ha.model.Situation;
+import io.kumki.agent.time.LoopClock;
+import io.kumki.dcs.cluster.Member;
+import io.kumki.dcs.cluster.MemberName;
+import io.kumki.dcs.config.HostPort;
+import io.kumki.restapi.PoolerStatus;
+import io.vertx.core.Future;
+import java.nio.file.Path;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.SortedMap;
+import java.util.TreeMap;
+import java.util.UUID;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/** This member's two ports: where they lead, and when they are held. On the loop's context. */
+final class LocalPooler {
+
+    private static final Logger LOG = LoggerFactory.getLogger(LocalPooler.class);
+
+    private final Pooler.Parts parts;
+    private final LoopClock clock;
+    private final Serving serving;
+    private final Problems problems = new Problems();
+    private final Holds holds;
+    private final SharedFiles files;
+    private final Port primaryPort;
+    private final Port standbyPort;
+    private final PrimarySearch search;
+    private final Map<String, Future<Integer>> drains = new HashMap<>();
+    private Situation last;
+    private Optional<MemberName> leader = Optional.empty();
+    private Optional<Target> primary = Optional.empty();
+    private boolean updating;
+    private boolean updateAgain;
+    private int revision;
+
+    LocalPooler(Pooler.Parts parts, Path directory, Serving serving, Situation first) {
+        this.parts = parts;
+        this.clock = parts.clock();
+        this.serving = serving;
+        this.last = first;
+        this.holds = new Holds(directory.resolve("holds"), problems);
+        this.files =
+                new SharedFiles(
+                        directory,
+                        problems,
+                        Optional.of(parts.node().get())
+                                .filter(NodeConfig::standalone)
+                                .map(_ -> UUID.randomUUID().toString()));
+        this.primaryPort =
+                new Port(
+                        directory.resolve("primary"),
+                        "pgbouncer.listen",
+                        parts.timerProgram(),
+                        clock,
+                        problems);
+        this.standbyPort =
+                new Port(
+                        directory.resolve("standby"),
+                        "pgbouncer.standby_listen",
+                        parts.timerProgram(),
+                        clock,
+                        problems);
+        this.search =
+                new PrimarySearch(
+                        parts.peers(),
+                        clock,
+                        member ->
+                                Target.of(member)
+                                        .ifPresentOrElse(
+                                                target -> {
+                                                    follow(target);
+                                                    steer();
+                                                },
+                                                this::searchAgain));
+    }
+
+    void afterTurn(Situation s) {
+        last = s;
+        leader = s.cluster().leader();
+        if (serving.admitsClients(s) && !holds.byProcedure()) {
+            holds.remove(Holds.FOR_LOCAL_SERVER);
+        }
+        // its address may have changed
+        primary =
+                primary.map(known ->
+                        known.member().equals(s.me())
+                                ? local()
+                                : s.cluster()
+                                        .member(known.member())
+                                        .flatMap(Target::of)
+                                        .orElse(known));
+        // while clients wait, nothing else competes for the server
+        if (!holds.has(Holds.FOR_PRIMARY)) {
+            updateFiles();
+        }
+        steer();
+    }
+
+    /** Replaces the turns after the loop has ended. */
+    void leaderIs(Optional<MemberName> member) {
+        leader = member;
+        steer();
+    }
+
+    List<Member> others() {
+        return last.cluster().members().values().stream()
+                .filter(member -> !member.name().equals(last.me()))
+                .toList();
+    }
+
+    /** Begins or renews holds, and returns the transactions that outlast the drain. Never fails. */
+    Future<Integer> hold(String... names) {
+        Optional<PoolerSettings> settings = begin(names);
+        steer();
+        return settings.map(
+                        now -> {
+                            Future<Integer> standby = standbyPort.drained(now.drainTimeout());
+                            return primaryPort
+                                    .drained(now.drainTimeout())
+                                    .compose(open -> standby.map(more -> open + more));
+                        })
+                .orElse(Future.succeededFuture(0));
+    }
+
+    Future<Integer> keepHeld(String id) {
+        String name = Holds.ofProcedure(id);
+        Future<Integer> drain = drains.get(name);
+        if (drain == null || !holds.has(name)) {
+            drain = hold(name).onSuccess(open -> Pooler.reportOpen(last.me(), open));
+            drains.put(name, drain);
+        } else {
+            begin(name);
+            steer();
+        }
+        return drain;
+    }
+
+    void release(String id) {
+        String name = Holds.ofProcedure(id);
+        drains.remove(name);
+        if (holds.has(name)) {
+            begin(Holds.FOR_PRIMARY, Holds.FOR_LOCAL_SERVER);
+            holds.remove(name);
+            steer();
+        }
+    }
+
+    /** Whether clients wait for a primary that another member may still become. */
+    boolean expectsPrimary() {
+        return holds.has(Holds.FOR_PRIMARY) && !holds.byProcedure() && !search.hopeless();
+    }
+
+    PoolerStatus status() {
+        SortedMap<String, PoolerStatus.Port> ports = new TreeMap<>();
+        primaryPort.status().ifPresent(port -> ports.put("primary", port));
+        standbyPort.status().ifPresent(port -> ports.put("standby", port));
+        return new PoolerStatus(ports, problems.all());
+    }
+
+    /**
+     * Passes the present state to the search and the ports. Completes when the ports have applied
+     * it.
+     */
+    Future<Void> steer() {
+        if (holds.expire(clock.nanos())) {
+            LOG.warn(
+                    "no server was ready within pgbouncer.hold_timeout, so the pooler's clients may see errors");
+        }
+        if (serving.now()) {
+            follow(local());
+        }
+        Optional<PoolerSettings> settings = parts.node().get().pooler();
+        boolean held = holds.has(Holds.FOR_PRIMARY);
+        Optional<MemberName> newLeader =
+                leader.filter(_ -> !leader.equals(primary.map(Target::member)));
+        search.among(
+                settings.isEmpty() || holds.byProcedure()
+                        ? List.of()
+                        : others().stream()
+                                .filter(member ->
+                                        held || newLeader.equals(Optional.of(member.name())))
+                                .toList(),
+                leader,
+                newLeader.filter(_ -> !held && last.cluster().hasRunningPrimary()));
+        return Future.join(
+                        primaryPort.reach(
+                                settings.map(now ->
+                                        goal(now, now.listen(), primary, Holds.FOR_PRIMARY))),
+                        standbyPort.reach(
+                                settings.flatMap(now ->
+                                        now.standbyListen()
+                                                .map(listen ->
+                                                        goal(
+                                                                now,
+                                                                listen,
+                                                                Optional.of(local()),
+                                                                Holds.FOR_LOCAL_SERVER)))))
+                .mapEmpty();
+    }
+
+    private Optional<PoolerSettings> begin(String... names) {
+        Optional<PoolerSettings> settings =
+                parts.node().get().pooler().filter(PoolerSettings::holds);
+        settings.ifPresent(now -> {
+            for (String name : names) {
+                if (!name.equals(Holds.FOR_LOCAL_SERVER) || now.standbyListen().isPresent()) {
+                    holds.put(name, clock.nanos() + now.holdTimeout().toNanos());
+                }
+            }
+            search.reset();
+        });
+        return settings;
+    }
+
+    /** In the next turn, when the member may have published its address. */
+    private void searchAgain() {
+        search.reset();
+    }
+
+    private void follow(Target target) {
+        if (holds.has(Holds.FOR_PRIMARY) || !primary.equals(Optional.of(target))) {
+            LOG.atInfo()
+                    .addKeyValue("member", target.member())
+                    .addKeyValue("address", target.address())
+                    .log("the pooler leads to the primary");
+        }
+        primary = Optional.of(target);
+        holds.remove(Holds.FOR_PRIMARY);
+        search.reset();
+    }
+
+    private Port.Goal goal(
+            PoolerSettings settings, HostPort listen, Optional<Target> target, String hold) {
+        long heldUntil = holds.untilNanos(hold);
+        // counted from the last turn, so that a loop that hangs is no better than a missing agent
+        long end = Math.max(heldUntil, last.nowNanos()) + last.settings().timing().ttl().toNanos();
+        return new Port.Goal(
+                settings.program(),
+                listen,
+                target,
+                parts.postgres().get().listen().database(),
+                revision,
+                heldUntil,
+                last.paused() ? 0 : end);
+    }
+
+    /**
+     * A single container's {@code pg_hba} always admits loopback, but not always its own address.
+     */
+    private Target local() {
+        PostgresConfig.Listen listen = parts.postgres().get().listen();
+        return new Target(
+                last.me(),
+                parts.node().get().standalone()
+                        ? new HostPort("127.0.0.1", listen.port())
+                        : new HostPort(listen.connectHost(), listen.connectPort()));
+    }
+
+    private void updateFiles() {
+        Optional<PoolerSettings> settings = parts.node().get().pooler();
+        updateAgain = updating;
+        if (updating || settings.isEmpty()) {
+            return;
+        }
+        updating = true;
+        boolean settled = serving.admitsClients(last) && !holds.byProcedure();
+        SharedFiles.Inputs inputs =
+                new SharedFiles.Inputs(
+                        settings.get(),
+                        parts.postgres().get(),
+                        last.server()
+                                .answer()
+                                .filter(_ -> settled)
+                                .map(answer -> answer.info().postmasterStartTime()),
+                        serving.now()
+                                && last.server().primary()
+                                && !last.paused()
+                                && last.cluster().procedure().isEmpty());
+        Thread.ofVirtual()
+                .name("pooler-files")
+                .start(() -> {
+                    int written = files.update(inputs);
+                    clock.execute(() -> {
+                        updating = false;
+                        if (written != revision) {
+                            revision = written;
+                            steer();
+                        }
+                        if (updateAgain) {
+                            updateFiles();
+                        }
+                    });
+                });
+    }
+}
