@@ -2,9 +2,9 @@
 # missing packages with tools/install-deps, so a bare Debian with a JDK 25 is enough.
 SHELL := /bin/bash
 .DEFAULT_GOAL := help
-.PHONY: help build packages package-check check digest rule-map test demo bench sim chaos containers day backup-check citus-check watchdog-vm systemd-check lint format clean
+.PHONY: help build packages package-check check digest rule-map test demo bench sim chaos containers day backup-check pooler-check citus-check watchdog-vm systemd-check lint format clean
 
-ifneq ($(filter build packages package-check check digest rule-map test demo bench sim chaos containers day backup-check citus-check watchdog-vm systemd-check lint format clean,$(MAKECMDGOALS)),)
+ifneq ($(filter build packages package-check check digest rule-map test demo bench sim chaos containers day backup-check pooler-check citus-check watchdog-vm systemd-check lint format clean,$(MAKECMDGOALS)),)
 export JAVA_HOME := $(shell . packaging/lib/find-java && find_java jdk)
 ifeq ($(JAVA_HOME),)
 $(error no JDK 25, see above)
@@ -91,6 +91,12 @@ backup-check: ## backups and restores with pgBackRest, under failovers and other
 	tools/install-deps test
 	$(MVN) -q -Dquick -pl agent -am verify -Dtest=ScheduleTest -Dit.test=BackupIT,RestoreFaultsIT -Dkumki.backup-check=true \
 	    -Dsurefire.failIfNoSpecifiedTests=false -Dfailsafe.failIfNoSpecifiedTests=false
+
+pooler-check: ## pgbench through PgBouncer 1.18 and 1.24 under 40 switchovers, 10 restarts and a killed primary
+	tools/install-deps test
+	tools/fetch-pgbouncer-new /var/tmp/kumki-pgbouncer-new
+	$(MVN) -q -Dquick -pl agent -am verify -Dtest=AccessRulesTest '-Dit.test=Pooler*IT' -Dkumki.pooler-check=true \
+	    -Dkumki.pgbouncer=/var/tmp/kumki-pgbouncer-new/pgbouncer -Dsurefire.failIfNoSpecifiedTests=false -Dfailsafe.failIfNoSpecifiedTests=false
 
 citus-check: ## switchovers, failovers and shard moves on the real Citus, which you install for PostgreSQL 15; ROUNDS=10
 	tools/install-deps test
