@@ -125,11 +125,12 @@ public final class Agent {
                                 parts.backups::status,
                                 Optional.of(parts.pooler)),
                         new AgentControl(
-                                parts.loop,
-                                parts.ofLoop,
-                                this::reload,
-                                parts.citus,
-                                Optional.of(parts.backups)))
+                                        parts.loop,
+                                        parts.ofLoop,
+                                        this::reload,
+                                        parts.citus,
+                                        Optional.of(parts.backups))
+                                .with(parts.procedures))
                 .onSuccess(opened -> {
                     if (ending) {
                         opened.close();

@@ -22,6 +22,7 @@ import io.kumki.restapi.BackupControl;
 import io.kumki.restapi.CitusEvent;
 import io.kumki.restapi.Lease;
 import io.kumki.restapi.NodeControl;
+import io.kumki.restapi.ProcedureControl;
 import io.vertx.core.Future;
 import io.vertx.core.Promise;
 import java.time.Duration;
@@ -50,6 +51,7 @@ final class AgentControl implements NodeControl {
     private final Runnable reload;
     private final Optional<CitusNode> citus;
     private final Optional<BackupControl> backups;
+    private Optional<ProcedureControl> procedures = Optional.empty();
 
     /**
      * @param reload reads the local configuration again
@@ -70,6 +72,16 @@ final class AgentControl implements NodeControl {
         this.reload = reload;
         this.citus = citus;
         this.backups = backups;
+    }
+
+    AgentControl with(ProcedureControl control) {
+        procedures = Optional.of(control);
+        return this;
+    }
+
+    @Override
+    public Optional<ProcedureControl> procedures() {
+        return procedures;
     }
 
     @Override

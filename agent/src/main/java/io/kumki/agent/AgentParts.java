@@ -27,7 +27,6 @@ import io.kumki.agent.pooler.Pooler;
 import io.kumki.agent.postgres.LocalPostgres;
 import io.kumki.agent.postgres.files.VolumeLock;
 import io.kumki.agent.postgres.process.ServerHooks;
-import io.kumki.agent.restore.LocalRestoreJobs;
 import io.kumki.agent.restore.Restorer;
 import io.kumki.agent.roles.ClientHold;
 import io.kumki.agent.roles.RoleAnnouncer;
@@ -65,6 +64,7 @@ final class AgentParts {
     final HttpPeers peers;
     final Optional<CitusNode> citus;
     final Backups backups;
+    final AgentProcedures procedures;
     final ClientHold clients;
     final Pooler pooler;
     final HaLoop loop;
@@ -139,7 +139,7 @@ final class AgentParts {
         loop.accompany(roles);
         loop.accompany(new NameWarnings());
         loop.accompany(new RewindGrants(configuration::postgres));
-        loop.takePartIn(restorer());
+        this.procedures = new AgentProcedures(vertx, this, clients);
         loop.accompany(backups::afterTurn);
         image.ifPresent(duties -> loop.accompany(duties::afterTurn));
     }
@@ -167,12 +167,6 @@ final class AgentParts {
         boolean restoring =
                 loop.lastGoodView().flatMap(view -> view.restore().started()).isPresent();
         return restoring ? Optional.empty() : node.backup();
-    }
-
-    private Restorer restorer() {
-        LocalRestoreJobs jobs = new LocalRestoreJobs(() -> node, configuration::postgres);
-        server.alsoObserve(jobs::look);
-        return new Restorer(jobs, store::putRestore, () -> clock.execute(loop::wake));
     }
 
     private ServerHooks hooks(RoleAnnouncer roles) {

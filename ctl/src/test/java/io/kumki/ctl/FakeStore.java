@@ -13,10 +13,12 @@ import io.kumki.dcs.cluster.ClusterStatus;
 import io.kumki.dcs.cluster.ClusterView;
 import io.kumki.dcs.cluster.DynamicConfig;
 import io.kumki.dcs.cluster.FailoverRequest;
+import io.kumki.dcs.cluster.IdentityChange;
 import io.kumki.dcs.cluster.LeaderChanges;
 import io.kumki.dcs.cluster.Leadership;
 import io.kumki.dcs.cluster.Member;
 import io.kumki.dcs.cluster.MemberName;
+import io.kumki.dcs.cluster.ProcedureState;
 import io.kumki.dcs.cluster.RestoreState;
 import io.kumki.dcs.cluster.SyncState;
 import io.kumki.dcs.cluster.TimelineHistory;
@@ -136,6 +138,17 @@ public final class FakeStore implements OperatorStore {
         }
         long revision = state.modRevision() + 1;
         view = view.withRestore(new RestoreState(state.current(), state.request(), revision));
+        return Future.succeededFuture(new WriteOutcome.Applied(revision));
+    }
+
+    @Override
+    public Future<WriteOutcome> putProcedure(
+            ProcedureState state, Optional<IdentityChange> change) {
+        if (state.modRevision() != view.procedures().modRevision()) {
+            return Future.succeededFuture(new WriteOutcome.Rejected("changed"));
+        }
+        long revision = state.modRevision() + 1;
+        view = view.withProcedures(new ProcedureState(state.run(), state.upgrade(), revision));
         return Future.succeededFuture(new WriteOutcome.Applied(revision));
     }
 

@@ -7,7 +7,7 @@ import java.util.List;
 import java.util.Optional;
 
 /** Everything that an operator's client needs from etcd. */
-public interface OperatorStore extends ClusterStore, GroupStore, LeaderChangeStore {
+public interface OperatorStore extends ClusterStore, GroupStore, LeaderChangeStore, ProcedureStore {
 
     /** A cluster in the namespace, and whether it consists of Citus groups. */
     record Scope(String name, boolean citus) {}

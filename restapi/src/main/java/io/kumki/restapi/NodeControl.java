@@ -91,6 +91,11 @@ public interface NodeControl {
         return Optional.empty();
     }
 
+    /** Empty on a node that has no support for procedures. */
+    default Optional<ProcedureControl> procedures() {
+        return Optional.empty();
+    }
+
     /** The failsafe key as last read. */
     Optional<SortedMap<MemberName, String>> failsafeMembers();
 

@@ -1005,6 +1005,83 @@ paths:
         '411': {$ref: '#/components/responses/NoLength'}
         '413': {$ref: '#/components/responses/LargeBody'}
         default: {$ref: '#/components/responses/Refused'}
+  /procedure:
+    get:
+      tags: [control]
+      summary: The last procedure, with its progress and the reports of the members
+      security: [{basic: []}, {}]
+      responses:
+        '200': {$ref: '#/components/responses/Procedure'}
+        '401': {$ref: '#/components/responses/Unauthorized'}
+        '403': {$ref: '#/components/responses/Forbidden'}
+        default: {$ref: '#/components/responses/Refused'}
+    post:
+      tags: [control]
+      summary: Ask the members to check a procedure; the other fields are its arguments
+      security: [{basic: []}, {}]
+      requestBody:
+        required: true
+        content:
+          application/json:
+            schema: {type: object, required: [kind], properties: {kind: {type: string}}, additionalProperties: true}
+      responses:
+        '202': {$ref: '#/components/responses/Procedure'}
+        '400': {$ref: '#/components/responses/BadBody'}
+        '401': {$ref: '#/components/responses/Unauthorized'}
+        '403': {$ref: '#/components/responses/Forbidden'}
+        '408': {$ref: '#/components/responses/SlowBody'}
+        '409': {$ref: '#/components/responses/ProcedureError'}
+        '411': {$ref: '#/components/responses/NoLength'}
+        '413': {$ref: '#/components/responses/LargeBody'}
+        '504': {$ref: '#/components/responses/ProcedureError'}
+        default: {$ref: '#/components/responses/Refused'}
+    patch:
+      tags: [control]
+      summary: Start the checked procedure with this number
+      security: [{basic: []}, {}]
+      requestBody:
+        required: true
+        content:
+          application/json:
+            schema: {type: object, required: [start], properties: {start: {type: integer}}}
+      responses:
+        '202': {$ref: '#/components/responses/Procedure'}
+        '400': {$ref: '#/components/responses/BadBody'}
+        '401': {$ref: '#/components/responses/Unauthorized'}
+        '403': {$ref: '#/components/responses/Forbidden'}
+        '408': {$ref: '#/components/responses/SlowBody'}
+        '409': {$ref: '#/components/responses/ProcedureError'}
+        '411': {$ref: '#/components/responses/NoLength'}
+        '413': {$ref: '#/components/responses/LargeBody'}
+        '504': {$ref: '#/components/responses/ProcedureError'}
+        default: {$ref: '#/components/responses/Refused'}
+    delete:
+      tags: [control]
+      summary: Cancel a procedure before its point of no return
+      security: [{basic: []}, {}]
+      responses:
+        '202': {$ref: '#/components/responses/Procedure'}
+        '401': {$ref: '#/components/responses/Unauthorized'}
+        '403': {$ref: '#/components/responses/Forbidden'}
+        '409': {$ref: '#/components/responses/ProcedureError'}
+        '504': {$ref: '#/components/responses/ProcedureError'}
+        default: {$ref: '#/components/responses/Refused'}
+  /upgradefiles:
+    get:
+      tags: [control]
+      summary: The encrypted catalogs of a running major upgrade, for the standbys
+      security: [{basic: []}, {}]
+      parameters:
+        - $ref: '#/components/parameters/Offset'
+      responses:
+        '200':
+          description: the next part; empty after the end
+          content:
+            application/octet-stream: {}
+        '400': {$ref: '#/components/responses/BadBody'}
+        '401': {$ref: '#/components/responses/Unauthorized'}
+        '403': {$ref: '#/components/responses/Forbidden'}
+        default: {$ref: '#/components/responses/Refused'}
   /backups:
     get:
       tags: [control]
@@ -1231,6 +1308,7 @@ components:
       in: query
       description: 503 unless the member has a tag KEY of that value; any number of them
       schema: {type: string}
+    Offset: {name: offset, in: query, schema: {type: integer, minimum: 0, default: 0}}
     MinLsn:
       name: min_lsn
       in: query
@@ -1323,6 +1401,41 @@ components:
       content:
         text/html:
           schema: {type: string}
+    Procedure:
+      description: the content of the key "procedure"
+      content:
+        application/json:
+          schema:
+            type: object
+            properties:
+              run:
+                type: object
+                required: [kind, number, phase, step, detail, values, reports]
+                properties:
+                  kind: {type: string}
+                  number: {type: integer}
+                  phase: {type: string, enum: [CHECKING, RUNNING, COMMITTED, DONE, FAILED]}
+                  step: {type: string}
+                  detail: {type: string, description: 'the plan, then the progress, then the result'}
+                  values: {type: object, additionalProperties: {type: string}}
+                  reports:
+                    type: object
+                    additionalProperties: {type: object, properties: {step: {type: string}, ok: {type: boolean}, text: {type: string}}}
+              upgrade:
+                type: object
+                properties:
+                  from: {type: integer}
+                  to: {type: integer}
+                  old_identifier: {type: string}
+                  new_identifier: {type: string}
+                  reserve: {type: string}
+                  wal_kept_until: {type: integer}
+                  stage: {type: string, enum: [UNCONFIRMED, CONFIRMED, UNDONE]}
+    ProcedureError:
+      description: the request was refused, or etcd didn't confirm it
+      content:
+        application/json:
+          schema: {type: object, required: [error], properties: {error: {type: string}}}
     BackupError:
       description: 409 if this member can't do that now, 502 if pgBackRest failed
       content:
@@ -1550,6 +1663,7 @@ components:
         scope: {type: string}
         pause: {type: boolean}
         lease: {$ref: '#/components/schemas/Lease'}
+        procedure: {type: string, description: a sentence about a procedure that runs or waits for the operator}
         scheduled_switchover:
           type: object
           required: [at]

@@ -8,6 +8,7 @@ import io.kumki.dcs.cluster.FailoverRequest;
 import io.kumki.dcs.cluster.Lsn;
 import io.kumki.dcs.cluster.Member;
 import io.kumki.dcs.cluster.MemberName;
+import io.kumki.dcs.cluster.ProcedureState;
 import io.kumki.dcs.cluster.ScheduledRestart;
 import io.kumki.restapi.NodeControl.Candidacy;
 import io.kumki.restapi.NodeControl.FailsafeAnswer;
@@ -18,6 +19,7 @@ import io.kumki.restapi.NodeControl.RestartResult;
 import io.kumki.restapi.events.EventJournal;
 import io.kumki.restapi.server.Api;
 import io.vertx.core.Future;
+import io.vertx.core.buffer.Buffer;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collection;
@@ -274,5 +276,22 @@ public final class FakeNode implements NodeView, NodeControl {
     public Future<FailsafeAnswer> failsafe(FailsafeCall call) {
         asked.add(call);
         return Future.succeededFuture(failsafeAnswer);
+    }
+
+    @Override
+    public Optional<ProcedureControl> procedures() {
+        return Optional.of(
+                new ProcedureControl() {
+                    @Override
+                    public Future<WriteOutcome> write(ProcedureState state) {
+                        store = store.map(view -> view.withProcedures(state));
+                        return Future.succeededFuture(writeOutcome);
+                    }
+
+                    @Override
+                    public Future<Buffer> upgradeFiles(long offset) {
+                        return Future.succeededFuture(Buffer.buffer("from " + offset));
+                    }
+                });
     }
 }

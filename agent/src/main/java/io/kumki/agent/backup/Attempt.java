@@ -99,7 +99,7 @@ final class Attempt {
 
     private boolean createStanza() throws IOException {
         try {
-            tool.createStanza();
+            tool.createStanza(duty.formerIdentifier());
             return true;
         } catch (PgBackRest.Locked _) {
             return false;
@@ -131,7 +131,7 @@ final class Attempt {
                                 new IOException("pgbackrest info doesn't list the new backup"));
         if (duty.keepsAll()) {
             LOG.atInfo().log(
-                    "no backup expires, because a restore is unconfirmed or less than a day old");
+                    "no backup expires, because a restore is unconfirmed or less than a day old, or an upgrade is unconfirmed");
         } else if (!backup.damaged()) {
             tool.expire();
         }

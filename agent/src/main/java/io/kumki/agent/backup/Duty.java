@@ -3,6 +3,7 @@ package io.kumki.agent.backup;
 import io.kumki.agent.config.BackupSettings;
 import io.kumki.agent.ha.model.LocalServer;
 import io.kumki.agent.ha.model.Situation;
+import io.kumki.dcs.cluster.MajorUpgrade;
 import io.kumki.dcs.cluster.Member;
 import io.kumki.dcs.cluster.MemberName;
 import io.kumki.dcs.cluster.RestoreState;
@@ -16,7 +17,9 @@ import java.util.Optional;
  *
  * @param takenBy the member that takes the scheduled backups
  * @param timeline the primary's
- * @param keepsAll whether no backup may expire, because the operator may repeat a restore
+ * @param keepsAll whether no backup may expire, because the operator may repeat a restore, or undo
+ *     an upgrade
+ * @param formerIdentifier the system identifier before a major upgrade or its undo
  */
 record Duty(
         BackupSettings settings,
@@ -24,7 +27,8 @@ record Duty(
         MemberName leader,
         MemberName takenBy,
         int timeline,
-        boolean keepsAll) {
+        boolean keepsAll,
+        Optional<String> formerIdentifier) {
 
     /** After a restore was requested, also one that failed or was undone. */
     private static final Duration SECOND_CHANCE = Duration.ofDays(1);
@@ -48,7 +52,8 @@ record Duty(
                             s.me(),
                             standby.orElse(s.me()),
                             s.timeline(),
-                            keepsAll(s)));
+                            keepsAll(s),
+                            s.cluster().upgrade().map(MajorUpgrade::replacedIdentifier)));
         }
         return s.otherLeads() && standby.equals(Optional.of(s.me()))
                 ? s.cluster()
@@ -61,19 +66,23 @@ record Duty(
                                         leader.name(),
                                         s.me(),
                                         leader.wal().timeline(),
-                                        keepsAll(s)))
+                                        keepsAll(s),
+                                        s.cluster()
+                                                .upgrade()
+                                                .map(MajorUpgrade::replacedIdentifier)))
                 : Optional.empty();
     }
 
     /** The restore of an earlier cluster with this name can't be confirmed, so it doesn't count. */
     private static boolean keepsAll(Situation s) {
         RestoreState stored = s.cluster().restore();
-        return keepsAll(
-                new RestoreState(
-                        stored.currentOf(s.cluster().systemIdentifier()),
-                        stored.request(),
-                        stored.modRevision()),
-                s.wallClock());
+        return s.cluster().upgrade().filter(MajorUpgrade::unconfirmed).isPresent()
+                || keepsAll(
+                        new RestoreState(
+                                stored.currentOf(s.cluster().systemIdentifier()),
+                                stored.request(),
+                                stored.modRevision()),
+                        s.wallClock());
     }
 
     static boolean keepsAll(RestoreState restore, Instant now) {

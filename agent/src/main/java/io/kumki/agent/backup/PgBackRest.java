@@ -17,8 +17,10 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Locale;
+import java.util.Map;
 import java.util.Optional;
 import java.util.OptionalInt;
 import java.util.SortedMap;
@@ -57,9 +59,27 @@ public record PgBackRest(
         }
     }
 
-    /** Does nothing if the stanza exists. Fails if it belongs to another cluster. */
-    void createStanza() throws IOException {
-        run("stanza-create", call(server()).plus(List.of("stanza-create")));
+    /**
+     * Creates the stanza, or upgrades it if it still has the cluster's former system identifier.
+     * Fails if it belongs to another cluster.
+     */
+    void createStanza(Optional<String> formerIdentifier) throws IOException {
+        String command =
+                formerIdentifier.isPresent() && describes(formerIdentifier.get())
+                        ? "stanza-upgrade"
+                        : "stanza-create";
+        run(command, call(server()).plus(List.of(command)));
+    }
+
+    /** Each repository lists its systems, with the current one last. */
+    private boolean describes(String identifier) throws IOException {
+        Map<Integer, String> current = new HashMap<>();
+        new ObjectMapper()
+                .readTree(info("json"))
+                .at("/0/db")
+                .forEach(db ->
+                        current.put(db.path("repo-key").asInt(), db.path("system-id").asText()));
+        return current.containsValue(identifier);
     }
 
     /**

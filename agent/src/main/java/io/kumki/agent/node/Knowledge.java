@@ -141,7 +141,8 @@ final class Knowledge {
     boolean dataIsOfAnotherCluster() {
         return ownIdentifier().isPresent()
                 && view.systemIdentifier().isPresent()
-                && !dataIsOfThisCluster();
+                && !dataIsOfThisCluster()
+                && !view.hasReplaced(ownIdentifier().get());
     }
 
     private Optional<String> ownIdentifier() {

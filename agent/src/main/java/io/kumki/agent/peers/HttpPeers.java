@@ -168,6 +168,33 @@ public final class HttpPeers implements Peers {
                         });
     }
 
+    /** The next part of a major upgrade's files from the leader; empty after their end. */
+    public Future<Buffer> upgradeFiles(String url, long offset, Duration limit) {
+        RequestOptions request =
+                new RequestOptions()
+                        .setSslOptions(tls.get())
+                        .setMethod(HttpMethod.GET)
+                        .setAbsoluteURI(
+                                URI.create(url)
+                                        .resolve("/upgradefiles?offset=" + offset)
+                                        .toString())
+                        .setTimeout(limit.toMillis());
+        identify(request);
+        return within(
+                limit,
+                opened(request)
+                        .compose(open ->
+                                open.send()
+                                        .compose(response ->
+                                                response.statusCode() == 200
+                                                        ? response.body()
+                                                        : Future.failedFuture(
+                                                                url
+                                                                        + " answered "
+                                                                        + response.statusCode()
+                                                                        + "; check that its restapi.authentication and restapi.allowlist admit this node"))));
+    }
+
     private record Reply(int status, MultiMap headers, String body) {}
 
     private Future<Reply> post(String url, String path, String json, Duration limit) {

@@ -164,8 +164,8 @@ final class ServerOperations {
         return seen.withClientsHeldOff(configuration.clientsHeldOff());
     }
 
-    void alsoObserve(Consumer<Path> look) {
-        alsoObserved = look;
+    synchronized void alsoObserve(Consumer<Path> look) {
+        alsoObserved = alsoObserved.andThen(look);
     }
 
     void clusterIs(String systemIdentifier) {

@@ -8,10 +8,9 @@ import io.kumki.agent.postgres.files.DataDirectories;
 import io.kumki.agent.postgres.files.PostmasterPid;
 import io.kumki.agent.postgres.rejoin.data.ClusterLinks;
 import io.kumki.agent.postgres.rejoin.data.DataRemoval;
+import io.kumki.agent.postgres.rejoin.data.Renames;
 import io.kumki.agent.postgres.rejoin.data.UnfinishedMarker;
 import java.io.IOException;
-import java.nio.file.AtomicMoveNotSupportedException;
-import java.nio.file.FileSystemException;
 import java.nio.file.Files;
 import java.nio.file.LinkOption;
 import java.nio.file.Path;
@@ -40,19 +39,8 @@ record DataShelf(Path dataDir, Path live, Path shelf) {
 
     private static final Pattern MARK_NAME = Pattern.compile(Pattern.quote(MARK) + "\\d{1,18}");
 
-    /** As in Linux. */
-    private static final int MOST_LINKS = 40;
-
-    /** Also works between two renames, when a link to the data directory has no target. */
     static DataShelf of(Path dataDir) throws IOException {
-        Path live = dataDir.toAbsolutePath().normalize();
-        for (int links = 0; links < MOST_LINKS && Files.isSymbolicLink(live); links++) {
-            live = live.resolveSibling(Files.readSymbolicLink(live));
-        }
-        Path parent = live.resolveSibling(".");
-        if (Files.isDirectory(parent)) {
-            live = parent.toRealPath().resolve(ClusterLinks.name(live));
-        }
+        Path live = Renames.behindLinks(dataDir);
         return new DataShelf(dataDir, live, live.resolveSibling(live.getFileName() + Disk.SUFFIX));
     }
 
@@ -141,32 +129,7 @@ record DataShelf(Path dataDir, Path live, Path shelf) {
     }
 
     void mustAllowRenames() throws IOException {
-        if (!Files.isDirectory(live)) {
-            return;
-        }
-        // a rename also detects a bind mount of the same file system
-        Path probe = Files.write(live.resolve(".kumki-probe"), new byte[0]);
-        try {
-            Files.delete(
-                    Files.move(
-                            probe,
-                            live.resolveSibling(live.getFileName() + ".kumki-probe"),
-                            StandardCopyOption.ATOMIC_MOVE));
-        } catch (AtomicMoveNotSupportedException e) {
-            throw new IOException(
-                    live
-                            + " is a mount point, so the old data can't be kept beside it; move the data to a directory below the mount point",
-                    e);
-        } catch (FileSystemException e) {
-            throw new IOException(
-                    "the old data can't be kept beside "
-                            + live
-                            + "; let the agent's user write to "
-                            + live.getParent(),
-                    e);
-        } finally {
-            Files.deleteIfExists(probe);
-        }
+        Renames.mustBePossible(live);
     }
 
     /** The replay of {@code CREATE TABLESPACE} would write into the files of the running server. */

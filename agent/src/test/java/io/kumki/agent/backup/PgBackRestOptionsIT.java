@@ -41,7 +41,7 @@ class PgBackRestOptionsIT {
                 pg.dataDir().resolve("pg_hba.conf"),
                 "local all all trust\nhost all all 127.0.0.1/32 trust\n");
         pg.sql("SELECT pg_reload_conf()");
-        configured("").createStanza();
+        configured("").createStanza(Optional.empty());
     }
 
     @AfterAll

@@ -9,15 +9,23 @@ import io.kumki.restapi.BackupControl;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
+import java.util.Optional;
 import org.junit.jupiter.api.Test;
 
 class TimetableTest {
 
     private static final MemberName LEADER = new MemberName("n1");
     private static final Duty ALONE =
-            new Duty(ScheduleTest.DEFAULTS, LEADER, LEADER, LEADER, 1, false);
+            new Duty(ScheduleTest.DEFAULTS, LEADER, LEADER, LEADER, 1, false, Optional.empty());
     private static final Duty WITH_STANDBY =
-            new Duty(ScheduleTest.DEFAULTS, LEADER, LEADER, new MemberName("n2"), 1, false);
+            new Duty(
+                    ScheduleTest.DEFAULTS,
+                    LEADER,
+                    LEADER,
+                    new MemberName("n2"),
+                    1,
+                    false,
+                    Optional.empty());
     private static final Order WATCH = new Order.OnlyWatch();
     private static final Order TAKE = new Order.TakeWhatIsDue();
 

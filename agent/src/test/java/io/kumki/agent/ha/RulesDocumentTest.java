@@ -3,6 +3,7 @@ package io.kumki.agent.ha;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.kumki.agent.ha.restore.RestoreDecisionsTest;
+import io.kumki.agent.ha.upgrade.UpgradeDecisionsTest;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.util.Objects;
@@ -48,11 +49,13 @@ class RulesDocumentTest {
     }
 
     private static SortedSet<String> tested() {
-        return Stream.concat(
+        return Stream.of(
                         RulesTest.all()
                                 .map(row ->
                                         Objects.requireNonNull((Situations) row.get()[0]).get()),
-                        RestoreDecisionsTest.situations())
+                        RestoreDecisionsTest.situations(),
+                        UpgradeDecisionsTest.situations())
+                .flatMap(all -> all)
                 .map(s -> Rules.decide(s).rule())
                 .collect(Collectors.toCollection(TreeSet::new));
     }

@@ -19,6 +19,9 @@ final class Branch {
     private final long fork;
     private final String writer;
 
+    /** Where its last shutdown checkpoint begins. */
+    long shutdownAt = -1;
+
     private Branch(int timeline, @Nullable Branch parent, long fork, String writer) {
         this.timeline = timeline;
         this.parent = parent;

@@ -363,4 +363,12 @@ final class BrokenRules {
                         .isPresent();
         return Rules.decide(ignores ? s.withProcedures(List.of()) : s);
     }
+
+    /** The usual rules decide for the reserve of an upgrade. */
+    static Decision startsReserve(Situation s) {
+        Decision real = Rules.decide(s);
+        return real.rule().equals("upgrade.keeps-reserve")
+                ? Rules.decide(s.withProcedures(List.of()))
+                : real;
+    }
 }

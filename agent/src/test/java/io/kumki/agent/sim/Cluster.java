@@ -31,6 +31,7 @@ final class Cluster {
     private final Invariants invariants;
     private final SimArchive archive;
     private final RestoreInvariants restores = new RestoreInvariants(this);
+    private final UpgradeInvariants upgrades = new UpgradeInvariants(this);
     private final List<SimNode> nodes = new ArrayList<>();
     private @Nullable SimNode namesake;
 
@@ -84,6 +85,10 @@ final class Cluster {
 
     RestoreInvariants restores() {
         return restores;
+    }
+
+    UpgradeInvariants upgrades() {
+        return upgrades;
     }
 
     Invariants invariants() {

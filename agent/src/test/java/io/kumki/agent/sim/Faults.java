@@ -78,7 +78,12 @@ final class Faults {
          * The operator cancels a restore. With this fault, {@link RestoreOperator} keeps requesting
          * new ones.
          */
-        RESTORE_CANCELLED
+        RESTORE_CANCELLED,
+        /**
+         * The operator cancels a procedure. With this fault, {@link ProcedureOperator} keeps
+         * requesting upgrades.
+         */
+        UPGRADE_CANCELLED
     }
 
     private final Cluster cluster;
@@ -108,6 +113,9 @@ final class Faults {
 
     void begin() {
         endsAt = world.now() + cluster.scenario().faultPhase();
+        if (cluster.scenario().upgrades()) {
+            new ProcedureOperator(cluster, chance.fork(), this).begin();
+        }
         if (cluster.scenario().restoresData()) {
             new RestoreOperator(cluster, chance.fork(), this).begin();
         }
@@ -300,6 +308,7 @@ final class Faults {
             }
             case STORE_RESTORED -> restoreStore(cluster.etcd().backup());
             case RESTORE_CANCELLED -> RestoreOperator.cancel(cluster.etcd());
+            case UPGRADE_CANCELLED -> ProcedureOperator.cancel(cluster);
             case STORE_EMPTIED -> emptyStore();
             case CLUSTER_STOPPED -> stops.stopAndStart(() -> {});
             case STORE_REVOKES_LEASES -> revoke();

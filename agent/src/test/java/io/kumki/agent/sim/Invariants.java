@@ -114,6 +114,7 @@ final class Invariants {
         commits++;
         flow.check();
         cluster.restores().committed(server);
+        cluster.upgrades().committed(server);
         boolean leads = cluster.etcd().leader().filter(server.name()::equals).isPresent();
         if (keyless.isSecondPrimary(server) || cluster.scenario().unfenced() && !leads) {
             return;
@@ -538,8 +539,8 @@ final class Invariants {
     }
 
     /**
-     * A restore or undo has passed its point of no return. {@link RestoreInvariants} checks the
-     * kept commits.
+     * A restore, an upgrade or an undo has passed its point of no return. {@link RestoreInvariants}
+     * checks the kept commits.
      */
     void dataReplaced() {
         relied.clear();

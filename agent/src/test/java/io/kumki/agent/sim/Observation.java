@@ -68,6 +68,9 @@ final class Observation {
         if (!server.initialized()) {
             return new DataDirectory.Empty();
         }
+        if (node.upgrade().hidesControlFile()) {
+            return new DataDirectory.Unreadable("no pg_control");
+        }
         boolean recovers = server.standbySignal() || server.backupLabel();
         return new DataDirectory.Initialized(
                 new LocalServer.ControlData(

@@ -67,6 +67,7 @@ record Scenario(
                                 Faults.Kind.CLUSTER_STOPPED,
                                 Faults.Kind.STORE_EMPTIED,
                                 Faults.Kind.RESTORE_CANCELLED,
+                                Faults.Kind.UPGRADE_CANCELLED,
                                 Faults.Kind.COPY_PROMOTED))) {
             weights.put(kind, chance.happens(0.3) ? 0.0 : chance.between(0.1, 1.0));
         }
@@ -145,18 +146,22 @@ record Scenario(
                         Faults.Kind.CLUSTER_STOPPED,
                         Faults.Kind.STORE_EMPTIED,
                         Faults.Kind.RESTORE_CANCELLED,
+                        Faults.Kind.UPGRADE_CANCELLED,
                         Faults.Kind.SWITCHOVER)
                 .containsAll(weights.keySet());
     }
 
     /**
-     * Restores in each mode of replication. In every fifth seed, a cancellation is the only fault.
+     * Procedures in each mode of replication. In every fifth seed, a cancellation is the only
+     * fault.
      */
-    Scenario withRestores(long seed) {
+    Scenario withProcedures(Faults.Kind cancellation, long seed) {
         Scenario base = seed % 2 == 0 ? this : withSync(seed / 2);
-        return seed % 5 == 0
-                ? base.withOnly(Faults.Kind.RESTORE_CANCELLED)
-                : base.withMore(Faults.Kind.RESTORE_CANCELLED);
+        return seed % 5 == 0 ? base.withOnly(cancellation) : base.withMore(cancellation);
+    }
+
+    boolean upgrades() {
+        return has(Faults.Kind.UPGRADE_CANCELLED);
     }
 
     boolean restoresData() {

@@ -8,6 +8,7 @@ import io.kumki.dcs.cluster.FailoverRequest;
 import io.kumki.dcs.cluster.Leadership;
 import io.kumki.dcs.cluster.Member;
 import io.kumki.dcs.cluster.MemberName;
+import io.kumki.dcs.cluster.ProcedureState;
 import io.kumki.dcs.cluster.RestoreState;
 import io.kumki.dcs.cluster.SyncState;
 import io.kumki.dcs.cluster.TimelineHistory;
@@ -31,6 +32,7 @@ final class SimEtcd {
 
     static final String LEADER = "leader";
     static final String RESTORE = "restore";
+    static final String PROCEDURE = "procedure";
     static final String MEMBERS = "members/";
 
     private final SimWorld world;
@@ -152,6 +154,7 @@ final class SimEtcd {
                 value("history", TimelineHistory.class).orElse(TimelineHistory.UNKNOWN),
                 failsafe(),
                 restoreKey(),
+                procedureKey(),
                 revision);
     }
 
@@ -196,6 +199,13 @@ final class SimEtcd {
         return entry != null && entry.value() instanceof RestoreState state
                 ? new RestoreState(state.current(), state.request(), entry.modRevision())
                 : RestoreState.NONE;
+    }
+
+    private ProcedureState procedureKey() {
+        Entry entry = keys.get(PROCEDURE);
+        return entry != null && entry.value() instanceof ProcedureState state
+                ? new ProcedureState(state.run(), state.upgrade(), entry.modRevision())
+                : ProcedureState.NONE;
     }
 
     private FailoverRequest failover() {
@@ -390,7 +400,7 @@ final class SimEtcd {
         Change change =
                 switch (key) {
                     case LEADER -> Change.LEADER;
-                    case RESTORE -> Change.ANY;
+                    case RESTORE, PROCEDURE -> Change.ANY;
                     case "config" -> Change.CONFIG;
                     case "status" -> Change.STATUS;
                     case "failover" -> Change.FAILOVER;

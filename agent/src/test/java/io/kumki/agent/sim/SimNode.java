@@ -9,6 +9,8 @@ import io.kumki.agent.node.HaLoop;
 import io.kumki.agent.node.LoopParts;
 import io.kumki.agent.postgres.programs.OperationResult;
 import io.kumki.agent.restore.Restorer;
+import io.kumki.agent.roles.ClientHold;
+import io.kumki.agent.upgrade.Upgrader;
 import io.kumki.agent.watchdog.Watchdog;
 import io.kumki.dcs.ClusterStore;
 import java.util.ArrayList;
@@ -31,6 +33,7 @@ final class SimNode {
     private final SimCommits commits = new SimCommits(this);
     private final LeaseGuard guard;
     private final SimShelf shelf = new SimShelf(this);
+    private final SimUpgrade upgrade = new SimUpgrade(this);
     private final SimWatchdog watchdog = new SimWatchdog(this);
     private @Nullable Agent agent;
     private long steadySince;
@@ -182,6 +185,10 @@ final class SimNode {
         return shelf;
     }
 
+    SimUpgrade upgrade() {
+        return upgrade;
+    }
+
     SimCommits commits() {
         return commits;
     }
@@ -313,6 +320,15 @@ final class SimNode {
                                 exit -> ended(fresh, exit.reason())));
         fresh.loop = loop;
         loop.keepLeases(leaseNotes);
+        if (parts.scenario().upgrades()) {
+            loop.takePartIn(
+                    new Upgrader(
+                            upgrade::seen,
+                            upgrade.jobs(new SimSteps(this, fresh, pgChance.fork())),
+                            store::putProcedure,
+                            ClientHold.NONE,
+                            () -> clock.execute(loop::wake)));
+        }
         if (parts.scenario().restoresData()) {
             loop.takePartIn(
                     new Restorer(

@@ -116,6 +116,7 @@ final class SimPostgres implements PostgresServer {
                 () -> {
                     LocalServer seen = Observation.of(node, !silent);
                     node.shelf().look();
+                    node.upgrade().look();
                     world.after(chance.millis(0, 2), agent, () -> promise.complete(seen));
                 });
         return promise.future();

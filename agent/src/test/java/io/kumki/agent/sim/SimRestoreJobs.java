@@ -14,13 +14,9 @@ import java.util.ArrayDeque;
 import java.util.Deque;
 import java.util.List;
 import java.util.Optional;
-import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 
-/**
- * The jobs of a restore on a {@link SimShelf}. Each step can fail, and the agent or its machine can
- * die after it.
- */
+/** The jobs of a restore on a {@link SimShelf}. */
 final class SimRestoreJobs implements RestoreJobs {
 
     private final SimNode node;
@@ -66,52 +62,21 @@ final class SimRestoreJobs implements RestoreJobs {
                     case DELETE -> steps.add(() -> shelf.delete(Disk.KEPT));
                 };
         // a rename can't be cancelled
-        run(
-                steps,
-                () -> !possible || job == Job.PREPARE && cancellation.cancelled(),
-                ok -> {
-                    node.world()
-                            .trace(() ->
-                                    node.name()
-                                            + " "
-                                            + job
-                                            + (ok ? " done " : " failed ")
-                                            + shelf.names());
-                    shelf.look();
-                    ended.accept(new Report(ok, ok ? "" : job + " failed"));
-                });
-    }
-
-    private void run(Deque<Runnable> steps, BooleanSupplier refused, Consumer<Boolean> ended) {
-        node.world()
-                .after(
-                        cluster.mishaps().takes(chance, 5, 400),
-                        agent,
-                        () -> {
-                            boolean fails =
-                                    refused.getAsBoolean() || cluster.mishaps().fails(chance);
-                            if (fails || steps.isEmpty()) {
-                                ended.accept(!fails);
-                                return;
-                            }
-                            steps.removeFirst().run();
-                            if (!cluster.scenario().isOrdinaryDay()
-                                    && cluster.mishaps().interruptsStep(chance)) {
-                                die();
-                            } else {
-                                run(steps, refused, ended);
-                            }
+        new SimSteps(node, agent, chance)
+                .run(
+                        steps,
+                        () -> !possible || job == Job.PREPARE && cancellation.cancelled(),
+                        ok -> {
+                            node.world()
+                                    .trace(() ->
+                                            node.name()
+                                                    + " "
+                                                    + job
+                                                    + (ok ? " done " : " failed ")
+                                                    + shelf.names());
+                            shelf.look();
+                            ended.accept(new Report(ok, ok ? "" : job + " failed"));
                         });
-    }
-
-    private void die() {
-        if (chance.happens(0.5)) {
-            node.killAgent();
-            node.world().after(chance.millis(200, 15_000), node::startAgent);
-        } else {
-            node.crash();
-            node.world().after(chance.millis(1_000, 15_000), node::boot);
-        }
     }
 
     private boolean check(RestoreState key) {

@@ -284,6 +284,9 @@ final class SimServer {
 
     /** The process begins. */
     void begin(boolean asPrimary) {
+        if (node.upgrade().disk().barsStart()) {
+            world.violate("linked data is never started: " + name());
+        }
         life++;
         if (branch.isOfSnapshot()) {
             world.violate("a snapshot that ran as a primary is never started again: " + name());
@@ -361,12 +364,19 @@ final class SimServer {
         long begins = end;
         if (primary) {
             checkpointAt = end;
+            branch.shutdownAt = end;
             end += CHECKPOINT_BYTES;
             replayed = end;
             checkpointTimeline = branch.timeline();
             state = ClusterState.SHUT_DOWN;
         } else {
             state = ClusterState.SHUT_DOWN_IN_RECOVERY;
+            // only an upgrade looks at a standby's restartpoint
+            if (node.parts().scenario().upgrades()
+                    && replayed == branch.shutdownAt + CHECKPOINT_BYTES) {
+                checkpointAt = branch.shutdownAt;
+                checkpointTimeline = branch.timeline();
+            }
         }
         return begins;
     }
@@ -616,6 +626,23 @@ final class SimServer {
         backupLabel = false;
         upstream = null;
         recoverAlone();
+    }
+
+    /** What pg_upgrade makes of this data. */
+    SimServer upgraded(String identifier) {
+        SimServer next = new SimServer(world, node);
+        next.create(identifier);
+        next.end = end + (1 << 24);
+        next.oldest = next.end;
+        next.recoverAlone();
+        return next;
+    }
+
+    /** The role and the configuration stay. */
+    void install(SimServer next) {
+        boolean standby = standbySignal;
+        snapshotOf(next);
+        standbySignal = standby;
     }
 
     void writeWithoutCommit(long bytes) {

@@ -8,9 +8,11 @@ import io.kumki.dcs.cluster.ClusterSettings.Timing;
 import io.kumki.dcs.cluster.ClusterStatus;
 import io.kumki.dcs.cluster.ClusterView;
 import io.kumki.dcs.cluster.FailoverRequest;
+import io.kumki.dcs.cluster.IdentityChange;
 import io.kumki.dcs.cluster.Leadership;
 import io.kumki.dcs.cluster.Member;
 import io.kumki.dcs.cluster.MemberName;
+import io.kumki.dcs.cluster.ProcedureState;
 import io.kumki.dcs.cluster.RestoreState;
 import io.kumki.dcs.cluster.SyncState;
 import io.kumki.dcs.cluster.TimelineHistory;
@@ -385,6 +387,26 @@ final class SimStore implements ClusterStore {
                 () -> {
                     node.parts().cluster().restores().writes(node, state);
                     return etcd.put(SimEtcd.RESTORE, state, 0);
+                });
+    }
+
+    Future<WriteOutcome> putProcedure(ProcedureState state, Optional<IdentityChange> change) {
+        return guarded(
+                SimEtcd.PROCEDURE,
+                () ->
+                        at(SimEtcd.PROCEDURE, OptionalLong.of(state.modRevision()))
+                                && change.filter(keys -> keys.leaderTerm() != etcd.term())
+                                        .isEmpty(),
+                () -> {
+                    node.world().trace(() -> node.name() + " writes " + state);
+                    change.ifPresent(keys -> {
+                        node.parts().cluster().upgrades().changesIdentity(state);
+                        etcd.put("initialize", keys.systemIdentifier(), 0);
+                        etcd.put("status", keys.status(), 0);
+                        etcd.put("history", keys.history(), 0);
+                        keys.sync().ifPresent(sync -> etcd.put("sync", sync, 0));
+                    });
+                    return etcd.put(SimEtcd.PROCEDURE, state, 0);
                 });
     }
 

@@ -80,12 +80,18 @@ final class Simulation {
          * An operator restores the cluster to a point in time, and cancels, undoes or confirms
          * that.
          */
-        PITR;
+        PITR,
+        /**
+         * An operator upgrades the cluster to a new major version, and cancels, undoes or confirms
+         * that.
+         */
+        UPGRADE;
 
         private Scenario of(Scenario drawn, long seed) {
             return switch (this) {
                 case PLAIN -> drawn;
-                case PITR -> drawn.withRestores(seed);
+                case PITR -> drawn.withProcedures(Faults.Kind.RESTORE_CANCELLED, seed);
+                case UPGRADE -> drawn.withProcedures(Faults.Kind.UPGRADE_CANCELLED, seed);
                 case STOPS -> drawn.withOrdinary(Faults.Kind.CLUSTER_STOPPED, seed);
                 case EMPTIED -> drawn.withOrdinary(Faults.Kind.STORE_EMPTIED, seed);
                 case SYNC -> drawn.withSync(seed);
@@ -169,6 +175,7 @@ final class Simulation {
                 if (mode == Mode.PAUSED
                         || mode == Mode.UNFENCED
                         || mode == Mode.PITR
+                        || mode == Mode.UPGRADE
                         || scenario.isOrdinaryDay()) {
                     cluster.invariants().leaderKeepsWhatWasAcknowledged();
                 }
@@ -180,7 +187,9 @@ final class Simulation {
                 world.lines(),
                 world.events(),
                 world.now() / 1e9,
-                cluster.invariants().summary() + cluster.restores().summary());
+                cluster.invariants().summary()
+                        + cluster.restores().summary()
+                        + cluster.upgrades().summary());
     }
 
     /**
@@ -204,10 +213,17 @@ final class Simulation {
                                 + ": "
                                 + cluster.ailment()
                                         .or(cluster.restores()::unfinished)
+                                        .or(cluster.upgrades()::unfinished)
                                         .orElse("it flaps"));
             }
             world.runUntil(world.now() + SimWorld.SECOND);
-            whole = cluster.ailment().or(cluster.restores()::unfinished).isEmpty() ? whole + 1 : 0;
+            whole =
+                    cluster.ailment()
+                                    .or(cluster.restores()::unfinished)
+                                    .or(cluster.upgrades()::unfinished)
+                                    .isEmpty()
+                            ? whole + 1
+                            : 0;
         }
     }
 }

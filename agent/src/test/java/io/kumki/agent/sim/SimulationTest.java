@@ -44,7 +44,8 @@ class SimulationTest {
         "SNAPSHOT, 40",
         "STOPS, 90",
         "EMPTIED, 90",
-        "PITR, 40"
+        "PITR, 40",
+        "UPGRADE, 40"
     })
     @Timeout(value = 10, unit = TimeUnit.MINUTES)
     void invariantsHoldOverManySeeds(Mode mode, long seeds) throws Exception {
@@ -86,6 +87,11 @@ class SimulationTest {
                         Mode.PITR,
                         (Function<Situation, Decision>) BrokenRules::electsReplacedData,
                         "replaced data takes no commits"),
+                argumentSet(
+                        "the usual rules run during an upgrade",
+                        Mode.UPGRADE,
+                        (Function<Situation, Decision>) BrokenRules::startsReserve,
+                        "linked data is never started"),
                 argumentSet(
                         "a snapshot may lead",
                         Mode.SNAPSHOT,

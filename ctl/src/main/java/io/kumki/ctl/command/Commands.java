@@ -30,6 +30,7 @@ public final class Commands {
         commands.put("reinit", ReinitCommand::new);
         commands.put("backup", BackupCommand::new);
         commands.put("restore", RestoreCommand::new);
+        commands.put("upgrade", UpgradeCommand::new);
         commands.put("flush", FlushCommand::new);
         commands.put("wait", WaitCommand::new);
         commands.put("query", QueryCommand::new);

@@ -275,6 +275,7 @@ public final class MemberTable {
         if (view.config().map(ClusterSettings::of).map(ClusterSettings::pause).orElse(false)) {
             lines.add(" Maintenance mode: on");
         }
+        view.procedureNotice().ifPresent(notice -> lines.add(" " + notice));
         FailoverRequest request = view.failover();
         Optional<String> at = request.scheduledAt();
         if (request.present() && at.isPresent()) {

@@ -4,6 +4,7 @@ import io.kumki.ctl.output.Timestamps;
 import io.kumki.ctl.session.Groups;
 import io.kumki.dcs.cluster.ClusterSettings;
 import io.kumki.dcs.cluster.ClusterView;
+import io.kumki.dcs.cluster.MajorUpgrade;
 import io.kumki.dcs.cluster.MemberName;
 import io.kumki.dcs.cluster.ProcedureStatus;
 import io.kumki.dcs.cluster.RestoreState.Generation;
@@ -82,6 +83,10 @@ public record RestoreStatus(ClusterView view) {
     }
 
     private Optional<String> busy() {
+        if (view.procedures().active().isPresent()
+                || view.upgrade().flatMap(MajorUpgrade::waitingReserve).isPresent()) {
+            return view.procedureNotice();
+        }
         return when(
                 view.procedure().filter(ProcedureStatus::cancellable).isPresent(),
                 "a restore or undo is in progress. Follow it with kumkictl restore, or end it with kumkictl restore --cancel");

@@ -32,6 +32,7 @@ public record ClusterView(
         TimelineHistory history,
         Optional<SortedMap<MemberName, String>> failsafe,
         RestoreState restore,
+        ProcedureState procedures,
         long revision)
         implements ClusterViewBuilder.With {
 
@@ -42,7 +43,7 @@ public record ClusterView(
         failsafe = failsafe.map(map -> Collections.unmodifiableSortedMap(new TreeMap<>(map)));
     }
 
-    /** A cluster that was never restored. */
+    /** A cluster that never ran a procedure. */
     public ClusterView(
             Optional<String> initialize,
             Leadership leadership,
@@ -65,6 +66,7 @@ public record ClusterView(
                 history,
                 failsafe,
                 RestoreState.NONE,
+                ProcedureState.NONE,
                 revision);
     }
 
@@ -144,6 +146,32 @@ public record ClusterView(
 
     /** The cluster-wide operation that the agents are working on, of any kind. */
     public Optional<ProcedureStatus> procedure() {
-        return new RestoreProgress(this).status();
+        return procedures
+                .active()
+                .map(run ->
+                        new ProcedureStatus(
+                                run.kind().title(),
+                                run.detail(),
+                                run.phase() == ProcedureRun.Phase.RUNNING))
+                .or(() -> new RestoreProgress(this).status());
+    }
+
+    /** The last major upgrade, unless it belongs to an earlier cluster of the same name. */
+    public Optional<MajorUpgrade> upgrade() {
+        return procedures
+                .upgrade()
+                .filter(last -> initialize.equals(Optional.of(last.currentIdentifier())));
+    }
+
+    /** Whether data with that system identifier was the cluster's before an upgrade or its undo. */
+    public boolean hasReplaced(String identifier) {
+        return upgrade().filter(last -> last.replacedIdentifier().equals(identifier)).isPresent();
+    }
+
+    /** One line for the operator about a procedure that runs, or waits for a decision. */
+    public Optional<String> procedureNotice() {
+        return procedure()
+                .map(now -> "The " + now.kind() + " is in progress: " + now.activity())
+                .or(() -> upgrade().filter(MajorUpgrade::unconfirmed).map(MajorUpgrade::reminder));
     }
 }

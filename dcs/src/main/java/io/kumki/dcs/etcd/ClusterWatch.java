@@ -232,7 +232,7 @@ final class ClusterWatch implements WatchStream.Receiver {
             case "config" -> Change.CONFIG;
             case "status", "optime/leader" -> Change.STATUS;
             case "failover" -> Change.FAILOVER;
-            case "restore" -> Change.ANY;
+            case "restore", "procedure" -> Change.ANY;
             case "sync" -> Change.SYNC;
             case "initialize" -> Change.INITIALIZE;
             default ->

@@ -55,7 +55,13 @@ public final class FileClusterStore extends KeyValueStore {
 
     /** These don't depend on the member's name, which changes with the container. */
     private static final List<String> LASTING =
-            List.of("initialize", "config", "history", "restore", LeaderChangeKeys.CHANGES);
+            List.of(
+                    "initialize",
+                    "config",
+                    "history",
+                    "restore",
+                    "procedure",
+                    LeaderChangeKeys.CHANGES);
 
     private final Vertx vertx;
     private final KeyFile file;

@@ -6,10 +6,12 @@ import io.kumki.dcs.WriteOutcome;
 import io.kumki.dcs.cluster.ClusterStatus;
 import io.kumki.dcs.cluster.ClusterView;
 import io.kumki.dcs.cluster.FailoverRequest;
+import io.kumki.dcs.cluster.IdentityChange;
 import io.kumki.dcs.cluster.LeaderChanges;
 import io.kumki.dcs.cluster.Leadership;
 import io.kumki.dcs.cluster.Member;
 import io.kumki.dcs.cluster.MemberName;
+import io.kumki.dcs.cluster.ProcedureState;
 import io.kumki.dcs.cluster.RestoreState;
 import io.kumki.dcs.cluster.SyncState;
 import io.kumki.dcs.cluster.TimelineHistory;
@@ -19,6 +21,7 @@ import io.kumki.dcs.json.FailsafeJson;
 import io.kumki.dcs.json.HistoryJson;
 import io.kumki.dcs.json.LeaderChangesJson;
 import io.kumki.dcs.json.MemberJson;
+import io.kumki.dcs.json.ProcedureJson;
 import io.kumki.dcs.json.RestoreJson;
 import io.kumki.dcs.json.StatusJson;
 import io.kumki.dcs.json.SyncJson;
@@ -215,6 +218,28 @@ abstract class KeyValueStore implements OperatorStore {
     @Override
     public Future<WriteOutcome> putRestore(RestoreState state) {
         return put("restore", RestoreJson.write(state), OptionalLong.of(state.modRevision()));
+    }
+
+    @Override
+    public Future<WriteOutcome> putProcedure(
+            ProcedureState state, Optional<IdentityChange> change) {
+        Write write =
+                Write.putAtRevision(
+                        path, "procedure", ProcedureJson.write(state), state.modRevision());
+        return perform(change.map(keys -> with(write, keys)).orElse(write));
+    }
+
+    private Write with(Write write, IdentityChange change) {
+        Write all =
+                write.whileCreatedAt(path.key("leader"), change.leaderTerm())
+                        .andPut(path.key("initialize"), change.systemIdentifier())
+                        .andPut(path.key("status"), StatusJson.write(change.status()));
+        if (change.sync().isPresent()) {
+            all = all.andPut(path.key("sync"), SyncJson.write(change.sync().get()));
+        }
+        return change.history().known()
+                ? all.andPut(path.key("history"), HistoryJson.write(change.history()))
+                : all.andDelete(path.key("history"));
     }
 
     private Future<WriteOutcome> put(String key, String value, OptionalLong expectedRevision) {

@@ -9,6 +9,7 @@ import io.kumki.dcs.cluster.FailoverRequest;
 import io.kumki.dcs.cluster.Leadership;
 import io.kumki.dcs.cluster.Member;
 import io.kumki.dcs.cluster.MemberName;
+import io.kumki.dcs.cluster.ProcedureState;
 import io.kumki.dcs.cluster.RestoreState;
 import io.kumki.dcs.cluster.SyncState;
 import io.kumki.dcs.cluster.TimelineHistory;
@@ -17,6 +18,7 @@ import io.kumki.dcs.json.FailsafeJson;
 import io.kumki.dcs.json.HistoryJson;
 import io.kumki.dcs.json.MemberJson;
 import io.kumki.dcs.json.Parsed;
+import io.kumki.dcs.json.ProcedureJson;
 import io.kumki.dcs.json.RestoreJson;
 import io.kumki.dcs.json.StatusJson;
 import io.kumki.dcs.json.SyncJson;
@@ -148,6 +150,7 @@ final class ViewReader {
                                         TimelineHistory.UNKNOWN)),
                 failsafe,
                 read(byName, "restore", RestoreJson::read, RestoreState.NONE),
+                read(byName, "procedure", ProcedureJson::read, ProcedureState.NONE),
                 revision);
     }
 

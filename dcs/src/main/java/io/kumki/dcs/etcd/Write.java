@@ -145,6 +145,22 @@ record Write(
                 doneBefore);
     }
 
+    /** Also deletes another key, if the condition holds. */
+    Write andDelete(String otherKey) {
+        return new Write(
+                transaction.toBuilder().addSuccess(deleteOp(otherKey)).build(),
+                key,
+                repeatable,
+                doneBefore);
+    }
+
+    /**
+     * Adds the condition that the given key has this create revision; 0 means that it is absent.
+     */
+    Write whileCreatedAt(String otherKey, long revision) {
+        return and(createdAt(otherKey, revision));
+    }
+
     private Write and(Compare condition) {
         return new Write(
                 transaction.toBuilder().addCompare(condition).build(), key, repeatable, doneBefore);

@@ -3,10 +3,13 @@ package io.kumki.dcs.json;
 import io.kumki.dcs.cluster.Lsn;
 import io.kumki.dcs.cluster.MemberName;
 import java.math.BigInteger;
+import java.time.DateTimeException;
 import java.util.List;
 import java.util.Map;
+import java.util.NoSuchElementException;
 import java.util.Optional;
 import java.util.OptionalLong;
+import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -103,5 +106,15 @@ record Fields(Map<?, ?> object, List<String> problems) {
                     OptionalLong.of(Long.parseLong(text.strip()));
             case null, default -> OptionalLong.empty();
         };
+    }
+
+    /** An object that is left out whole if it is incomplete, so that no member acts on a guess. */
+    <T> Optional<T> part(String name, Function<Fields, T> reader) {
+        try {
+            return map(name).map(inner -> reader.apply(new Fields(inner, problems)));
+        } catch (NoSuchElementException | IllegalArgumentException | DateTimeException e) {
+            problems.add(name + " has a missing or invalid field: " + e.getMessage());
+            return Optional.empty();
+        }
     }
 }

@@ -8,14 +8,11 @@ import io.kumki.dcs.cluster.RestoreState.Phase;
 import io.kumki.dcs.cluster.RestoreState.Report;
 import io.kumki.dcs.cluster.RestoreState.Request;
 import io.kumki.dcs.cluster.RestoreState.Stage;
-import java.time.DateTimeException;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.Map;
-import java.util.NoSuchElementException;
 import java.util.Optional;
-import java.util.function.Function;
 
 /** The key {@code restore}. */
 public final class RestoreJson {
@@ -78,22 +75,12 @@ public final class RestoreJson {
             Fields fields = new Fields(object, new ArrayList<>());
             RestoreState state =
                     new RestoreState(
-                            part(fields, "current", RestoreJson::generation),
-                            part(fields, "request", RestoreJson::request),
+                            fields.part("current", RestoreJson::generation),
+                            fields.part("request", RestoreJson::request),
                             modRevision);
             return new Parsed<>(state, fields.problems());
         } catch (IllegalArgumentException notJson) {
             return Parsed.poor(empty, notJson.getMessage() + ": " + Fields.quoted(text));
-        }
-    }
-
-    private static <T> Optional<T> part(Fields fields, String name, Function<Fields, T> reader) {
-        try {
-            return fields.map(name)
-                    .map(object -> reader.apply(new Fields(object, fields.problems())));
-        } catch (NoSuchElementException | IllegalArgumentException | DateTimeException e) {
-            fields.problems().add(name + " has a missing or invalid field: " + e.getMessage());
-            return Optional.empty();
         }
     }
 
@@ -117,8 +104,7 @@ public final class RestoreJson {
         Map<MemberName, Report> reports = new LinkedHashMap<>();
         for (Object key : stored.object().keySet()) {
             String name = String.valueOf(key);
-            reports.put(
-                    new MemberName(name), part(stored, name, RestoreJson::report).orElseThrow());
+            reports.put(new MemberName(name), stored.part(name, RestoreJson::report).orElseThrow());
         }
         return new Request(
                 fields.integer("generation").orElseThrow(),

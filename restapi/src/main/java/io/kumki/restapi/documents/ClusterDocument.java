@@ -54,6 +54,7 @@ public final class ClusterDocument {
         if (settings.pause()) {
             fields.put("pause", true);
         }
+        view.procedureNotice().ifPresent(notice -> fields.put("procedure", notice));
         FailoverRequest request = view.failover();
         request.scheduledAt()
                 .filter(_ -> request.present())

@@ -70,6 +70,13 @@ public final class Endpoints {
         table.put("GET backups", Endpoint.unsafe(Body.NONE, backup::list).uncounted());
         table.put("POST checkbackup", Endpoint.unsafe(Body.NONE, backup::check).uncounted());
 
+        ProcedureHandler procedure = new ProcedureHandler(control, clock);
+        table.put("GET procedure", Endpoint.unsafe(Body.NONE, procedure::get));
+        table.put("POST procedure", Endpoint.unsafe(Body.REQUIRED, procedure::check));
+        table.put("PATCH procedure", Endpoint.unsafe(Body.REQUIRED, procedure::start));
+        table.put("DELETE procedure", Endpoint.unsafe(Body.NONE, procedure::cancel));
+        table.put("GET upgradefiles", Endpoint.unsafe(Body.NONE, procedure::upgradeFiles));
+
         NodeHandler node = new NodeHandler(view, control);
         table.put("POST reinitialize", Endpoint.unsafe(Body.OPTIONAL, node::reinitialize));
         table.put("POST reload", Endpoint.unsafe(Body.NONE, node::reload).uncounted());

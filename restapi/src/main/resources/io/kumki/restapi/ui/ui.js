@@ -223,6 +223,7 @@ function renderNotices() {
   if (node?.trouble) bad(selfName(), ": ", node.trouble);
   for (const problem of node?.citus?.problems ?? []) bad("Citus: ", problem);
   if (cluster?.pause) warn("Maintenance mode is on: there is no failover. Resume when the work is done.");
+  if (cluster?.procedure) warn(cluster.procedure);
   if (node?.failsafe_mode_is_active) warn("Failsafe mode is active because etcd is unreachable.");
   const planned = cluster?.scheduled_switchover;
   if (planned) {

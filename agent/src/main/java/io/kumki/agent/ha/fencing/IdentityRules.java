@@ -24,7 +24,11 @@ public final class IdentityRules {
     public static Optional<Decision> leavesForeignCluster(Situation s) {
         Optional<String> cluster = s.cluster().systemIdentifier();
         Optional<String> own = s.server().control().map(LocalServer.ControlData::systemIdentifier);
-        if (cluster.isEmpty() || own.isEmpty() || cluster.equals(own) || s.etcdSilent()) {
+        if (cluster.isEmpty()
+                || own.isEmpty()
+                || cluster.equals(own)
+                || s.cluster().hasReplaced(own.get())
+                || s.etcdSilent()) {
             return Optional.empty();
         }
         String reason =

@@ -5,6 +5,8 @@ import io.kumki.agent.ha.model.Situation;
 import io.kumki.dcs.cluster.ClusterStatus;
 import io.kumki.dcs.cluster.ClusterStatus.Writer;
 import io.kumki.dcs.cluster.Lsn;
+import io.kumki.dcs.cluster.ProcedureKind;
+import io.kumki.dcs.cluster.ProcedureRun;
 import java.util.Optional;
 
 /**
@@ -23,7 +25,13 @@ public final class CleanRelease {
                 s.server()
                         .control()
                         .filter(control ->
-                                (s.endingAsked() || s.cluster().restore().started().isPresent())
+                                (s.endingAsked()
+                                                || s.cluster().restore().started().isPresent()
+                                                || s.cluster()
+                                                        .procedures()
+                                                        .of(ProcedureKind.UPGRADE_UNDO)
+                                                        .filter(ProcedureRun::active)
+                                                        .isPresent())
                                         && control.isShutDownPrimary())
                         .map(control ->
                                 new Writer(

@@ -3,6 +3,7 @@ package io.kumki.agent.ha.lifecycle;
 import io.kumki.agent.ha.model.LifecycleMemory;
 import io.kumki.agent.ha.model.LocalServer;
 import io.kumki.agent.ha.model.Operation;
+import io.kumki.agent.ha.model.Procedure;
 import io.kumki.agent.ha.model.Situation;
 import io.kumki.agent.ha.standby.CopyAnnouncement;
 import io.kumki.agent.ha.sync.SyncLeaveRules;
@@ -41,6 +42,9 @@ public final class Published {
 
     /** One of the contract's state texts. */
     public static String state(Situation s) {
+        if (s.procedures().stream().anyMatch(Procedure::hidesServer)) {
+            return "stopped";
+        }
         Optional<String> byOperation =
                 s.ongoing()
                         .flatMap(ongoing ->

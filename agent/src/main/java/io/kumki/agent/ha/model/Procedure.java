@@ -29,4 +29,12 @@ public interface Procedure {
 
     /** Why a new copy must be a base backup of a member; empty if any replica method will do. */
     Optional<String> barsReplicaMethods(Situation s);
+
+    /**
+     * Whether a server in the data directory is the procedure's own, which must not be published as
+     * running.
+     */
+    default boolean hidesServer() {
+        return false;
+    }
 }

@@ -336,4 +336,9 @@ public record Situation(
     public boolean surelyFollowsTarget() {
         return targetCheck == TargetCheck.FOLLOWS;
     }
+
+    /** Whether no server runs, and no operation could start one. */
+    public boolean atRest() {
+        return server.postmaster() == LocalServer.Postmaster.STOPPED && ongoing.isEmpty();
+    }
 }

@@ -7,10 +7,12 @@ import io.kumki.agent.ha.keys.OtherMembers;
 import io.kumki.agent.ha.model.Action;
 import io.kumki.agent.ha.model.Decision;
 import io.kumki.agent.ha.model.Memory;
+import io.kumki.agent.ha.model.Operation;
 import io.kumki.agent.ha.model.PeerAnswer;
 import io.kumki.agent.ha.model.Situation;
 import io.kumki.agent.ha.sync.SyncTakeover;
 import io.kumki.dcs.cluster.Member;
+import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
 import java.util.OptionalLong;
@@ -65,5 +67,15 @@ public final class Interlocks {
                 && !s.followsRemote()
                 && s.memory().election().electedOn().isEmpty()
                 && s.cluster().status().writerIf(s.me()).isEmpty();
+    }
+
+    /** The next action towards a stopped server. Only a leader may take its time with a primary. */
+    public static Action stop(Situation s, Optional<Duration> limit) {
+        if (s.couldWrite() && !s.iHoldKey()) {
+            return new Action.Fence();
+        }
+        return s.ongoing().isPresent()
+                ? new Action.CancelOperation()
+                : new Action.Start(new Operation.StepDown(limit));
     }
 }

@@ -158,9 +158,4 @@ public record RestoreFacts(
                 && current.origin().reusable()
                 && current.member().equals(current.origin().leader());
     }
-
-    /** Whether no server runs, and no operation could start one. */
-    static boolean atRest(Situation s) {
-        return s.server().postmaster() == LocalServer.Postmaster.STOPPED && s.ongoing().isEmpty();
-    }
 }

@@ -72,7 +72,7 @@ public record RestoreRules(RestoreFacts facts) implements Procedure {
         }
         boolean starts =
                 leadsFirst(s, wanted)
-                        && RestoreFacts.atRest(s)
+                        && s.atRest()
                         && s.server()
                                 .control()
                                 .filter(control -> !control.standbySignal())
@@ -106,7 +106,7 @@ public record RestoreRules(RestoreFacts facts) implements Procedure {
     /** Standbys keep running, so that their kept data gets the last commits. */
     private static Decision stopsPrimary(Situation s, Request request) {
         boolean chosen = request.member().equals(s.me());
-        if (!RestoreFacts.atRest(s) && (s.iHoldKey() || s.couldWrite())) {
+        if (!s.atRest() && (s.iHoldKey() || s.couldWrite())) {
             return stops(s);
         }
         if (s.iHoldKey() && !chosen) {
@@ -118,7 +118,7 @@ public record RestoreRules(RestoreFacts facts) implements Procedure {
     }
 
     private Decision retires(Situation s, Generation wanted) {
-        if (!RestoreFacts.atRest(s)) {
+        if (!s.atRest()) {
             return stops(s);
         }
         if (s.iHoldKey() && !leadsFirst(s, wanted)) {
@@ -164,14 +164,7 @@ public record RestoreRules(RestoreFacts facts) implements Procedure {
         if (s.ongoing().filter(ongoing -> ongoing.operation().demotes()).isPresent()) {
             return waits(s, "the server is stopping");
         }
-        Action action;
-        if (s.couldWrite() && !s.iHoldKey()) {
-            action = new Action.Fence();
-        } else if (s.ongoing().isPresent()) {
-            action = new Action.CancelOperation();
-        } else {
-            action = new Action.Start(new Operation.StepDown(Optional.of(STOP_LIMIT)));
-        }
+        Action action = Interlocks.stop(s, Optional.of(STOP_LIMIT));
         return does(
                 s, "restore.stops-server", "a restore or undo replaces this server's data", action);
     }

@@ -6,6 +6,7 @@ import io.kumki.agent.ha.restore.RestoreFacts.Disk;
 import io.kumki.agent.ha.restore.RestoreFacts.Job;
 import io.kumki.agent.ha.restore.RestoreFacts.Result;
 import io.kumki.agent.ha.restore.RestoreFacts.Task;
+import io.kumki.dcs.cluster.MajorUpgrade;
 import io.kumki.dcs.cluster.MemberName;
 import io.kumki.dcs.cluster.RestoreState;
 import io.kumki.dcs.cluster.RestoreState.Generation;
@@ -89,11 +90,11 @@ public final class RestoreSteps {
             boolean mounted =
                     facts.live().isPresent() || !facts.disk().orElseThrow().shelf().isEmpty();
             return when(
-                    mounted && RestoreFacts.atRest(s) && RestoreRules.leadsFirst(s, current),
+                    mounted && s.atRest() && RestoreRules.leadsFirst(s, current),
                     Job.INSTALL,
                     current.number());
         }
-        return when(RestoreFacts.atRest(s) && s.otherLeads(), Job.FOLLOW, current.number());
+        return when(s.atRest() && s.otherLeads(), Job.FOLLOW, current.number());
     }
 
     private static Optional<Task> discard(Situation s, RestoreFacts facts) {
@@ -194,7 +195,7 @@ public final class RestoreSteps {
                                     .orElseGet(
                                             () -> request.at(Phase.PREPARING, facts.progress()))));
         }
-        return s.iHoldKey() && RestoreFacts.atRest(s) && facts.running().isEmpty()
+        return s.iHoldKey() && s.atRest() && facts.running().isEmpty()
                 ? origin(s, facts, request)
                         .map(origin ->
                                 state.withoutRequest()
@@ -250,6 +251,10 @@ public final class RestoreSteps {
     /** Why a request that was started must be dropped. */
     private static Optional<String> failure(Situation s, RestoreFacts facts, Request request) {
         MemberName member = request.member();
+        if (s.cluster().procedures().active().isPresent()
+                || s.cluster().upgrade().flatMap(MajorUpgrade::waitingReserve).isPresent()) {
+            return s.cluster().procedureNotice();
+        }
         if (s.paused() || s.settings().standbyCluster().isPresent()) {
             return Optional.of("the cluster entered maintenance mode or became a standby cluster");
         }

@@ -12,6 +12,7 @@ import io.kumki.agent.ha.model.SlotNames;
 import io.kumki.agent.ha.model.SlotUse;
 import io.kumki.dcs.cluster.ClusterStatus;
 import io.kumki.dcs.cluster.Lsn;
+import io.kumki.dcs.cluster.MajorUpgrade;
 import io.kumki.dcs.cluster.Member;
 import java.util.ArrayList;
 import java.util.List;
@@ -135,6 +136,13 @@ public final class SlotPlan {
         wanted.removeAll(PermanentSlots.logical(s).keySet());
         wanted.addAll(PermanentSlots.physical(s));
         wanted.remove(SlotNames.of(s.me()));
+        s.cluster()
+                .upgrade()
+                .filter(last -> !last.walIsKept(s.cluster().status()))
+                .flatMap(MajorUpgrade::waitingReserve)
+                .flatMap(s.cluster()::member)
+                .filter(reserve -> reserve.status().state().equals("stopped"))
+                .ifPresent(reserve -> wanted.remove(SlotNames.of(reserve.name())));
         return wanted;
     }
 

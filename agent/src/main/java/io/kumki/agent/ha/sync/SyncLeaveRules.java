@@ -7,8 +7,13 @@ import io.kumki.agent.ha.model.Situation;
 import io.kumki.agent.ha.model.SyncLeave;
 import io.kumki.agent.ha.model.SyncMemory;
 import io.kumki.dcs.cluster.ClusterSettings.SynchronousMode;
+import io.kumki.dcs.cluster.MajorUpgrade;
+import io.kumki.dcs.cluster.MemberName;
+import io.kumki.dcs.cluster.ProcedureKind;
+import io.kumki.dcs.cluster.ProcedureRun;
 import io.kumki.dcs.cluster.SyncState;
 import io.kumki.dcs.cluster.Tags;
+import io.kumki.dcs.cluster.UpgradePlans;
 import java.time.Duration;
 import java.util.Optional;
 import java.util.OptionalLong;
@@ -114,12 +119,28 @@ public final class SyncLeaveRules {
     /** The tags that this member publishes. */
     public static Tags tags(Situation s) {
         Tags own = s.self().tags();
-        if (s.memory().sync().leave().isEmpty() || s.iHoldKey()) {
+        if (s.memory().sync().leave().isEmpty() && !isReserve(s) || s.iHoldKey()) {
             return own;
         }
         TreeMap<String, Object> leaving = new TreeMap<>(own.values());
         leaving.put("nosync", true);
         leaving.put("sync_priority", 0);
         return new Tags(leaving);
+    }
+
+    /** The reserve of a major upgrade stays stopped, so commits must not depend on it. */
+    private static boolean isReserve(Situation s) {
+        return s.cluster()
+                .procedures()
+                .of(ProcedureKind.UPGRADE)
+                .filter(ProcedureRun::active)
+                .flatMap(run -> run.value(UpgradePlans.RESERVE))
+                .or(() ->
+                        s.cluster()
+                                .upgrade()
+                                .flatMap(MajorUpgrade::waitingReserve)
+                                .map(MemberName::value))
+                .filter(s.me().value()::equals)
+                .isPresent();
     }
 }

@@ -105,7 +105,7 @@ public final class SyncPlan {
     }
 
     /** Whether the sync key names no streaming standby, although a member may soon become one. */
-    static boolean awaitsSuccessor(Situation s, Answer.Primary primary) {
+    public static boolean awaitsSuccessor(Situation s, Answer.Primary primary) {
         if (s.synchronousMode() == SynchronousMode.OFF
                 || s.settings().synchronousNodeCount() <= 0) {
             return false;

@@ -1,5 +1,6 @@
 package io.kumki.agent.postgres.files;
 
+import io.kumki.agent.postgres.programs.PgPrograms;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.NoSuchFileException;
@@ -45,12 +46,7 @@ public final class DataDirectories {
 
     /** Major version from {@code PG_VERSION}; 0 if it can't be read. */
     public static int major(Path dataDir) {
-        try {
-            String text = Files.readString(dataDir.resolve("PG_VERSION")).strip();
-            return text.matches("\\d{1,3}") ? Integer.parseInt(text) : 0;
-        } catch (IOException e) {
-            return 0;
-        }
+        return PgPrograms.majorOf(dataDir);
     }
 
     /** Whether the server would start in recovery by a signal file (PostgreSQL 12 and later). */

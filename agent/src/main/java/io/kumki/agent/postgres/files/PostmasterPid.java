@@ -30,6 +30,9 @@ public record PostmasterPid(
     /** A process whose start differs by more than this from the file's is another one. */
     private static final Duration TOLERANCE = Duration.ofSeconds(3);
 
+    /** Begins the name of the socket directory of an upgrade's own servers. */
+    public static final String UPGRADE_SOCKETS = "kumki-upgrade-socket";
+
     /** The file in {@code dataDir}; empty if it is missing, unreadable or not complete yet. */
     public static Optional<PostmasterPid> read(Path dataDir) {
         try {
@@ -111,5 +114,10 @@ public record PostmasterPid(
         return home.isPresent()
                 ? home.equals(DirectoryIdentity.of(dataDir))
                 : process.startedAbout(startTime, TOLERANCE);
+    }
+
+    /** Whether the server is pg_upgrade's, which the loop must not work with. */
+    public boolean ofUpgrade() {
+        return socketDirectory.filter(name -> name.contains("/" + UPGRADE_SOCKETS)).isPresent();
     }
 }

@@ -244,7 +244,7 @@ public final class ServerObserver {
     }
 
     private static Postmaster state(PostmasterPid file) {
-        if (file.accepting()) {
+        if (file.accepting() && !file.ofUpgrade()) {
             return Postmaster.RUNNING;
         }
         return file.stopping() ? Postmaster.STOPPING : Postmaster.STARTING;

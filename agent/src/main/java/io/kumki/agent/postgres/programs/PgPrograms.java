@@ -1,32 +1,44 @@
 package io.kumki.agent.postgres.programs;
 
 import io.kumki.agent.config.PostgresConfig;
+import java.io.IOException;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.function.IntSupplier;
 import java.util.function.Supplier;
-import java.util.regex.Matcher;
-import java.util.regex.Pattern;
 
-/** PostgreSQL's programs where the configuration says they are. */
+/** PostgreSQL's programs: those of the data's major version, or else the configured ones. */
 public final class PgPrograms {
 
-    private static final Pattern VERSION = Pattern.compile("\\) (\\d+)(?:\\.(\\d+))?");
-
     private final Supplier<PostgresConfig.Files> files;
+    private final IntSupplier major;
 
     /**
      * @param files asked at each call, so that a new configuration applies at once
      */
     public PgPrograms(Supplier<PostgresConfig.Files> files) {
+        this(files, () -> majorOf(files.get().dataDir()));
+    }
+
+    private PgPrograms(Supplier<PostgresConfig.Files> files, IntSupplier major) {
         this.files = files;
+        this.major = major;
+    }
+
+    /**
+     * The programs of that version, if it is installed. {@link #binaryMajor} shows whether it is.
+     */
+    public PgPrograms forMajor(int other) {
+        return new PgPrograms(files, () -> other);
     }
 
     /** How to call {@code program}: with its directory, unless the PATH is to be searched. */
     public String path(String program) {
         PostgresConfig.Files at = files.get();
         String name = at.binNames().getOrDefault(program, program);
-        return at.binDir()
+        return InstalledMajors.directory(at, major.getAsInt())
                 .map(directory -> directory.resolve(name))
                 .orElse(Path.of(name))
                 .toString();
@@ -50,7 +62,16 @@ public final class PgPrograms {
 
     /** Major version of the {@code postgres} binary; 0 if it can't be found out. */
     public int binaryMajor() {
-        Matcher matcher = VERSION.matcher(Programs.run(call("postgres", "--version")).stdout());
-        return matcher.find() ? Integer.parseInt(matcher.group(1)) : 0;
+        return InstalledMajors.of(path("postgres"));
+    }
+
+    /** Major version from {@code PG_VERSION}; 0 if it can't be read. */
+    public static int majorOf(Path dataDir) {
+        try {
+            String text = Files.readString(dataDir.resolve("PG_VERSION")).strip();
+            return text.matches("\\d{1,3}") ? Integer.parseInt(text) : 0;
+        } catch (IOException e) {
+            return 0;
+        }
     }
 }

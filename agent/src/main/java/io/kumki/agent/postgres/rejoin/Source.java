@@ -137,6 +137,14 @@ public final class Source {
         }
     }
 
+    public int major() throws SQLException {
+        try (Connection connection =
+                PgConnections.openReplication(
+                        target(config.replication(), "clone"), STATEMENT_LIMIT)) {
+            return connection.getMetaData().getDatabaseMajorVersion();
+        }
+    }
+
     private static Identity identify(Connection connection, int ownTimeline) throws SQLException {
         List<Optional<String>> row = PgConnections.rows(connection, "IDENTIFY_SYSTEM").getFirst();
         String system = row.get(0).orElseThrow(() -> new SQLException("no system identifier"));

@@ -285,7 +285,11 @@ public final class ConfigFiles {
         return Files.exists(configured) || !Files.exists(original) ? configured : original;
     }
 
-    private Optional<String> include() {
+    /**
+     * The operator's own file, which the generated one includes. It may be relative to {@code
+     * config_dir}.
+     */
+    public Optional<String> include() {
         PostgresConfig.Files files = installation.config().files();
         Optional<String> custom = files.customConf();
         if (custom.isPresent() && Files.isReadable(installation.inConfigDir(custom.get()))) {

@@ -26,10 +26,12 @@ public final class Installation {
     private final AtomicReference<PostgresConfig> config;
     private final PgPrograms programs;
     private final ParameterCheck check;
+    private final int fixedMajor;
     private final AtomicReference<@Nullable Checked> checked = new AtomicReference<>();
 
     /** The parameters that were last validated, and those that the server accepted. */
     private record Checked(
+            int major,
             PostgresConfig.Files files,
             SortedMap<String, String> wanted,
             SortedMap<String, String> taken,
@@ -46,8 +48,17 @@ public final class Installation {
             SortedMap<String, String> taken, List<String> pgHba, String problem) {}
 
     public Installation(PostgresConfig config) {
+        this(config, 0);
+    }
+
+    /**
+     * @param fixedMajor the version whose programs and parameters to use; 0 for that of the data
+     */
+    public Installation(PostgresConfig config, int fixedMajor) {
         this.config = new AtomicReference<>(config);
-        this.programs = new PgPrograms(() -> config().files());
+        this.fixedMajor = fixedMajor;
+        PgPrograms ofData = new PgPrograms(() -> config().files());
+        this.programs = fixedMajor == 0 ? ofData : ofData.forMajor(fixedMajor);
         this.check = new ParameterCheck(programs);
     }
 
@@ -77,9 +88,13 @@ public final class Installation {
      */
     public synchronized SortedMap<String, String> parameters() {
         PostgresConfig now = config();
-        SortedMap<String, String> wanted = ServerParameters.wanted(now, major());
+        int major = major();
+        SortedMap<String, String> wanted = ServerParameters.wanted(now, major);
         Checked known = checked.get();
-        if (known == null || !known.wanted.equals(wanted) || !known.files.equals(now.files())) {
+        if (known == null
+                || known.major != major
+                || !known.wanted.equals(wanted)
+                || !known.files.equals(now.files())) {
             Adapted adapted = check.adapt(wanted);
             List<String> said = parameterProblems();
             adapted.warnings().stream()
@@ -90,6 +105,7 @@ public final class Installation {
                                     .log("parameters are not as configured"));
             known =
                     new Checked(
+                            major,
                             now.files(),
                             new TreeMap<>(wanted),
                             adapted.parameters(),
@@ -170,7 +186,7 @@ public final class Installation {
 
     /** The data directory's major version, else the binary's; 0 if neither is known. */
     public int major() {
-        int ofData = DataDirectories.major(dataDir());
+        int ofData = fixedMajor == 0 ? DataDirectories.major(dataDir()) : fixedMajor;
         return ofData > 0 ? ofData : programs.binaryMajor();
     }
 }

@@ -36,7 +36,8 @@ public record LocalAddress(String host, int port) {
     private static LocalAddress of(PostgresConfig config, boolean bySocket) {
         Path dataDir = config.files().dataDir();
         Optional<PostmasterPid> running =
-                PostmasterPid.read(dataDir).filter(file -> file.port() > 0 && !file.singleUser());
+                PostmasterPid.read(dataDir)
+                        .filter(file -> file.port() > 0 && !file.singleUser() && !file.ofUpgrade());
         int port = running.map(PostmasterPid::port).orElse(config.listen().port());
         if (bySocket) {
             Optional<String> directory =

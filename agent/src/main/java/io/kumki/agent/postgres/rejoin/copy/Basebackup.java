@@ -57,10 +57,22 @@ final class Basebackup {
             Upstream upstream,
             Cancellation cancellation) {
         this.config = config;
-        this.programs = programs;
         this.source = new Source(config, upstream);
-        this.major = programs.binaryMajor();
+        this.programs = forSource(programs, source);
+        this.major = this.programs.binaryMajor();
         this.cancellation = cancellation;
+    }
+
+    /** After a major upgrade, {@code bin_dir} may still name the old version. */
+    private static PgPrograms forSource(PgPrograms configured, Source source) {
+        try {
+            return configured.forMajor(source.major());
+        } catch (SQLException e) {
+            LOG.atDebug()
+                    .addKeyValue("error", e.getMessage())
+                    .log("the source's version is unknown, so the configured pg_basebackup runs");
+            return configured;
+        }
     }
 
     /** Options as configured, whatever the version. */

@@ -1,0 +1,58 @@
+package io.kumki.agent;
+
+import io.kumki.agent.restore.LocalRestoreJobs;
+import io.kumki.agent.restore.Restorer;
+import io.kumki.agent.roles.ClientHold;
+import io.kumki.agent.upgrade.LocalUpgradeJobs;
+import io.kumki.agent.upgrade.Upgrader;
+import io.kumki.dcs.WriteOutcome;
+import io.kumki.dcs.cluster.ProcedureState;
+import io.kumki.restapi.ProcedureControl;
+import io.vertx.core.Future;
+import io.vertx.core.Promise;
+import io.vertx.core.Vertx;
+import io.vertx.core.buffer.Buffer;
+import java.time.Duration;
+import java.util.Objects;
+
+/** Connects the procedures to the loop and to the REST API. */
+final class AgentProcedures implements ProcedureControl {
+    private static final Duration DOWNLOAD_LIMIT = Duration.ofSeconds(30);
+    private final Vertx vertx;
+    private final AgentParts parts;
+    private final LocalUpgradeJobs upgradeJobs;
+
+    AgentProcedures(Vertx vertx, AgentParts parts, ClientHold clients) {
+        this.vertx = vertx;
+        this.parts = parts;
+        Runnable wake = () -> parts.clock.execute(parts.loop::wake);
+        LocalRestoreJobs restoreJobs =
+                new LocalRestoreJobs(parts::node, parts.configuration::postgres);
+        parts.server.alsoObserve(restoreJobs::look);
+        this.upgradeJobs =
+                new LocalUpgradeJobs(parts::node, parts.configuration::postgres, this::download);
+        parts.server.alsoObserve(upgradeJobs::look);
+        parts.loop.takePartIn(
+                new Upgrader(upgradeJobs::disk, upgradeJobs, parts.store, clients, wake));
+        parts.loop.takePartIn(new Restorer(restoreJobs, parts.store::putRestore, wake));
+    }
+
+    private Future<Buffer> download(String url, long offset) {
+        Promise<Void> onLoop = Promise.promise();
+        Future<Buffer> part =
+                onLoop.future().compose(_ -> parts.peers.upgradeFiles(url, offset, DOWNLOAD_LIMIT));
+        parts.clock.execute(onLoop::complete);
+        return part;
+    }
+
+    @Override
+    public Future<WriteOutcome> write(ProcedureState state) {
+        return parts.store.putProcedure(state);
+    }
+
+    @Override
+    public Future<Buffer> upgradeFiles(long offset) {
+        return vertx.executeBlocking(() -> upgradeJobs.part(offset), false)
+                .map(Objects::requireNonNull);
+    }
+}

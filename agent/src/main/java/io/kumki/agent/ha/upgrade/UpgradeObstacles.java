@@ -1,0 +1,56 @@
+package io.kumki.agent.ha.upgrade;
+
+import io.kumki.agent.ha.model.LocalServer;
+import io.kumki.agent.ha.model.Situation;
+import io.kumki.agent.ha.model.SlotNames;
+import io.kumki.dcs.cluster.ProcedureRun;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+
+/** What keeps a member from an upgrade, as far as the loop can see. */
+final class UpgradeObstacles {
+    private UpgradeObstacles() {}
+
+    static Optional<String> of(Situation s, UpgradeFacts facts, ProcedureRun run) {
+        if (facts.disk().barsStart()) {
+            return Optional.of("an earlier upgrade hasn't ended here. See kumkictl why");
+        }
+        if (!s.server().pendingRestart().isEmpty()) {
+            return Optional.of(
+                    s.server().pendingRestart().keySet()
+                            + " wait for a restart. Run kumkictl restart --rolling first");
+        }
+        if (UpgradeValues.converts(s, run)) {
+            return s.iHoldKey() && s.server().running()
+                    ? absentMembers(s)
+                    : Optional.of("it no longer runs the primary. Try again");
+        }
+        if (!s.server().running()) {
+            return Optional.of("its server isn't running. See kumkictl why");
+        }
+        // a server that is too busy for one answer is asked again by the job
+        if (!(s.server().answer().orElse(null) instanceof LocalServer.Answer.Standby standby)) {
+            return Optional.empty();
+        }
+        if (standby.receiver().filter(LocalServer.Receiver::streaming).isEmpty()) {
+            return Optional.of(
+                    "its server doesn't stream, so it wouldn't get the primary's last WAL. See kumkictl why");
+        }
+        return standby.delayed() || standby.replayPaused()
+                ? Optional.of(
+                        "its replay is delayed or paused. Remove recovery_min_apply_delay for the upgrade")
+                : Optional.empty();
+    }
+
+    private static Optional<String> absentMembers(Situation s) {
+        List<String> absent = new ArrayList<>(s.cluster().status().retainSlots());
+        s.cluster().members().keySet().forEach(name -> absent.remove(SlotNames.of(name)));
+        return absent.isEmpty()
+                ? Optional.empty()
+                : Optional.of(
+                        "the members "
+                                + absent
+                                + " are down, and would need a new base backup. Start them, or wait for member_slots_ttl if they are gone permanently");
+    }
+}

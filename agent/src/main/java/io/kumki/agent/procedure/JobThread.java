@@ -1,0 +1,66 @@
+package io.kumki.agent.procedure;
+
+import io.kumki.agent.ha.procedure.JobResult;
+import io.kumki.dcs.cluster.ProcedureKind;
+import java.io.IOException;
+import java.sql.SQLException;
+import java.util.Locale;
+import java.util.concurrent.Callable;
+import java.util.function.Consumer;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+import org.slf4j.event.Level;
+
+/** Runs a job of a procedure on a thread of its own, and logs its result. */
+public final class JobThread {
+    private static final Logger LOG = LoggerFactory.getLogger(JobThread.class);
+
+    /** A report goes into etcd. */
+    private static final int LONGEST_ERROR = 4000;
+
+    private JobThread() {}
+
+    /** An exception of the work becomes a failed result. */
+    public static void start(
+            ProcedureKind kind, Enum<?> job, Callable<JobResult> work, Consumer<JobResult> ended) {
+        String step = job.name().toLowerCase(Locale.ROOT);
+        // on a small machine, a virtual thread that works on files would delay the observations of
+        // the server
+        Thread.ofPlatform()
+                .daemon()
+                .name(kind.wireName())
+                .start(() -> {
+                    LOG.atInfo()
+                            .addKeyValue("operation", step)
+                            .log("a step of the {} begins", kind.title());
+                    JobResult result =
+                            JobResult.failed(
+                                    "the step ended with an error of the JVM; see the agent's log");
+                    try {
+                        result = perform(work);
+                        LOG.atLevel(result.ok() ? Level.INFO : Level.WARN)
+                                .addKeyValue("operation", step)
+                                .addKeyValue("outcome", result.text().replace("\n", "; "))
+                                .log(
+                                        "a step of the {} {}",
+                                        kind.title(),
+                                        result.ok() ? "is complete" : "failed");
+                    } finally {
+                        ended.accept(result);
+                    }
+                });
+    }
+
+    private static JobResult perform(Callable<JobResult> work) {
+        try {
+            return work.call();
+        } catch (Exception e) {
+            // the messages of more specific exceptions are often only a path
+            String error =
+                    e.getClass() == IOException.class || e instanceof SQLException
+                            ? String.valueOf(e.getMessage())
+                            : e.toString();
+            return JobResult.failed(error.substring(0, Math.min(error.length(), LONGEST_ERROR)));
+        }
+    }
+}

@@ -1,0 +1,84 @@
+package io.kumki.agent.upgrade;
+
+import io.kumki.agent.postgres.sql.RoleSql;
+import java.sql.SQLException;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.SortedSet;
+import java.util.TreeSet;
+
+/** What the databases need of a new version, read from the running server. Calls block. */
+record Requirements(
+        SortedSet<String> extensions,
+        SortedSet<String> libraries,
+        SortedSet<String> icuVersions,
+        long catalogBytes) {
+    private static final String ICU_VERSION =
+            "SELECT pg_collation_actual_version(oid) FROM pg_collation WHERE collname = 'und-x-icu'";
+    private static final String QUERY =
+            """
+            SELECT 'extension', extname::text FROM pg_extension
+            UNION SELECT 'library', probin FROM pg_proc WHERE probin IS NOT NULL AND oid >= 16384
+            UNION SELECT 'library', plugin::text FROM pg_replication_slots WHERE plugin IS NOT NULL
+            UNION SELECT 'bytes', sum(pg_relation_size(oid))::text FROM pg_class WHERE oid < 16384 AND relname !~ '^pg_largeobject'
+            UNION SELECT 'icu', (%s)
+            WHERE EXISTS (SELECT FROM pg_database d WHERE datname = current_database() AND to_jsonb(d)->>'datlocprovider' = 'i')
+               OR EXISTS (SELECT FROM pg_index, unnest(indcollation) c JOIN pg_collation l ON l.oid = c WHERE collprovider = 'i')
+            """
+                    .formatted(ICU_VERSION);
+
+    static Requirements read(Queries server) throws SQLException {
+        Map<String, SortedSet<String>> found = new HashMap<>();
+        long bytes = 0;
+        for (String database : server.databases()) {
+            for (List<String> row : server.in(database).rows(QUERY)) {
+                if (row.getFirst().equals("bytes")) {
+                    bytes += Long.parseLong(row.getLast());
+                } else {
+                    found.computeIfAbsent(row.getFirst(), _ -> new TreeSet<>()).add(row.getLast());
+                }
+            }
+        }
+        return new Requirements(
+                found.getOrDefault("extension", new TreeSet<>()),
+                found.getOrDefault("library", new TreeSet<>()),
+                found.getOrDefault("icu", new TreeSet<>()),
+                bytes);
+    }
+
+    /** What an empty server of the new version lacks, one sentence each. */
+    List<String> unmetBy(Queries server, int major) throws SQLException {
+        List<String> unmet = new ArrayList<>();
+        List<String> available = server.column("SELECT name FROM pg_available_extensions");
+        extensions.stream()
+                .filter(name -> !available.contains(name))
+                .forEach(name ->
+                        unmet.add(
+                                "PostgreSQL "
+                                        + major
+                                        + " lacks the extension "
+                                        + name
+                                        + ". Install it, or drop it from the databases"));
+        for (String library : libraries) {
+            try {
+                server.execute("LOAD " + RoleSql.literal(library));
+            } catch (SQLException e) {
+                unmet.add("PostgreSQL " + major + " can't load " + library + ": " + e.getMessage());
+            }
+        }
+        List<String> icu = server.column(ICU_VERSION);
+        if (!icu.containsAll(icuVersions)) {
+            unmet.add(
+                    "indexes are sorted by ICU's collation "
+                            + icuVersions
+                            + ", but PostgreSQL "
+                            + major
+                            + " has "
+                            + icu
+                            + ". Install a build with the same ICU library");
+        }
+        return unmet;
+    }
+}

@@ -1,0 +1,245 @@
+package io.kumki.agent.upgrade;
+
+import io.kumki.agent.config.PostgresConfig;
+import io.kumki.agent.ha.procedure.JobResult;
+import io.kumki.agent.postgres.programs.Cancellation;
+import io.kumki.agent.postgres.programs.PgPrograms;
+import io.kumki.agent.postgres.rejoin.data.ClusterLinks;
+import io.kumki.agent.postgres.rejoin.data.MountPoints;
+import io.kumki.agent.postgres.rejoin.data.Renames;
+import io.kumki.agent.postgres.sql.ConnInfo;
+import io.kumki.agent.postgres.sql.PgConnections;
+import io.kumki.agent.postgres.sql.PgPass;
+import io.kumki.agent.time.Deadline;
+import java.io.IOException;
+import java.nio.file.FileSystemException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.sql.SQLException;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+
+/**
+ * Finds the obstacles to an upgrade while the server runs. The leader also upgrades a copy of the
+ * schema, which takes as long as the real data will. Blocks.
+ */
+final class UpgradeCheck {
+    /** For the WAL of the trial, and for the running server. */
+    private static final long SPARE_BYTES = 256L << 20;
+
+    /** The trial has the catalogs twice, their dump, and their WAL. */
+    private static final int CATALOG_COPIES = 4;
+
+    /** The stops, the starts and the choice of a synchronous standby. */
+    private static final Duration FIXED_TIME = Duration.ofSeconds(4);
+
+    private static final String NO_WORKERS = "--max_worker_processes=0";
+
+    /** What a copy of the schema doesn't show. */
+    private static final String OF_PRIMARY =
+            """
+            SELECT 'the transaction ' || quote_literal(gid) || ' is prepared. Commit it or roll it back' FROM pg_prepared_xacts
+            UNION ALL SELECT 'the database ' || datname || ' allows no connections. Allow them, or drop it'
+              FROM pg_database WHERE (NOT datallowconn OR datconnlimit = -2) AND datname <> 'template0'
+            UNION ALL SELECT 'template0 allows connections. Forbid them' FROM pg_database WHERE datallowconn AND datname = 'template0'
+            UNION ALL SELECT 'the subscription ' || subname || ' would lose its position. Drop it, and create it again afterwards'
+              FROM pg_subscription WHERE current_setting('server_version_num')::int < 170000
+            UNION ALL SELECT 'the logical slot ' || slot_name || ' has lost its WAL. Drop it'
+              FROM pg_replication_slots s WHERE plugin IS NOT NULL AND to_jsonb(s)->>'wal_status' = 'lost'
+            UNION ALL SELECT 'the check of logical slots needs a free slot. Raise max_replication_slots'
+              FROM pg_replication_slots HAVING count(plugin) > 0 AND count(*) >= current_setting('max_replication_slots')::int
+            """;
+
+    private final PostgresConfig config;
+    private final UpgradeShelf shelf;
+    private final int major;
+    private final Queries server;
+    private final List<String> obstacles = new ArrayList<>();
+    private final List<String> notes = new ArrayList<>();
+
+    UpgradeCheck(PostgresConfig config, UpgradeShelf shelf, int major) {
+        this.config = config;
+        this.shelf = shelf;
+        this.major = major;
+        this.server = new Queries(PgConnections.Target.local(config, "upgrade"));
+    }
+
+    JobResult run(boolean leads, boolean takesBackups, Cancellation cancellation)
+            throws IOException, SQLException, InterruptedException {
+        OldCluster old = OldCluster.read(server);
+        requirePrograms(old);
+        Requirements needed = Requirements.read(server);
+        if (needed.extensions().contains("citus")) {
+            return JobResult.failed(
+                    "it has Citus, whose groups must all change together, with steps of Citus's own");
+        }
+        requireVolumes(SPARE_BYTES + CATALOG_COPIES * needed.catalogBytes());
+        ArchiveCheck.run(server, major, takesBackups, obstacles, notes);
+        if (leads) {
+            checkPrimary(old);
+        }
+        shelf.open();
+        try (Sandbox sandbox = new Sandbox(config, shelf, old.superuser(), cancellation)) {
+            sandbox.initdb(old, major, shelf.next());
+            sandbox.visit(
+                    shelf.next(),
+                    NO_WORKERS,
+                    empty -> obstacles.addAll(needed.unmetBy(empty, major)));
+            notes.addAll(sandbox.of(major).parameterProblems());
+            if (leads && obstacles.isEmpty()) {
+                rehearse(sandbox, old);
+            }
+        } catch (IOException e) {
+            obstacles.add(String.valueOf(e.getMessage()));
+        } finally {
+            shelf.discard();
+        }
+        return obstacles.isEmpty()
+                ? JobResult.done(String.join("\n", notes))
+                : JobResult.failed(String.join("\n", obstacles));
+    }
+
+    private void requirePrograms(OldCluster old) throws IOException {
+        if (major <= old.major()) {
+            throw new IOException(
+                    "it runs PostgreSQL " + old.major() + ", so " + major + " isn't an upgrade");
+        }
+        PgPrograms programs = new PgPrograms(config::files).forMajor(major);
+        if (programs.binaryMajor() != major) {
+            throw new IOException(
+                    "PostgreSQL "
+                            + major
+                            + " isn't installed. Install it in /usr/lib/postgresql/"
+                            + major
+                            + "/bin, or where postgresql.bin_dir leads with "
+                            + major
+                            + " in place of its version");
+        }
+        for (String program : List.of("pg_upgrade", "pg_basebackup")) {
+            Sandbox.run(programs.path(program), programs.call(program, "--version"));
+        }
+        notes.add(
+                "from PostgreSQL "
+                        + old.major()
+                        + " to "
+                        + major
+                        + " ("
+                        + programs.path("postgres")
+                        + ")");
+    }
+
+    private void requireVolumes(long bytes) throws IOException {
+        Renames.mustBePossible(shelf.live());
+        MountPoints.mustBeAbsentIn(shelf.live());
+        shelf.mustHaveFreeTablespaces(major);
+        long free = Files.getFileStore(shelf.live()).getUsableSpace();
+        if (free < bytes) {
+            throw new IOException(
+                    "the volume of "
+                            + shelf.live()
+                            + " has "
+                            + (free >> 20)
+                            + " MiB free, and the upgrade needs "
+                            + (bytes >> 20)
+                            + ". Make room");
+        }
+        tryLink(shelf.live());
+        for (Path link : ClusterLinks.entries(shelf.live().resolve("pg_tblspc"))) {
+            if (link.toRealPath().startsWith(shelf.live())) {
+                throw new IOException(
+                        "the tablespace " + link + " is inside the data directory. Move it out");
+            }
+            tryLink(link.toRealPath());
+        }
+    }
+
+    private static void tryLink(Path directory) throws IOException {
+        Path probe = Files.write(directory.resolve(".kumki-probe"), new byte[0]);
+        Path link = directory.resolve(".kumki-probe-link");
+        try {
+            Files.deleteIfExists(link);
+            Files.delete(Files.createLink(link, probe));
+        } catch (FileSystemException e) {
+            throw new IOException(
+                    "the file system of "
+                            + directory
+                            + " makes no hard links ("
+                            + e.getReason()
+                            + "). Move the data to one that does",
+                    e);
+        } finally {
+            Files.delete(probe);
+        }
+    }
+
+    private void checkPrimary(OldCluster old) throws SQLException {
+        List<String> found = server.column(OF_PRIMARY);
+        obstacles.addAll(found);
+        if (found.isEmpty()) {
+            CarriedSlots.read(server, old.major())
+                    .unconsumed(server, slot -> !slot.active())
+                    .ifPresent(obstacles::add);
+        }
+    }
+
+    private void rehearse(Sandbox sandbox, OldCluster old) throws IOException, SQLException {
+        Path copy = shelf.shelf().resolve("trial");
+        Path schema = shelf.shelf().resolve("schema.sql");
+        PgConnections.Target local = server.server();
+        String address =
+                ConnInfo.to(local.hosts(), local.port(), local.database(), config.superuser())
+                        .forMajor(old.major())
+                        .text();
+        try (PgPass.Temporary passwords =
+                PgPass.temporary(
+                        config.files().pgpass(),
+                        PgPass.lines(local.hosts(), local.port(), config.superuser()))) {
+            Sandbox.run(
+                    "pg_dumpall",
+                    passwords.give(
+                            sandbox.call(
+                                    old.major(),
+                                    "pg_dumpall",
+                                    "--dbname=" + address,
+                                    "--no-password",
+                                    "--schema-only",
+                                    "--no-tablespaces",
+                                    "--no-subscriptions",
+                                    "--no-role-passwords",
+                                    "--lock-wait-timeout=60000",
+                                    "--no-sync",
+                                    "--file=" + schema)));
+        }
+        sandbox.initdb(old, old.major(), copy);
+        sandbox.visit(
+                copy,
+                NO_WORKERS,
+                _ ->
+                        Sandbox.run(
+                                        "psql",
+                                        sandbox.call(
+                                                old.major(),
+                                                "psql",
+                                                "--no-psqlrc",
+                                                "--quiet",
+                                                "--dbname=postgres",
+                                                "--file=" + schema))
+                                .stderr()
+                                .lines()
+                                .filter(line ->
+                                        line.contains("ERROR:") && !line.endsWith("already exists"))
+                                .findFirst()
+                                .ifPresent(line ->
+                                        notes.add(
+                                                "the trial lacks a part of the schema: " + line)));
+        Deadline watch = Deadline.in(Duration.ZERO);
+        PgUpgrade.run(sandbox, copy, shelf.next(), "--link");
+        // the transfer and the links take about half as long as pg_upgrade
+        Duration estimate = watch.elapsed().multipliedBy(3).dividedBy(2).plus(FIXED_TIME);
+        notes.add(
+                "pg_upgrade succeeded on a copy of the schema. Expect about "
+                        + estimate.toSeconds()
+                        + " s without writes");
+    }
+}

@@ -1,0 +1,96 @@
+package io.kumki.agent.cluster;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import java.sql.Connection;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.condition.EnabledIfSystemProperty;
+
+/**
+ * A major upgrade under pgbench, with backups and a logical slot. {@code make upgrade-check}
+ * continues to version 18, and undoes that.
+ */
+class UpgradeIT {
+    private static final boolean ALL = Boolean.getBoolean("kumki.upgrade-check");
+
+    @Test
+    void noClientNotices() throws Exception {
+        try (UpgradeCluster it = new UpgradeCluster()) {
+            it.start((yaml, node) ->
+                    TestRepository.withBackups(yaml, node)
+                            .replace("  pg_hba:", "  use_unix_socket: true\n  pg_hba:"));
+            it.addSlot();
+            it.awaitBackupOf(15);
+            it.startConsumer();
+            assertThat(it.upgrade(1, "--to=29", "--check"))
+                    .contains("PostgreSQL 29 isn't installed");
+            long rows = underLoad(it, 17, 0);
+            if (ALL) {
+                it.upgrade(0, "--to=18", "--reserve=n3");
+                it.awaitBackupOf(18);
+                it.leader.execute("DELETE FROM orders");
+                assertThat(it.upgrade(0, "--undo")).contains("You lose every commit");
+                it.awaitAllOn(17, rows);
+                it.awaitBackupOf(17);
+                assertThat(it.reserve.leads()).isTrue();
+            }
+        }
+    }
+
+    @Test
+    @EnabledIfSystemProperty(named = "kumki.upgrade-check", matches = "true")
+    void fromVersion17() throws Exception {
+        try (UpgradeCluster it = new UpgradeCluster()) {
+            it.start((yaml, node) ->
+                    TestRepository.withBackups(yaml, node)
+                            .replace("/15/bin", "/17/bin")
+                            .replaceFirst(" *- data-checksums\n", "")
+                            .replaceFirst("( *)max_connections: 50", "$0\n$1wal_log_hints: 'on'"));
+            it.addSlot();
+            it.awaitBackupOf(17);
+            try (Connection client = it.poolers.connect(it.leader)) {
+                TestPoolers.query(client, "INSERT INTO pooled VALUES (-1)");
+            }
+            assertThat(it.upgrade(1, "--to=18", "--check"))
+                    .contains("the logical slot feed has changes");
+            it.startConsumer();
+            it.leader.execute("CREATE TABLE awkward (function regproc)");
+            assertThat(it.upgrade(1, "--to=18", "--check")).contains("public.awkward.function");
+            it.leader.execute("DROP TABLE awkward");
+            underLoad(it, 18, 1);
+            assertThat(it.poolers.switchOver().query("SELECT count(*) FROM fleeting"))
+                    .isEqualTo("0");
+        }
+    }
+
+    private static long underLoad(UpgradeCluster it, int major, long before) throws Exception {
+        long rows;
+        try (Pgbench load = it.poolers.pgbench(6)) {
+            String output = it.upgrade(0, "--to=" + major, "--reserve=n3");
+            System.out.println(output);
+            assertThat(output).contains("s without writes").doesNotContain("failed");
+            assertThat(it.ctl.exits(0, "list")).contains("n3 stays stopped");
+            assertThat(it.reserve.postmaster()).isEmpty();
+            it.confirm();
+            rows = before + load.finish().assertNoClientNoticed().transactions();
+        }
+        it.cluster.nodes.forEach(it::awaitSlot);
+        it.awaitAllOn(major, rows);
+        it.assertStandbysPassAmcheck(major);
+        it.awaitConsumed(rows);
+        it.awaitBackupOf(major);
+        it.await(
+                "a synchronous standby",
+                () -> it.cluster.states().containsValue("sync_standby streaming"));
+        assertThat(it.leader.query("SELECT count(*) FROM pg_stats WHERE tablename = 'orders'"))
+                .isEqualTo("2");
+        assertThat(
+                        it.leader.query(
+                                "SELECT count(*) FROM pg_available_extensions WHERE installed_version <> default_version"))
+                .isEqualTo("0");
+        for (TestNode node : it.cluster.others(it.leader)) {
+            assertThat(node.logText()).containsOnlyOnce("bootstrap from leader finished");
+        }
+        return rows;
+    }
+}
