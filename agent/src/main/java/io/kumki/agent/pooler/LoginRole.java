@@ -77,7 +77,8 @@ final class LoginRole {
                                 + (everywhere ? "" : " AND datname = current_database()"))) {
             String oid = row.get(0).orElseThrow();
             String database = row.get(1).orElseThrow();
-            if (prepared.contains(oid)) {
+            // with a newer PgBouncer, all logins depend on this database
+            if (prepared.contains(oid) && !database.equals(config.listen().database())) {
                 continue;
             }
             try (Connection inside =

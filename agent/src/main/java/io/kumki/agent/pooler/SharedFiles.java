@@ -233,6 +233,14 @@ final class SharedFiles {
             values.put(
                     "client_tls_key_file",
                     data.resolve(server.getOrDefault("ssl_key_file", "")).toString());
+            // Without this file, each reload reads all of the system's CAs while clients wait.
+            String authority =
+                    server.getOrDefault("ssl_ca_file", "").isEmpty()
+                            ? "ssl_cert_file"
+                            : "ssl_ca_file";
+            values.put(
+                    "client_tls_ca_file",
+                    data.resolve(server.getOrDefault(authority, "")).toString());
             if ("TLSv1.3".equals(server.get("ssl_min_protocol_version"))) {
                 values.put("client_tls_protocols", "tlsv1.3");
             }

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.kumki.agent.postgres.files.ProcessIdentity;
+import io.kumki.dcs.TimeLimit;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.time.Duration;
@@ -37,6 +38,7 @@ class PoolerCheckIT {
     void asynchronous() throws Exception {
         start("");
         plannedStops("asynchronous");
+        frozenPooler();
         for (TestNode node : cluster.nodes) {
             poolers.enable(node, program(node), "hold_timeout: 0");
             node.send("POST", "/reload", "");
@@ -81,6 +83,24 @@ class PoolerCheckIT {
                 + (node.name.equals("n1")
                         ? "/usr/sbin/pgbouncer"
                         : System.getProperty("kumki.pgbouncer"));
+    }
+
+    private void frozenPooler() throws Exception {
+        TestNode leader = cluster.awaitLeader(TestCluster.HEALTHY);
+        TestNode standby = cluster.others(leader).getFirst();
+        TestNode.signal("STOP", poolers.pid(standby));
+        long began = System.nanoTime();
+        assertThat(leader.send("POST", "/restart", "{}").orElseThrow().statusCode()).isEqualTo(200);
+        TimeLimit.assertWithin(
+                "a restart beside a frozen pooler",
+                Duration.ofNanos(System.nanoTime() - began),
+                Duration.ofSeconds(5));
+        TestNode.signal("CONT", poolers.pid(standby));
+        poolers.awaitLeadingTo(leader);
+        try (Connection client = poolers.connect(standby)) {
+            assertThat(query(client, "SELECT pg_is_in_recovery()")).isEqualTo("f");
+        }
+        cluster.awaitHealthy();
     }
 
     private void plannedStops(String mode) throws Exception {
