@@ -12,7 +12,8 @@ import java.util.Map;
 import java.util.concurrent.TimeUnit;
 
 /**
- * The demonstration behind {@code make demo}: a cluster on loopback, followed line by line until Ctrl-C. With {@code --check} it
+ * The demonstration behind {@code make demo}: a cluster on loopback switches over under the clients of its poolers, and is then
+ * followed line by line until Ctrl-C. With {@code --check} it
  * kills the primary, waits for the next one, looks for a row written before, and ends by itself.
  *
  * <p>Arguments: the distribution, the directory for data and logs, the command prefix that drops root (may be empty), options.
@@ -22,17 +23,19 @@ public class Demo {
     private static final Duration FAILOVER_LIMIT = Duration.ofSeconds(60);
 
     private final LocalCluster cluster;
+    private final PoolerDemo poolers;
 
     private Demo(LocalCluster cluster) {
         this.cluster = cluster;
+        this.poolers = new PoolerDemo(cluster);
     }
 
     public static void main(String[] args) throws Exception {
         List<String> prefix = args[2].isBlank() ? List.of() : List.of(args[2].split(" "));
         LocalCluster cluster = new LocalCluster(Path.of(args[0]), Path.of(args[1]), prefix);
         boolean check = List.of(args).subList(3, args.length).contains("--check");
-        Runtime.getRuntime().addShutdownHook(new Thread(() -> end(cluster)));
         Demo demo = new Demo(cluster);
+        Runtime.getRuntime().addShutdownHook(new Thread(demo::end));
         try {
             demo.start();
             if (check) {
@@ -48,22 +51,27 @@ public class Demo {
         System.exit(0);
     }
 
-    private static void end(LocalCluster cluster) {
+    private void end() {
         say("ending everything that was started");
-        cluster.close();
+        poolers.endAfter(cluster::close);
     }
 
-    private void start() throws IOException {
+    private void start() throws IOException, SQLException {
         say("one etcd and three nodes are starting; waiting until one leads and two stream from it ...");
         long begun = System.nanoTime();
         cluster.start();
         say("healthy after " + millisSince(begun) + " ms");
-        printTable();
+        poolers.start();
+        switchOver();
+        kumkictl(ProcessBuilder.Redirect.INHERIT, "list");
         System.out.println();
         for (LocalCluster.Node node : cluster.nodes) {
             System.out.printf(
                     "  %s  REST %s/patroni   postgresql://postgres:%s@127.0.0.1:%d/postgres%n",
                     node.name(), node.rest(), LocalCluster.PASSWORD, node.pgPort());
+            System.out.printf(
+                    "      its pooler leads to the primary:     postgresql://app:%s@%s%n",
+                    LocalCluster.PASSWORD, poolers.address(node));
         }
         System.out.println();
         LocalCluster.Node leader = cluster.leader().orElseThrow();
@@ -80,17 +88,32 @@ public class Demo {
         System.out.println();
     }
 
-    private void printTable() throws IOException {
-        Process list =
+    private void switchOver() throws IOException {
+        LocalCluster.Node old = cluster.leader().orElseThrow();
+        say(poolers.counter());
+        say("switching over from " + old.name() + " while three clients write ...");
+        kumkictl(ProcessBuilder.Redirect.DISCARD, "switchover", "--force");
+        cluster.await(
+                "switchover",
+                FAILOVER_LIMIT,
+                () -> cluster.leader().filter(node -> node != old).isPresent() && cluster.healthy());
+        poolers.awaitMoreStatements();
+        say(poolers.counter());
+        if (poolers.errors() > 0) {
+            throw new IllegalStateException("clients saw errors during the switchover");
+        }
+    }
+
+    private void kumkictl(ProcessBuilder.Redirect output, String... arguments) throws IOException {
+        ProcessBuilder builder =
                 new ProcessBuilder(
-                                cluster.distribution.resolve("bin/kumkictl").toString(),
-                                "-c",
-                                cluster.nodes.getFirst().config().toString(),
-                                "list")
-                        .inheritIO()
-                        .start();
+                        cluster.distribution.resolve("bin/kumkictl").toString(),
+                        "-c",
+                        cluster.nodes.getFirst().config().toString());
+        builder.command().addAll(List.of(arguments));
+        Process ctl = builder.inheritIO().redirectOutput(output).start();
         try {
-            list.waitFor(20, TimeUnit.SECONDS);
+            ctl.waitFor(20, TimeUnit.SECONDS);
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
         }
@@ -117,6 +140,9 @@ public class Demo {
                 if (!now.containsKey(gone)) {
                     say(gone + ": gone");
                 }
+            }
+            if (!now.equals(before)) {
+                say(poolers.counter());
             }
             before = now;
         }
