@@ -273,7 +273,11 @@ final class LocalPooler {
             return;
         }
         updating = true;
-        boolean settled = serving.admitsClients(last) && !holds.byProcedure();
+        // a new cluster's primary gets the login role once it leads, and the port opens after that
+        boolean settled =
+                serving.admitsClients(last)
+                        && !holds.byProcedure()
+                        && (serving.now() || last.server().standby() || last.paused());
         SharedFiles.Inputs inputs =
                 new SharedFiles.Inputs(
                         settings.get(),
