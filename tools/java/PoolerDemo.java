@@ -45,10 +45,12 @@ final class PoolerDemo {
                     StandardOpenOption.APPEND);
             LocalCluster.kill("-HUP", node.agent()[0].pid());
         }
-        cluster.execute(
-                cluster.leader().orElseThrow(),
-                "CREATE ROLE app LOGIN PASSWORD '" + LocalCluster.PASSWORD + "';"
-                        + " CREATE TABLE ticks (at timestamptz); GRANT ALL ON ticks TO app");
+        String primary = "jdbc:postgresql://127.0.0.1:" + cluster.leader().orElseThrow().pgPort() + "/postgres";
+        try (Connection admin = DriverManager.getConnection(primary, "postgres", LocalCluster.PASSWORD);
+                Statement statement = admin.createStatement()) {
+            statement.execute("CREATE ROLE app LOGIN PASSWORD '" + LocalCluster.PASSWORD + "'");
+            statement.execute("CREATE TABLE ticks (at timestamptz); GRANT ALL ON ticks TO app");
+        }
         cluster.await("pooler on each node", LIMIT, () -> cluster.nodes.stream().allMatch(this::runs));
         noteProcesses();
         cluster.nodes.forEach(node -> Thread.ofPlatform().daemon().start(() -> write(node)));

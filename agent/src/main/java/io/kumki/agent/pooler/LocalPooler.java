@@ -41,7 +41,7 @@ final class LocalPooler {
     private Optional<Target> primary = Optional.empty();
     private boolean updating;
     private boolean updateAgain;
-    private int revision;
+    private SharedFiles.Revision revision = new SharedFiles.Revision(0, false);
 
     LocalPooler(Pooler.Parts parts, Path directory, Serving serving, Situation first) {
         this.parts = parts;
@@ -293,10 +293,10 @@ final class LocalPooler {
         Thread.ofVirtual()
                 .name("pooler-files")
                 .start(() -> {
-                    int written = files.update(inputs);
+                    SharedFiles.Revision written = files.update(inputs);
                     clock.execute(() -> {
                         updating = false;
-                        if (written != revision) {
+                        if (!written.equals(revision)) {
                             revision = written;
                             steer();
                         }

@@ -47,7 +47,6 @@ final class Port {
      * Instants are on the loop's clock, and zero means never.
      *
      * @param target empty keeps the last one
-     * @param revision of the {@link SharedFiles}
      * @param endNanos when the timer ends the process, unless a later pass succeeds
      */
     record Goal(
@@ -55,7 +54,7 @@ final class Port {
             HostPort listen,
             Optional<Target> target,
             String database,
-            int revision,
+            SharedFiles.Revision revision,
             long heldUntilNanos,
             long endNanos) {}
 
@@ -66,7 +65,8 @@ final class Port {
         static final Seen DOWN = new Seen(State.DOWN, Counts.NONE, 0);
     }
 
-    private record Loaded(Optional<Target> target, String database, int revision) {}
+    private record Loaded(
+            Optional<Target> target, String database, SharedFiles.Revision revision) {}
 
     private final Path directory;
     private final String topic;
@@ -267,7 +267,7 @@ final class Port {
         }
         end();
         // the target that an earlier agent left may be long out of date
-        if (wanted.target().isEmpty() || Files.notExists(settings)) {
+        if (wanted.target().isEmpty() || !wanted.revision().complete()) {
             return false;
         }
         mayStart.pause(RESTART_PAUSE);

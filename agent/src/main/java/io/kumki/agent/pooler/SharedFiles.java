@@ -29,7 +29,7 @@ import org.slf4j.LoggerFactory;
  */
 final class SharedFiles {
 
-    /** Written last, so a pooler can start once it exists. */
+    /** Written last. */
     static final String SETTINGS = "settings.ini";
 
     private static final Logger LOG = LoggerFactory.getLogger(SharedFiles.class);
@@ -72,6 +72,13 @@ final class SharedFiles {
             Optional<String> serverStart,
             boolean writable) {}
 
+    /**
+     * @param number changes whenever a file does
+     * @param complete whether this agent has written all files. Those of an earlier one may be long
+     *     out of date
+     */
+    record Revision(int number, boolean complete) {}
+
     private final Path directory;
     private final Problems problems;
     private final Optional<String> lastResortSecret;
@@ -94,10 +101,7 @@ final class SharedFiles {
         this.lastResortSecret = lastResortSecret;
     }
 
-    /**
-     * @return a number that changes whenever a file does
-     */
-    int update(Inputs in) {
+    Revision update(Inputs in) {
         problems.attempt(
                 "settings",
                 () -> {
@@ -130,7 +134,7 @@ final class SharedFiles {
                         }
                     }
                 });
-        return revision;
+        return new Revision(revision, written.containsKey(SETTINGS));
     }
 
     private PgBouncerProgram program(PoolerSettings settings) throws IOException {
