@@ -5,9 +5,11 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import com.fasterxml.jackson.databind.JsonNode;
+import io.kumki.agent.host.RuntimeDirectory;
 import io.kumki.agent.postgres.TestKeys;
 import io.kumki.dcs.FreePort;
 import io.kumki.dcs.TimeLimit;
+import java.nio.file.Files;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.time.Duration;
@@ -67,6 +69,7 @@ class PoolerIT {
         appliesAReload(standby);
         restartsAfterACrash(standby);
         resumesWithoutItsAgent(standby);
+        adoptsTheHoldOfAProcedure(standby);
     }
 
     private TestNode leader() {
@@ -167,6 +170,16 @@ class PoolerIT {
             assertThat(query(client, "SELECT pg_is_in_recovery()")).isEqualTo("f");
         }
         assertThat(node.logText()).doesNotContain("no server was ready");
+    }
+
+    private void adoptsTheHoldOfAProcedure(TestNode killed) throws Exception {
+        long pooler = poolers.pid(killed);
+        Files.writeString(
+                RuntimeDirectory.of(killed.dir, killed.data()).resolve("pooler/holds"),
+                "procedure-test " + Long.MAX_VALUE / 2);
+        killed.start();
+        poolers.await(killed, "state", "held");
+        assertThat(poolers.pid(killed)).isEqualTo(pooler);
     }
 
     private void resumesWithoutItsAgent(TestNode standby) throws Exception {
