@@ -363,6 +363,12 @@ function factsOf(member) {
     else facts.push(["Receive lag", bytes(member.receive_lag)], ["Replay lag", bytes(member.replay_lag)]);
     if (member.lsn) facts.push(["Position", plain(member.lsn)]);
   }
+  if (member.name === selfName() && node.pooler) {
+    for (const port of [node.pooler.primary, node.pooler.standby].filter(Boolean)) {
+      facts.push([`Pooler on port ${port.port}`, port.state === "down" ? "down"
+        : `${port.state}, leads to ${port.target ?? "its last target"}; pools: ${port.pools}, clients: ${port.clients}, waiting: ${port.waiting}`]);
+    }
+  }
   return facts;
 }
 
@@ -383,6 +389,7 @@ function notesOf(member, self) {
     if (node.impaired) notes.push(["warn", `Impaired: ${node.impaired}`]);
     if (node.watchdog_failed) notes.push(["warn", "The required watchdog is unavailable."]);
     for (const problem of node.parameter_problems ?? []) notes.push(["warn", problem]);
+    for (const problem of node.pooler?.problems ?? []) notes.push(["warn", `Pooler: ${problem}`]);
     if (node.clone && operations.size === 0) {
       notes.push(["", `Copy by ${node.clone.method} from ${node.clone.source}: ${bytes(node.clone.bytes)}${node.clone.percent === undefined ? "" : `, ${node.clone.percent} %`}`]);
     }
@@ -474,7 +481,8 @@ $("switchover").onclick = () => {
     says: leader
       ? [`${leader.name} stops taking writes and becomes a standby.`,
         "The new leader takes over when it has received everything: nothing that was committed is lost.",
-        "Connections to the old leader end; clients connect again."]
+        node?.pooler ? "Direct connections to the old leader end. Clients of a pooler in transaction mode only wait."
+          : "Connections to the old leader end; clients connect again."]
       : ["The member that you choose is promoted.", "Commits that it hasn't received are lost if no other member brings them."],
     fields,
     request: () => {

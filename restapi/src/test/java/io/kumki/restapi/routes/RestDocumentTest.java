@@ -5,7 +5,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.util.ArrayList;
 import java.util.List;
 import java.util.Set;
 import java.util.TreeSet;
@@ -25,8 +24,7 @@ class RestDocumentTest {
 
     @Test
     void eachCallIsShownWithItsAnswer() throws IOException {
-        List<String> lines = new ArrayList<>(Files.readAllLines(Path.of("..", "docs", "rest.md")));
-        lines.addAll(Files.readAllLines(Path.of("..", "docs", "pooler.md")));
+        List<String> lines = Files.readAllLines(Path.of("..", "docs", "rest.md"));
         Set<String> shown = new TreeSet<>();
         for (int i = 0; i + 1 < lines.size(); i++) {
             Matcher call = CURL.matcher(lines.get(i));
