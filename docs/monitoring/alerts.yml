@@ -177,6 +177,13 @@ groups:
         annotations:
           summary: "backups of {{ $labels.scope }} fail, or the newest is older than two days"
           action: "The log of {{ $labels.name }} has the error of pgBackRest."
+      - alert: KumkiEndpointSlices
+        expr: kumki_endpoint_slices_failing == 1
+        for: 1m
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.name }} can't update the Services of {{ $labels.scope }}, so they may not follow a failover"
+          action: "Its log has the answer of Kubernetes' API server."
       - alert: KumkiRestCrowded
         expr: increase(kumki_rest_connections_cut_total{reason=~"crowded|refused|pipelined"}[10m]) > 100
         labels: {severity: warning}

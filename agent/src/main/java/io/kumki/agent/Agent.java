@@ -13,6 +13,7 @@ import io.kumki.agent.host.LogOutput;
 import io.kumki.agent.host.RuntimeDirectory;
 import io.kumki.agent.host.ServiceManager;
 import io.kumki.agent.image.LastStop;
+import io.kumki.agent.kubernetes.EndpointSlices;
 import io.kumki.agent.peers.PeerTls;
 import io.kumki.agent.time.LagMeter;
 import io.kumki.agent.time.Within;
@@ -123,6 +124,7 @@ public final class Agent {
                                 parts.server::walPosition,
                                 parts.citus,
                                 parts.backups::status,
+                                parts.slices,
                                 Optional.of(parts.pooler)),
                         new AgentControl(
                                         parts.loop,
@@ -305,6 +307,7 @@ public final class Agent {
                         : Future.succeededFuture();
         Future<Void> pooled = parts.pooler.close(parts.store);
         Future.join(
+                        parts.slices.map(EndpointSlices::close).orElse(Future.succeededFuture()),
                         pooled.compose(_ -> parts.store.close()),
                         stopped.compose(_ -> parts.server.close()),
                         pooled.compose(_ -> parts.peers.close()))

@@ -15,6 +15,7 @@ import io.kumki.agent.host.DataDirectoryLock;
 import io.kumki.agent.host.RuntimeDirectory;
 import io.kumki.agent.image.ImageDuties;
 import io.kumki.agent.image.ImageVolume;
+import io.kumki.agent.kubernetes.EndpointSlices;
 import io.kumki.agent.lease.Guard;
 import io.kumki.agent.lease.Guards;
 import io.kumki.agent.lease.LeaseFile;
@@ -67,6 +68,7 @@ final class AgentParts {
     final AgentProcedures procedures;
     final ClientHold clients;
     final Pooler pooler;
+    final Optional<EndpointSlices> slices;
     final HaLoop loop;
     final LoopParts ofLoop;
     final Optional<DataDirectoryLock> lock;
@@ -111,9 +113,12 @@ final class AgentParts {
                                 StartChecks.runtimeBase(),
                                 guardProgram()));
         this.clients = pooler;
+        this.slices = endpointSlices();
         RoleAnnouncer roles =
                 new RoleAnnouncer(
-                        Stream.<RoleListener>concat(citus.stream(), Stream.of(pooler)).toList(),
+                        Stream.of(citus, Optional.of(pooler), slices)
+                                .<RoleListener>flatMap(Optional::stream)
+                                .toList(),
                         clock);
         this.server = new LocalPostgres(configuration.postgres(), hooks(roles));
         configuration.onPostgresChange(this::applyPostgres);
@@ -135,6 +140,7 @@ final class AgentParts {
         keepCrashes();
         keepLeases();
         loop.accompany(pooler);
+        slices.ifPresent(loop::accompany);
         citus.ifPresent(loop::accompany);
         loop.accompany(roles);
         loop.accompany(new NameWarnings());
@@ -183,6 +189,13 @@ final class AgentParts {
                 roles.beforePlannedStop(limit);
             }
         };
+    }
+
+    private Optional<EndpointSlices> endpointSlices() throws RefusedConfigException {
+        String address = configuration.postgres().listen().connectHost();
+        return node.slices().isEmpty()
+                ? Optional.empty()
+                : Optional.of(new EndpointSlices(vertx, node.slices().get(), address, clock));
     }
 
     private CitusNode citusNode(CitusSettings settings) {

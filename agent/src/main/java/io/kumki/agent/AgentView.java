@@ -2,6 +2,7 @@ package io.kumki.agent;
 
 import io.kumki.agent.citus.CitusNode;
 import io.kumki.agent.host.LogOutput;
+import io.kumki.agent.kubernetes.EndpointSlices;
 import io.kumki.agent.node.NodePublisher;
 import io.kumki.agent.time.LoopClock;
 import io.kumki.dcs.cluster.Lsn;
@@ -28,6 +29,7 @@ final class AgentView implements NodeView {
     private final Supplier<Future<Optional<Lsn>>> walPosition;
     private final Optional<CitusNode> citus;
     private final Optional<PoolerControl> pooler;
+    private final Optional<EndpointSlices> slices;
     private final Supplier<Optional<BackupStatus>> backup;
 
     /**
@@ -39,8 +41,10 @@ final class AgentView implements NodeView {
             Supplier<Future<Optional<Lsn>>> walPosition,
             Optional<CitusNode> citus,
             Supplier<Optional<BackupStatus>> backup,
+            Optional<EndpointSlices> slices,
             Optional<PoolerControl> pooler) {
         this.pooler = pooler;
+        this.slices = slices;
         this.backup = backup;
         this.publisher = publisher;
         this.clock = clock;
@@ -56,6 +60,11 @@ final class AgentView implements NodeView {
     @Override
     public Optional<PoolerControl> pooler() {
         return pooler;
+    }
+
+    @Override
+    public Optional<Boolean> slicesFailing() {
+        return slices.map(EndpointSlices::failing);
     }
 
     @Override

@@ -140,6 +140,7 @@ final class SelfTest {
                                     server::walPosition,
                                     Optional.empty(),
                                     Optional::empty,
+                                    Optional.empty(),
                                     Optional.empty()),
                             new AgentControl(
                                     loop, parts, () -> {}, Optional.empty(), Optional.empty()))

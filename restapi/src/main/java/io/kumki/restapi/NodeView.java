@@ -36,6 +36,11 @@ public interface NodeView {
         return Optional.empty();
     }
 
+    /** Whether the last update of an EndpointSlice failed. Empty outside of Kubernetes. */
+    default Optional<Boolean> slicesFailing() {
+        return Optional.empty();
+    }
+
     /** Empty on a node that has no support for a pooler. */
     default Optional<PoolerControl> pooler() {
         return Optional.empty();

@@ -43,6 +43,7 @@ public final class FakeNode implements NodeView, NodeControl {
 
     public volatile Optional<CitusStatus> citus = Optional.empty();
     public volatile Optional<BackupStatus> backup = Optional.empty();
+    public volatile Optional<Boolean> slicesFailing = Optional.empty();
     public volatile Optional<BackupControl> backups = Optional.empty();
     public volatile Future<Void> citusDone = Future.succeededFuture();
     volatile long logRecordsLost;
@@ -142,6 +143,11 @@ public final class FakeNode implements NodeView, NodeControl {
     @Override
     public Optional<CitusStatus> citus() {
         return citus;
+    }
+
+    @Override
+    public Optional<Boolean> slicesFailing() {
+        return slicesFailing;
     }
 
     @Override

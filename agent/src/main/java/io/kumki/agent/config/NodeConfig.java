@@ -34,6 +34,7 @@ public record NodeConfig(
         Map<String, @Nullable Object> postgresql,
         Optional<ImageSetup> image,
         Optional<PoolerSettings> pooler,
+        Optional<SliceSettings> slices,
         Optional<BackupSettings> backup) {
 
     // not the compact form: it loses the annotation on the map's values for other modules
@@ -54,8 +55,10 @@ public record NodeConfig(
             Map<String, @Nullable Object> postgresql,
             Optional<ImageSetup> image,
             Optional<PoolerSettings> pooler,
+            Optional<SliceSettings> slices,
             Optional<BackupSettings> backup) {
         this.pooler = pooler;
+        this.slices = slices;
         this.backup = backup;
         this.image = image;
         this.scope = scope;

@@ -40,6 +40,7 @@ final class KumkiMetrics {
             probes.citus().ifPresent(this::citus);
             probes.backup().ifPresent(this::backup);
             probes.pooler().ifPresent(this::pooler);
+            probes.slicesFailing().ifPresent(this::slices);
             jvm();
         });
     }
@@ -164,6 +165,13 @@ final class KumkiMetrics {
                 "kumki_backup_failing",
                 "1 if the last attempt failed",
                 backup.error().isPresent() ? 1 : 0);
+    }
+
+    private void slices(boolean failing) {
+        meters.gauge(
+                "kumki_endpoint_slices_failing",
+                "1 if the last update of an EndpointSlice failed",
+                failing ? 1 : 0);
     }
 
     private void pooler(PoolerStatus pooler) {

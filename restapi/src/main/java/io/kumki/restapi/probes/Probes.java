@@ -37,7 +37,8 @@ public record Probes(
         long nowNanos,
         Optional<CitusStatus> citus,
         Optional<BackupStatus> backup,
-        Optional<PoolerStatus> pooler) {
+        Optional<PoolerStatus> pooler,
+        Optional<Boolean> slicesFailing) {
 
     /** Without the pooler's counts, which health checks omit. */
     public Probes(
@@ -45,7 +46,7 @@ public record Probes(
             long nowNanos,
             Optional<CitusStatus> citus,
             Optional<BackupStatus> backup) {
-        this(node, nowNanos, citus, backup, Optional.empty());
+        this(node, nowNanos, citus, backup, Optional.empty(), Optional.empty());
     }
 
     /** For a node without Citus and backups. */
@@ -54,7 +55,13 @@ public record Probes(
     }
 
     public static Probes of(NodeView view) {
-        return new Probes(view.snapshot(), view.nowNanos(), view.citus(), view.backup());
+        return new Probes(
+                view.snapshot(),
+                view.nowNanos(),
+                view.citus(),
+                view.backup(),
+                Optional.empty(),
+                view.slicesFailing());
     }
 
     /** The documented health checks. Other paths may be treated as one of them. */
@@ -104,7 +111,7 @@ public record Probes(
     }
 
     public Probes withPooler(Optional<PoolerStatus> status) {
-        return new Probes(node, nowNanos, citus, backup, status);
+        return new Probes(node, nowNanos, citus, backup, status, slicesFailing);
     }
 
     public Moment moment() {

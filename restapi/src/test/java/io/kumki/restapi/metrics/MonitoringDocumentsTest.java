@@ -151,6 +151,7 @@ class MonitoringDocumentsTest {
                                         List.of()));
         FakeNode node = new FakeNode();
         node.snapshot = full;
+        node.slicesFailing = Optional.of(false);
         node.backup =
                 Optional.of(
                         new BackupStatus(

@@ -131,6 +131,7 @@ public final class NodeConfigReader {
                 postgresql.values(),
                 image,
                 PoolerReader.of(root, warnings),
+                SliceReader.of(root),
                 BackupReader.of(root));
     }
 

@@ -25,6 +25,7 @@ public final class Settings {
                             CitusKey.values(),
                             BackupKey.values(),
                             PoolerKey.values(),
+                            SliceKey.values(),
                             PostgresKey.values(),
                             WatchdogKey.values(),
                             TagKey.values())

@@ -52,6 +52,7 @@ final class SettingsPage {
             case "restapi" -> "REST API";
             case "ctl" -> "Calls to members";
             case "pgbouncer" -> "Pooler";
+            case "endpoint_slices" -> "Kubernetes";
             case "tags" -> "Tags";
             case "watchdog" -> "Watchdog";
             case "log" -> "Log";

@@ -1,0 +1,26 @@
+package io.kumki.agent.config.reader;
+
+import io.kumki.agent.config.Section;
+import io.kumki.agent.config.SliceSettings;
+import io.kumki.agent.config.schema.SliceKey;
+import io.kumki.dcs.config.HostPort;
+import java.util.Optional;
+
+/** Reads the {@code endpoint_slices} section, after its required keys have been checked. */
+final class SliceReader {
+
+    private SliceReader() {}
+
+    static Optional<SliceSettings> of(Section root) {
+        Section section = SliceKey.SECTION.section(root);
+        return SliceKey.API_SERVER
+                .text(section)
+                .flatMap(HostPort::parse)
+                .map(server ->
+                        new SliceSettings(
+                                server,
+                                SliceKey.ACCOUNT_DIR.path(section).orElseThrow(),
+                                SliceKey.PRIMARY.text(section).orElseThrow(),
+                                SliceKey.STANDBYS.text(section)));
+    }
+}

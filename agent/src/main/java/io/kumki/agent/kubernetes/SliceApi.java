@@ -1,0 +1,161 @@
+package io.kumki.agent.kubernetes;
+
+import io.kumki.agent.config.SliceSettings;
+import io.kumki.agent.time.LoopClock;
+import io.kumki.agent.time.Within;
+import io.kumki.restapi.http.Json;
+import io.vertx.core.Future;
+import io.vertx.core.Vertx;
+import io.vertx.core.buffer.Buffer;
+import io.vertx.core.http.HttpClient;
+import io.vertx.core.http.HttpClientOptions;
+import io.vertx.core.http.HttpMethod;
+import io.vertx.core.http.RequestOptions;
+import io.vertx.core.net.ClientSSLOptions;
+import io.vertx.core.net.PemTrustOptions;
+import java.io.IOException;
+import java.net.URLEncoder;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.time.Duration;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.TreeSet;
+import java.util.concurrent.TimeoutException;
+
+/** The two calls to Kubernetes' API server. On the loop's context. */
+final class SliceApi {
+
+    private static final Duration LIMIT = Duration.ofSeconds(3);
+    private static final int CONFLICT = 409;
+
+    record Slice(String name, String version, Set<String> addresses) {}
+
+    private record Reply(int status, Buffer body) {}
+
+    private final Vertx vertx;
+    private final SliceSettings settings;
+    private final LoopClock clock;
+    private final HttpClient client;
+
+    SliceApi(Vertx vertx, SliceSettings settings, LoopClock clock) {
+        this.vertx = vertx;
+        this.settings = settings;
+        this.clock = clock;
+        this.client =
+                vertx.createHttpClient(
+                        new HttpClientOptions().setConnectTimeout((int) LIMIT.toMillis()));
+    }
+
+    Future<Slice> read(String name) {
+        return call(HttpMethod.GET, name, Buffer.buffer()).map(reply -> parse(name, reply.body()));
+    }
+
+    /** Returns false if the slice has changed since it was read. */
+    Future<Boolean> replace(Slice read, Set<String> addresses) {
+        // Kubernetes keeps the version if a write changes nothing, so the annotation always
+        // differs.
+        Map<String, Object> metadata =
+                Map.of(
+                        "resourceVersion",
+                        read.version(),
+                        "annotations",
+                        Map.of("kumki.io/replaces", read.version()));
+        List<?> endpoints =
+                addresses.stream()
+                        .sorted()
+                        .map(address ->
+                                Map.of(
+                                        "addresses",
+                                        List.of(address),
+                                        "conditions",
+                                        Map.of("ready", true)))
+                        .toList();
+        return call(
+                        HttpMethod.PATCH,
+                        read.name(),
+                        Json.write(Map.of("metadata", metadata, "endpoints", endpoints)))
+                .map(reply -> reply.status() != CONFLICT);
+    }
+
+    private Future<Reply> call(HttpMethod method, String name, Buffer body) {
+        Future<Reply> answer =
+                vertx.executeBlocking(() -> request(method, name), false)
+                        .compose(client::request)
+                        .compose(request ->
+                                request.send(body)
+                                        .compose(response ->
+                                                response.body()
+                                                        .map(text ->
+                                                                new Reply(
+                                                                        response.statusCode(),
+                                                                        text))));
+        return Within.limit(
+                        answer,
+                        LIMIT,
+                        clock,
+                        () -> new TimeoutException("no answer in " + LIMIT.toSeconds() + " s"))
+                .compose(reply ->
+                        reply.status() == 200 || reply.status() == CONFLICT
+                                ? Future.succeededFuture(reply)
+                                : Future.failedFuture(
+                                        new IOException(
+                                                "the API server answered "
+                                                        + reply.status()
+                                                        + ": "
+                                                        + reply.body()
+                                                                .getString(
+                                                                        0,
+                                                                        Math.min(
+                                                                                400,
+                                                                                reply.body()
+                                                                                        .length())))));
+    }
+
+    /** Reads the account's files for each call, because Kubernetes replaces them. */
+    private RequestOptions request(HttpMethod method, String name) throws IOException {
+        return new RequestOptions()
+                .setMethod(method)
+                .setHost(settings.apiServer().host())
+                .setPort(settings.apiServer().port())
+                .setURI(
+                        "/apis/discovery.k8s.io/v1/namespaces/%s/endpointslices/%s"
+                                .formatted(
+                                        account("namespace"),
+                                        URLEncoder.encode(name, StandardCharsets.UTF_8)))
+                .setSsl(true)
+                .setSslOptions(
+                        new ClientSSLOptions()
+                                .setHostnameVerificationAlgorithm("HTTPS")
+                                .setTrustOptions(
+                                        new PemTrustOptions()
+                                                .addCertValue(Buffer.buffer(account("ca.crt")))))
+                .setTimeout(LIMIT.toMillis())
+                .putHeader("Authorization", "Bearer " + account("token"))
+                .putHeader("User-Agent", "kumki")
+                .putHeader("Content-Type", "application/merge-patch+json");
+    }
+
+    private String account(String file) throws IOException {
+        return Files.readString(settings.account().resolve(file)).strip();
+    }
+
+    private static Slice parse(String name, Buffer body) {
+        Map<?, ?> slice = Json.object(body).orElse(Map.of());
+        if (!(slice.get("metadata") instanceof Map<?, ?> metadata
+                && metadata.get("resourceVersion") instanceof String version)) {
+            throw new IllegalArgumentException("the API server's answer has no resourceVersion");
+        }
+        Set<String> addresses = new TreeSet<>();
+        if (slice.get("endpoints") instanceof List<?> endpoints) {
+            for (Object endpoint : endpoints) {
+                if (endpoint instanceof Map<?, ?> fields
+                        && fields.get("addresses") instanceof List<?> listed) {
+                    listed.forEach(address -> addresses.add(String.valueOf(address)));
+                }
+            }
+        }
+        return new Slice(name, version, addresses);
+    }
+}
