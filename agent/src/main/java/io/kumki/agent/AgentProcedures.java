@@ -1,13 +1,12 @@
 package io.kumki.agent;
 
-import io.kumki.agent.restore.LocalRestoreJobs;
-import io.kumki.agent.restore.Restorer;
 import io.kumki.agent.roles.ClientHold;
 import io.kumki.agent.upgrade.LocalUpgradeJobs;
 import io.kumki.agent.upgrade.Upgrader;
 import io.kumki.dcs.WriteOutcome;
 import io.kumki.dcs.cluster.ProcedureState;
 import io.kumki.restapi.ProcedureControl;
+import io.kumki.restapi.RestoreControl;
 import io.vertx.core.Future;
 import io.vertx.core.Promise;
 import io.vertx.core.Vertx;
@@ -21,20 +20,19 @@ final class AgentProcedures implements ProcedureControl {
     private final Vertx vertx;
     private final AgentParts parts;
     private final LocalUpgradeJobs upgradeJobs;
+    private final AgentRestores restores;
 
     AgentProcedures(Vertx vertx, AgentParts parts, ClientHold clients) {
         this.vertx = vertx;
         this.parts = parts;
         Runnable wake = () -> parts.clock.execute(parts.loop::wake);
-        LocalRestoreJobs restoreJobs =
-                new LocalRestoreJobs(parts::node, parts.configuration::postgres);
-        parts.server.alsoObserve(restoreJobs::look);
+
         this.upgradeJobs =
                 new LocalUpgradeJobs(parts::node, parts.configuration::postgres, this::download);
         parts.server.alsoObserve(upgradeJobs::look);
         parts.loop.takePartIn(
                 new Upgrader(upgradeJobs::disk, upgradeJobs, parts.store, clients, wake));
-        parts.loop.takePartIn(new Restorer(restoreJobs, parts.store::putRestore, wake));
+        this.restores = new AgentRestores(vertx, parts, wake);
     }
 
     private Future<Buffer> download(String url, long offset) {
@@ -54,5 +52,10 @@ final class AgentProcedures implements ProcedureControl {
     public Future<Buffer> upgradeFiles(long offset) {
         return vertx.executeBlocking(() -> upgradeJobs.part(offset), false)
                 .map(Objects::requireNonNull);
+    }
+
+    @Override
+    public RestoreControl restores() {
+        return restores;
     }
 }

@@ -153,6 +153,11 @@ public final class FakeStore implements OperatorStore {
     }
 
     @Override
+    public Future<WriteOutcome> putRestores(SortedMap<Integer, RestoreState> states) {
+        return putRestore(states.firstEntry().getValue());
+    }
+
+    @Override
     public Future<WriteOutcome> deleteCluster() {
         view = ClusterView.EMPTY;
         deleted = true;

@@ -5,6 +5,7 @@ import io.vertx.core.Future;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
+import java.util.SortedMap;
 
 /** Everything that an operator's client needs from etcd. */
 public interface OperatorStore extends ClusterStore, GroupStore, LeaderChangeStore, ProcedureStore {
@@ -30,4 +31,10 @@ public interface OperatorStore extends ClusterStore, GroupStore, LeaderChangeSto
 
     /** Writes the key {@code restore} if it still has the revision that it was read at. */
     Future<WriteOutcome> putRestore(RestoreState state);
+
+    /**
+     * Writes the keys {@code restore} of these Citus groups in one transaction, if each still has
+     * the revision that it was read at.
+     */
+    Future<WriteOutcome> putRestores(SortedMap<Integer, RestoreState> states);
 }

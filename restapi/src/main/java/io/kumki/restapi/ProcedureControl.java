@@ -15,4 +15,6 @@ public interface ProcedureControl {
      * without an upgrade.
      */
     Future<Buffer> upgradeFiles(long offset);
+
+    RestoreControl restores();
 }

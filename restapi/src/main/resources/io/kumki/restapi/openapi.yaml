@@ -1066,6 +1066,89 @@ paths:
         '409': {$ref: '#/components/responses/ProcedureError'}
         '504': {$ref: '#/components/responses/ProcedureError'}
         default: {$ref: '#/components/responses/Refused'}
+  /restore:
+    get:
+      tags: [control]
+      summary: The state of the last restore
+      security: [{basic: []}, {}]
+      responses:
+        '200': {$ref: '#/components/responses/Restores'}
+        '401': {$ref: '#/components/responses/Unauthorized'}
+        '403': {$ref: '#/components/responses/Forbidden'}
+        '409': {$ref: '#/components/responses/ProcedureError'}
+        default: {$ref: '#/components/responses/Refused'}
+    post:
+      tags: [control]
+      summary: Ask the members to check a restore or its undo
+      security: [{basic: []}, {}]
+      requestBody:
+        required: true
+        content:
+          application/json:
+            schema: {type: object, required: [to], properties: {to: {type: string, description: 'a time, or "undo"'}}}
+      responses:
+        '202': {$ref: '#/components/responses/Restores'}
+        '400': {$ref: '#/components/responses/BadBody'}
+        '401': {$ref: '#/components/responses/Unauthorized'}
+        '403': {$ref: '#/components/responses/Forbidden'}
+        '408': {$ref: '#/components/responses/SlowBody'}
+        '409': {$ref: '#/components/responses/ProcedureError'}
+        '411': {$ref: '#/components/responses/NoLength'}
+        '413': {$ref: '#/components/responses/LargeBody'}
+        '504': {$ref: '#/components/responses/ProcedureError'}
+        default: {$ref: '#/components/responses/Refused'}
+    patch:
+      tags: [control]
+      summary: Start the checked request with this generation, or delete the replaced data
+      security: [{basic: []}, {}]
+      requestBody:
+        required: true
+        content:
+          application/json:
+            schema: {type: object, properties: {start: {type: integer}, confirm: {type: boolean}}}
+      responses:
+        '202': {$ref: '#/components/responses/Restores'}
+        '400': {$ref: '#/components/responses/BadBody'}
+        '401': {$ref: '#/components/responses/Unauthorized'}
+        '403': {$ref: '#/components/responses/Forbidden'}
+        '408': {$ref: '#/components/responses/SlowBody'}
+        '409': {$ref: '#/components/responses/ProcedureError'}
+        '411': {$ref: '#/components/responses/NoLength'}
+        '413': {$ref: '#/components/responses/LargeBody'}
+        '504': {$ref: '#/components/responses/ProcedureError'}
+        default: {$ref: '#/components/responses/Refused'}
+    delete:
+      tags: [control]
+      summary: Cancel a restore that has replaced no data yet
+      security: [{basic: []}, {}]
+      responses:
+        '202': {$ref: '#/components/responses/Restores'}
+        '401': {$ref: '#/components/responses/Unauthorized'}
+        '403': {$ref: '#/components/responses/Forbidden'}
+        '409': {$ref: '#/components/responses/ProcedureError'}
+        '504': {$ref: '#/components/responses/ProcedureError'}
+        default: {$ref: '#/components/responses/Refused'}
+  /restorepoints:
+    get:
+      tags: [control]
+      summary: The times that a Citus cluster can be restored to
+      security: [{basic: []}, {}]
+      responses:
+        '200': {$ref: '#/components/responses/RestorePoints'}
+        '401': {$ref: '#/components/responses/Unauthorized'}
+        '403': {$ref: '#/components/responses/Forbidden'}
+        '409': {$ref: '#/components/responses/ProcedureError'}
+        default: {$ref: '#/components/responses/Refused'}
+    post:
+      tags: [control]
+      summary: Create a restore point in all Citus groups
+      security: [{basic: []}, {}]
+      responses:
+        '200': {$ref: '#/components/responses/RestorePoints'}
+        '401': {$ref: '#/components/responses/Unauthorized'}
+        '403': {$ref: '#/components/responses/Forbidden'}
+        '409': {$ref: '#/components/responses/ProcedureError'}
+        default: {$ref: '#/components/responses/Refused'}
   /upgradefiles:
     get:
       tags: [control]
@@ -1431,6 +1514,16 @@ components:
                   reserve: {type: string}
                   wal_kept_until: {type: integer}
                   stage: {type: string, enum: [UNCONFIRMED, CONFIRMED, UNDONE]}
+    Restores:
+      description: the key "restore" by Citus group; an ordinary cluster is group 0
+      content:
+        application/json:
+          schema: {type: object, additionalProperties: {type: object, additionalProperties: true}}
+    RestorePoints:
+      description: the oldest first
+      content:
+        application/json:
+          schema: {type: array, items: {type: string}}
     ProcedureError:
       description: the request was refused, or etcd didn't confirm it
       content:

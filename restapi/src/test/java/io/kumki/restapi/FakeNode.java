@@ -295,6 +295,11 @@ public final class FakeNode implements NodeView, NodeControl {
                     }
 
                     @Override
+                    public RestoreControl restores() {
+                        return new FakeRestores(FakeNode.this);
+                    }
+
+                    @Override
                     public Future<Buffer> upgradeFiles(long offset) {
                         return Future.succeededFuture(Buffer.buffer("from " + offset));
                     }

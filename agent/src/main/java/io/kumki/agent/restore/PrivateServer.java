@@ -63,6 +63,7 @@ final class PrivateServer {
                     "max_worker_processes=0",
                     "max_logical_replication_workers=0",
                     "autovacuum=off",
+                    "citus.enable_ddl_propagation=off",
                     "shared_buffers=128MB",
                     "huge_pages=off",
                     "logging_collector=off",

@@ -1,7 +1,9 @@
 package io.kumki.agent.restore;
 
 import io.kumki.agent.backup.PgBackRest;
+import io.kumki.agent.citus.RestorePoints;
 import io.kumki.agent.config.BackupSettings;
+import io.kumki.agent.config.CitusSettings;
 import io.kumki.agent.config.NodeConfig;
 import io.kumki.agent.config.PostgresConfig;
 import io.kumki.agent.config.source.DynamicConfigCache;
@@ -53,10 +55,7 @@ record RestoreWork(
     String perform(Job job) throws IOException, SQLException, InterruptedException {
         DataShelf shelf = DataShelf.of(postgres.files().dataDir());
         return switch (job) {
-            case CHECK ->
-                    request().undoes()
-                            ? check(shelf).undo(request())
-                            : check(shelf).restore(request());
+            case CHECK -> request().undoes() ? check(shelf).undo(request()) : checkRestore(shelf);
             case PREPARE -> request().undoes() ? prepareUndo(shelf) : prepare(shelf);
             case INSTALL -> install(shelf);
             case FOLLOW -> follow(shelf);
@@ -85,12 +84,19 @@ record RestoreWork(
     }
 
     private RestoreCheck check(DataShelf shelf) throws IOException {
-        if (node.citus().isPresent()) {
-            throw new IOException(
-                    "a restored Citus group wouldn't be consistent with the other groups");
-        }
+
         return new RestoreCheck(
                 s, postgres, shelf, new PgBackRest(settings(), postgres, cancellation));
+    }
+
+    private String checkRestore(DataShelf shelf)
+            throws IOException, SQLException, InterruptedException {
+        Optional<CitusSettings> coordinator = node.citus().filter(citus -> citus.group() == 0);
+        if (coordinator.isPresent() && request().member().equals(s.me())) {
+            new RestorePoints(coordinator.get(), postgres)
+                    .require(request().target().orElseThrow());
+        }
+        return check(shelf).restore(request());
     }
 
     /** The kept data stays untouched while the undo can still be dropped. */
@@ -123,7 +129,9 @@ record RestoreWork(
                         List.of(
                                 restoreCommand(data),
                                 "recovery_target_timeline=" + s.timeline(),
-                                "recovery_target_time=" + TARGET.format(target)),
+                                node.citus().isPresent()
+                                        ? "recovery_target_name=" + RestorePoints.name(target)
+                                        : "recovery_target_time=" + TARGET.format(target)),
                         catalog::visit,
                         cancellation);
         verify(data, server.control());
@@ -185,7 +193,7 @@ record RestoreWork(
                         .entries()
                         .getLast()
                         .reason();
-        if (!reason.matches("(before|after) (?!2000-|1999-).*")) {
+        if (!reason.matches("at restore point .*|(before|after) (?!2000-|1999-).*")) {
             throw new IOException("the archived WAL ends before the target");
         }
     }

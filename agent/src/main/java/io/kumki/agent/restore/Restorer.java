@@ -36,11 +36,17 @@ public final class Restorer implements ProcedureDriver {
     private static final Logger LOG = LoggerFactory.getLogger(Restorer.class);
 
     private final RestoreJobs jobs;
-    private final Function<RestoreState, Future<WriteOutcome>> store;
+    private final Key store;
     private final Runnable wake;
     private final Map<Job, Result> results = new EnumMap<>(Job.class);
     private @Nullable Run run;
     private boolean writing;
+
+    /** Writes the key by compare-and-set. */
+    @FunctionalInterface
+    public interface Key {
+        Future<WriteOutcome> write(RestoreState seen, RestoreState next);
+    }
 
     private static final class Run {
         final Task task;
@@ -59,6 +65,10 @@ public final class Restorer implements ProcedureDriver {
      */
     public Restorer(
             RestoreJobs jobs, Function<RestoreState, Future<WriteOutcome>> store, Runnable wake) {
+        this(jobs, (_, next) -> store.apply(next), wake);
+    }
+
+    public Restorer(RestoreJobs jobs, Key store, Runnable wake) {
         this.jobs = jobs;
         this.store = store;
         this.wake = wake;
@@ -102,7 +112,7 @@ public final class Restorer implements ProcedureDriver {
         RestoreFacts facts = facts();
         Optional<RestoreState> next = RestoreSteps.write(s, facts);
         if (next.isPresent() && !writing) {
-            write(next.get());
+            write(s.cluster().restore(), next.get());
         }
         if (run == null) {
             RestoreSteps.task(s, facts).ifPresent(task -> start(task, s));
@@ -112,9 +122,9 @@ public final class Restorer implements ProcedureDriver {
     }
 
     /** The change wakes the loop. After a failure, the next turn decides again. */
-    private void write(RestoreState next) {
+    private void write(RestoreState seen, RestoreState next) {
         writing = true;
-        store.apply(next)
+        store.write(seen, next)
                 .onComplete(outcome -> {
                     writing = false;
                     if (outcome.failed() || outcome.result() instanceof WriteOutcome.Unknown) {

@@ -18,7 +18,7 @@ public final class PgUpgrade {
     private static final int MOST_LINES = 12;
     private static final Pattern ROUTINE =
             Pattern.compile(
-                    "|.* ok|-+|Performing .*|Failure, exiting|.*pg_upgrade_output\\.d.*|the probable cause.*");
+                    "|.* ok|-+|Performing .*|Failure, exiting|.*pg_upgrade_output\\.d.*|the probable cause.*|If pg_upgrade fails.*|new cluster before.*|.failure.");
     private static final Pattern ERROR = Pattern.compile("FATAL:|ERROR:|error:");
 
     private PgUpgrade() {}

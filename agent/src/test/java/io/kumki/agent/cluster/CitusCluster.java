@@ -2,6 +2,8 @@ package io.kumki.agent.cluster;
 
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
+import java.io.IOException;
+import java.io.UncheckedIOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.sql.Connection;
@@ -16,6 +18,7 @@ import java.util.Set;
 import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.TreeSet;
+import java.util.function.Consumer;
 import java.util.stream.Collectors;
 
 /** Groups of real nodes with the real Citus extension, under one scope. */
@@ -34,11 +37,30 @@ final class CitusCluster implements AutoCloseable {
         cluster = TestCluster.prepare(0, TestCluster.Settings.USUAL);
     }
 
+    void startGroupWithBackups(int group, int size) {
+        startGroup(
+                group,
+                size,
+                node -> {
+                    try {
+                        node.writeConfig(
+                                TestRepository.withBackups(Files.readString(node.config()), node));
+                    } catch (IOException e) {
+                        throw new UncheckedIOException(e);
+                    }
+                });
+    }
+
     void startGroup(int group, int size) {
+        startGroup(group, size, _ -> {});
+    }
+
+    private void startGroup(int group, int size, Consumer<TestNode> prepare) {
         List<TestNode> nodes = new ArrayList<>();
         for (int i = 1; i <= size; i++) {
             TestNode node = cluster.addNode("g" + group + "n" + i);
             assign(node, group);
+            prepare.accept(node);
             node.start();
             nodes.add(node);
         }

@@ -102,6 +102,19 @@ public record ClusterBackups(Session session, ClusterView view) {
         }
     }
 
+    /** On a Citus coordinator: the times at which all groups are consistent, the oldest first. */
+    public List<Instant> restorePoints() {
+        return ask(leader(), "GET", "restorepoints", null, REPOSITORY_LIMIT)
+                .valueStream()
+                .map(time -> Instant.parse(time.asText()))
+                .toList();
+    }
+
+    public Instant createRestorePoint() {
+        return Instant.parse(
+                ask(leader(), "POST", "restorepoints", null, REPOSITORY_LIMIT).path(0).asText());
+    }
+
     private JsonNode patientOverview(Member member) {
         for (int attempt = 1; ; attempt++) {
             try {

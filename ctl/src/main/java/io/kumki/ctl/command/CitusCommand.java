@@ -22,12 +22,13 @@ import picocli.CommandLine.Parameters;
 /** The commands about the groups of a Citus cluster. */
 @Command(
         name = "citus",
-        description = "Show, add, drain or remove the groups of a Citus cluster.",
+        description = "Show, add, drain, remove or back up the groups of a Citus cluster.",
         subcommands = {
             CitusCommand.Status.class,
             CitusCommand.Add.class,
             CitusCommand.Drain.class,
-            CitusCommand.Remove.class
+            CitusCommand.Remove.class,
+            CitusBackupCommand.class
         })
 final class CitusCommand extends CtlCommand {
 
@@ -36,7 +37,7 @@ final class CitusCommand extends CtlCommand {
 
     @Override
     public Integer call() {
-        throw wrongUsage("Missing command: status, add, drain or remove.");
+        throw wrongUsage("Missing command: status, add, drain, remove or backup.");
     }
 
     abstract static class FormationCommand extends CtlCommand {

@@ -3,8 +3,8 @@ package io.kumki.ctl.command;
 import io.kumki.ctl.console.AbortedException;
 import io.kumki.ctl.console.CtlException;
 import io.kumki.ctl.output.Timestamps;
+import io.kumki.ctl.restore.CitusRestore;
 import io.kumki.ctl.restore.RestoreRequests;
-import io.kumki.ctl.restore.RestoreStatus;
 import io.kumki.ctl.session.ClusterAccess;
 import io.kumki.dcs.cluster.MemberName;
 import io.kumki.dcs.cluster.RestoreState;
@@ -12,6 +12,7 @@ import io.kumki.dcs.cluster.RestoreState.Generation;
 import io.kumki.dcs.cluster.RestoreState.Phase;
 import io.kumki.dcs.cluster.RestoreState.Request;
 import io.kumki.dcs.cluster.RestoreState.Stage;
+import io.kumki.dcs.cluster.RestoreStatus;
 import java.time.Instant;
 import java.time.OffsetDateTime;
 import java.util.Map;
@@ -75,11 +76,11 @@ final class RestoreCommand extends CtlCommand {
                                                                 + text
                                                                 + "' is not a time such as '2026-12-18 10:32:40+01'")));
         try (ClusterAccess cluster = open(clusterName(name), OptionalInt.empty())) {
-            if (cluster.citus()) {
-                throw new CtlException(
-                        "a Citus cluster can't be restored in place, because its groups wouldn't be consistent with each other");
-            }
             existing(cluster);
+            if (cluster.citus()) {
+                inAllGroups(new CitusRestore(session(), cluster, this::ask), target);
+                return DONE;
+            }
             RestoreStatus status = new RestoreStatus(cluster.read());
             RestoreRequests requests = new RestoreRequests(session(), cluster);
             if (target.isPresent()) {
@@ -97,6 +98,20 @@ final class RestoreCommand extends CtlCommand {
                 requests.follow();
             }
             return DONE;
+        }
+    }
+
+    private void inAllGroups(CitusRestore groups, Optional<OffsetDateTime> target) {
+        if (target.isPresent()) {
+            groups.restore(target.get().toInstant(), dryRun);
+        } else if (undo) {
+            groups.undo(Optional.ofNullable(member).map(MemberName::new), dryRun);
+        } else if (confirm) {
+            groups.confirm();
+        } else if (cancel) {
+            groups.cancel();
+        } else {
+            groups.follow();
         }
     }
 

@@ -2,20 +2,20 @@ package io.kumki.ctl.restore;
 
 import io.kumki.ctl.console.CtlException;
 import io.kumki.ctl.console.Progress;
+import io.kumki.ctl.output.Timestamps;
 import io.kumki.ctl.session.ClusterAccess;
 import io.kumki.ctl.session.Session;
 import io.kumki.ctl.session.Waiting;
 import io.kumki.dcs.WriteOutcome;
 import io.kumki.dcs.cluster.ClusterView;
-import io.kumki.dcs.cluster.MemberName;
 import io.kumki.dcs.cluster.ProcedureStatus;
 import io.kumki.dcs.cluster.RestoreState;
 import io.kumki.dcs.cluster.RestoreState.Generation;
 import io.kumki.dcs.cluster.RestoreState.Phase;
-import io.kumki.dcs.cluster.RestoreState.Report;
 import io.kumki.dcs.cluster.RestoreState.Request;
+import io.kumki.dcs.cluster.RestoreStatus;
 import java.time.Duration;
-import java.util.List;
+import java.time.ZoneOffset;
 import java.util.Optional;
 import java.util.TreeMap;
 import java.util.function.Function;
@@ -24,12 +24,12 @@ import java.util.function.Function;
 public record RestoreRequests(Session session, ClusterAccess cluster) {
 
     /** The leader reads the repository and waits for its archiver. */
-    private static final Duration CHECK_LIMIT = Duration.ofMinutes(2);
+    static final Duration CHECK_LIMIT = Duration.ofMinutes(2);
 
-    private static final Duration INTERVAL = Duration.ofMillis(500);
+    static final Duration INTERVAL = Duration.ofMillis(500);
 
     /** The members write the key too. */
-    private static final int WRITE_TRIES = 20;
+    static final int WRITE_TRIES = 20;
 
     /** Asks all members to check a request, and prints their reports. */
     public void check(RestoreState seen, Request request) {
@@ -45,14 +45,7 @@ public record RestoreRequests(Session session, ClusterAccess cluster) {
                                     .map(name -> "the check of " + name);
                 });
         ClusterView view = cluster.read();
-        new TreeMap<>(own(view, request).reports())
-                .forEach((name, report) ->
-                        session.console()
-                                .print(
-                                        "  "
-                                                + name
-                                                + (report.ok() ? ":\n" : " can't take part:\n")
-                                                + report.text().indent(4).stripTrailing()));
+        printReports(session, own(view, request));
         checked(view, request);
     }
 
@@ -63,16 +56,11 @@ public record RestoreRequests(Session session, ClusterAccess cluster) {
 
     private static Request checked(ClusterView view, Request request) {
         Request stored = own(view, request);
-        List<MemberName> silent = new RestoreStatus(view).silent(stored);
-        if (!silent.isEmpty()) {
-            throw new CtlException(
-                    "no answer from "
-                            + silent
-                            + ". Patroni and older versions of Kumki can't take part: upgrade such members, or remove them. Nothing was changed");
-        }
-        if (!stored.reports().values().stream().allMatch(Report::ok)) {
-            throw new CtlException("not all members can take part. Nothing was changed");
-        }
+        new RestoreStatus(view)
+                .whyNoStart(stored)
+                .ifPresent(why -> {
+                    throw new CtlException(why);
+                });
         return stored;
     }
 
@@ -142,7 +130,7 @@ public record RestoreRequests(Session session, ClusterAccess cluster) {
                     if (status.current()
                             .filter(last -> last.stage() == RestoreState.Stage.KEPT)
                             .isPresent()) {
-                        session.console().print(status.summary());
+                        session.console().print(summary(status));
                     }
                     throw new CtlException(
                             "the "
@@ -153,7 +141,7 @@ public record RestoreRequests(Session session, ClusterAccess cluster) {
                 Optional<String> activity =
                         status.view().procedure().map(ProcedureStatus::activity);
                 if (activity.isEmpty()) {
-                    session.console().print(status.summary());
+                    session.console().print(summary(status));
                     return status.current();
                 }
                 if (!activity.get().equals(shown)) {
@@ -163,5 +151,42 @@ public record RestoreRequests(Session session, ClusterAccess cluster) {
                 session.sleep(INTERVAL);
             }
         }
+    }
+
+    /** Which data the cluster has, and what the operator can do next. */
+    static String summary(RestoreStatus status) {
+        Generation current = status.current().orElse(null);
+        if (current == null) {
+            return "This cluster hasn't been restored. To begin: kumkictl restore --to-time TIME";
+        }
+        String data =
+                current.target()
+                        .map(target ->
+                                "The cluster was restored to "
+                                        + Timestamps.iso(target.atOffset(ZoneOffset.UTC))
+                                        + ". "
+                                        + current.detail())
+                        .orElse(
+                                "The restore was undone"
+                                        + (current.detail().isEmpty()
+                                                ? "."
+                                                : " after this error: " + current.detail()))
+                        .strip();
+        return current.stage() == RestoreState.Stage.CONFIRMED
+                ? data
+                : data
+                        + "\nTo delete the replaced data: kumkictl restore --confirm"
+                        + (current.undoes() ? "" : "\nTo return to it: kumkictl restore --undo");
+    }
+
+    static void printReports(Session session, Request request) {
+        new TreeMap<>(request.reports())
+                .forEach((name, report) ->
+                        session.console()
+                                .print(
+                                        "  "
+                                                + name
+                                                + (report.ok() ? ":\n" : " can't take part:\n")
+                                                + report.text().indent(4).stripTrailing()));
     }
 }

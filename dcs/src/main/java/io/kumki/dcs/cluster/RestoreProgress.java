@@ -13,7 +13,10 @@ record RestoreProgress(ClusterView view) {
     /** Empty if the agents are done. */
     Optional<ProcedureStatus> status() {
         Optional<Request> started = view.restore().started();
-        return started.map(RestoreProgress::preparation)
+        return started.map(request ->
+                        view.restore().proposal().isPresent()
+                                ? "Waiting for the other groups"
+                                : preparation(request))
                 .or(() -> view.restore().currentOf(view.systemIdentifier()).flatMap(this::activity))
                 .map(activity -> new ProcedureStatus("restore", activity, started.isPresent()));
     }

@@ -15,10 +15,19 @@ import java.util.Optional;
  *
  * @param current the last restore or undo that took effect
  * @param request one that hasn't taken effect, so it can be dropped at any moment
+ * @param proposal in a Citus group: the next content of the key, which is written once all groups
+ *     have one
  * @param modRevision the key's revision, 0 if there is no key
  */
 public record RestoreState(
-        Optional<Generation> current, Optional<Request> request, long modRevision) {
+        Optional<Generation> current,
+        Optional<Request> request,
+        Optional<RestoreState> proposal,
+        long modRevision) {
+    /** Any change of the key withdraws a proposal. */
+    public RestoreState(Optional<Generation> current, Optional<Request> request, long modRevision) {
+        this(current, request, Optional.empty(), modRevision);
+    }
 
     public static final RestoreState NONE = new RestoreState(Optional.empty(), Optional.empty(), 0);
 
@@ -165,5 +174,9 @@ public record RestoreState(
     /** The key after an operator's cancellation; empty if no request is in progress. */
     public Optional<RestoreState> cancelled() {
         return started().map(open -> with(open.at(Phase.FAILED, "an operator cancelled it")));
+    }
+
+    public RestoreState proposing(RestoreState next) {
+        return new RestoreState(current, request, Optional.of(next), modRevision);
     }
 }

@@ -221,6 +221,21 @@ abstract class KeyValueStore implements OperatorStore {
     }
 
     @Override
+    public Future<WriteOutcome> putRestores(SortedMap<Integer, RestoreState> states) {
+        ClusterPath scope = ClusterPath.of(path.namespace(), path.scope());
+        return perform(
+                states.entrySet().stream()
+                        .map(group ->
+                                Write.putAtRevision(
+                                        scope,
+                                        group.getKey() + "/restore",
+                                        RestoreJson.write(group.getValue()),
+                                        group.getValue().modRevision()))
+                        .reduce(Write::together)
+                        .orElseThrow());
+    }
+
+    @Override
     public Future<WriteOutcome> putProcedure(
             ProcedureState state, Optional<IdentityChange> change) {
         Write write =

@@ -161,6 +161,18 @@ record Write(
         return and(createdAt(otherKey, revision));
     }
 
+    /** Applies both writes, or neither. */
+    Write together(Write other) {
+        return new Write(
+                transaction.toBuilder()
+                        .addAllCompare(other.transaction.getCompareList())
+                        .addAllSuccess(other.transaction.getSuccessList())
+                        .build(),
+                key,
+                repeatable,
+                doneBefore);
+    }
+
     private Write and(Compare condition) {
         return new Write(
                 transaction.toBuilder().addCompare(condition).build(), key, repeatable, doneBefore);

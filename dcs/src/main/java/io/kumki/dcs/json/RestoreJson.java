@@ -23,10 +23,15 @@ public final class RestoreJson {
     private RestoreJson() {}
 
     public static String write(RestoreState state) {
+        return JsonText.write(tree(state));
+    }
+
+    private static Map<String, Object> tree(RestoreState state) {
         Map<String, Object> fields = new LinkedHashMap<>();
         state.current().ifPresent(current -> fields.put("current", tree(current)));
         state.request().ifPresent(request -> fields.put("request", tree(request)));
-        return JsonText.write(fields);
+        state.proposal().ifPresent(next -> fields.put("proposal", tree(next)));
+        return fields;
     }
 
     private static Map<String, Object> tree(Generation current) {
@@ -73,15 +78,19 @@ public final class RestoreJson {
                 return Parsed.poor(empty, "not a JSON object: " + Fields.quoted(text));
             }
             Fields fields = new Fields(object, new ArrayList<>());
-            RestoreState state =
-                    new RestoreState(
-                            fields.part("current", RestoreJson::generation),
-                            fields.part("request", RestoreJson::request),
-                            modRevision);
+            RestoreState state = state(fields, modRevision);
             return new Parsed<>(state, fields.problems());
         } catch (IllegalArgumentException notJson) {
             return Parsed.poor(empty, notJson.getMessage() + ": " + Fields.quoted(text));
         }
+    }
+
+    private static RestoreState state(Fields fields, long modRevision) {
+        return new RestoreState(
+                fields.part("current", RestoreJson::generation),
+                fields.part("request", RestoreJson::request),
+                fields.part("proposal", next -> state(next, modRevision)),
+                modRevision);
     }
 
     private static Generation generation(Fields fields) {

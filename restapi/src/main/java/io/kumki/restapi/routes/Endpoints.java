@@ -77,6 +77,14 @@ public final class Endpoints {
         table.put("DELETE procedure", Endpoint.unsafe(Body.NONE, procedure::cancel));
         table.put("GET upgradefiles", Endpoint.unsafe(Body.NONE, procedure::upgradeFiles));
 
+        RestoreHandler restore = new RestoreHandler(control, clock);
+        table.put("GET restore", Endpoint.unsafe(Body.NONE, restore::get));
+        table.put("POST restore", Endpoint.unsafe(Body.REQUIRED, restore::check));
+        table.put("PATCH restore", Endpoint.unsafe(Body.REQUIRED, restore::advance));
+        table.put("DELETE restore", Endpoint.unsafe(Body.NONE, restore::cancel));
+        table.put("GET restorepoints", Endpoint.unsafe(Body.NONE, restore::points));
+        table.put("POST restorepoints", Endpoint.unsafe(Body.NONE, restore::createPoint));
+
         NodeHandler node = new NodeHandler(view, control);
         table.put("POST reinitialize", Endpoint.unsafe(Body.OPTIONAL, node::reinitialize));
         table.put("POST reload", Endpoint.unsafe(Body.NONE, node::reload).uncounted());

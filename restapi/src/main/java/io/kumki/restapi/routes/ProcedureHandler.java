@@ -1,9 +1,7 @@
 package io.kumki.restapi.routes;
 
-import io.kumki.dcs.WriteOutcome;
 import io.kumki.dcs.cluster.ClusterView;
 import io.kumki.dcs.cluster.ProcedureKind;
-import io.kumki.dcs.cluster.ProcedureRefusedException;
 import io.kumki.dcs.cluster.ProcedureRequests;
 import io.kumki.dcs.cluster.ProcedureState;
 import io.kumki.dcs.json.ProcedureJson;
@@ -21,8 +19,6 @@ import java.util.stream.Stream;
 
 /** The routes of the procedures. Each answers with the content of the key {@code procedure}. */
 final class ProcedureHandler {
-    /** The members write the key too. */
-    private static final int WRITE_TRIES = 10;
 
     private final NodeControl control;
     private final InstantSource clock;
@@ -33,7 +29,9 @@ final class ProcedureHandler {
     }
 
     Future<Answer> get(Endpoint.Call call) {
-        return control.readCluster().map(view -> document(200, view.procedures()));
+        return control.readCluster()
+                .map(view ->
+                        Answer.json(200, Buffer.buffer(ProcedureJson.write(view.procedures()))));
     }
 
     Future<Answer> check(Endpoint.Call call) {
@@ -51,18 +49,16 @@ final class ProcedureHandler {
                                                         .toList()
                                                 + ", not "
                                                 + Answer.shown(text)));
-        return update(
-                view -> ProcedureRequests.check(view, kind, arguments, clock.instant()),
-                WRITE_TRIES);
+        return update(view -> ProcedureRequests.check(view, kind, arguments, clock.instant()));
     }
 
     Future<Answer> start(Endpoint.Call call) {
         long number = number("start", String.valueOf(call.body().get("start")));
-        return update(view -> ProcedureRequests.start(view, number), WRITE_TRIES);
+        return update(view -> ProcedureRequests.start(view, number));
     }
 
     Future<Answer> cancel(Endpoint.Call call) {
-        return update(ProcedureRequests::cancel, WRITE_TRIES);
+        return update(ProcedureRequests::cancel);
     }
 
     Future<Answer> upgradeFiles(Endpoint.Call call) {
@@ -72,52 +68,18 @@ final class ProcedureHandler {
                 .map(part -> new Answer.Document(200, "application/octet-stream", part, Map.of()));
     }
 
-    private static long number(String name, String text) {
+    static long number(String name, String text) {
         if (!text.matches("[0-9]{1,18}")) {
             throw Refusal.page(400, "\"" + name + "\" must be a number, not " + Answer.shown(text));
         }
         return Long.parseLong(text);
     }
 
-    private Future<Answer> update(Function<ClusterView, ProcedureState> change, int tries) {
-        return control.readCluster()
-                .map(change)
-                .compose(next -> write(next, change, tries))
-                .recover(failure ->
-                        failure instanceof ProcedureRefusedException
-                                ? error(409, String.valueOf(failure.getMessage()))
-                                : Future.failedFuture(failure));
-    }
-
-    private Future<Answer> write(
-            ProcedureState next, Function<ClusterView, ProcedureState> change, int tries) {
-        return control.procedures()
-                .orElseThrow()
-                .write(next)
-                .compose(outcome ->
-                        switch (outcome) {
-                            case WriteOutcome.Applied _ ->
-                                    Future.succeededFuture(document(202, next));
-                            case WriteOutcome.Rejected(String reason) ->
-                                    tries > 1
-                                            ? update(change, tries - 1)
-                                            : error(
-                                                    409,
-                                                    "etcd refused the change, so try again ("
-                                                            + reason
-                                                            + ")");
-                            case WriteOutcome.Unknown _ ->
-                                    error(
-                                            504,
-                                            "etcd didn't confirm the write. See GET /procedure before you try again");
-                        });
-    }
-
-    private static Answer document(int status, ProcedureState state) {
-        return Answer.json(status, Buffer.buffer(ProcedureJson.write(state)));
-    }
-
-    private static Future<Answer> error(int status, String text) {
-        return Future.succeededFuture(Answer.json(status, Map.of("error", text)));
+    private Future<Answer> update(Function<ClusterView, ProcedureState> change) {
+        return new KeyUpdate<>(
+                        () -> control.readCluster().map(change),
+                        control.procedures().orElseThrow()::write,
+                        ProcedureJson::write)
+                .run();
     }
 }

@@ -61,6 +61,27 @@ class ProcedureRoutesTest {
         }
     }
 
+    @Test
+    void aRestoreIsCheckedFirstToo() {
+        try (Api api = Api.start()) {
+            assertThat(api.call("POST", "/restore", "{\"to\": \"yesterday\"}").status())
+                    .isEqualTo(400);
+            assertThat(api.call("POST", "/restore", "{\"to\": \"undo\"}").body())
+                    .contains("no restore that can be undone");
+            assertThat(
+                            api.call("POST", "/restore", "{\"to\": \"2026-06-01T02:00:00+02:00\"}")
+                                    .status())
+                    .isEqualTo(202);
+            assertThat(api.get("/restore").body()).contains("CHECKING", "2026-06-01T00:00:00Z");
+            assertThat(api.call("PATCH", "/restore", START).body()).contains("no answer from");
+            assertThat(api.call("PATCH", "/restore", "{\"confirm\": true}").body())
+                    .contains("no finished restore");
+            assertThat(api.call("DELETE", "/restore", null).body()).contains("nothing to cancel");
+            assertThat(api.get("/restorepoints").body()).contains("1970-01-01T00:00:00Z");
+            assertThat(api.call("POST", "/restorepoints", null).status()).isEqualTo(409);
+        }
+    }
+
     private static void report(Api api, boolean ok) {
         ClusterView view = api.node.store.orElseThrow();
         ProcedureRun run = view.procedures().run().orElseThrow();

@@ -1,17 +1,10 @@
-package io.kumki.ctl.restore;
+package io.kumki.dcs.cluster;
 
-import io.kumki.ctl.output.Timestamps;
-import io.kumki.ctl.session.Groups;
-import io.kumki.dcs.cluster.ClusterSettings;
-import io.kumki.dcs.cluster.ClusterView;
-import io.kumki.dcs.cluster.MajorUpgrade;
-import io.kumki.dcs.cluster.MemberName;
-import io.kumki.dcs.cluster.ProcedureStatus;
 import io.kumki.dcs.cluster.RestoreState.Generation;
 import io.kumki.dcs.cluster.RestoreState.Request;
 import io.kumki.dcs.cluster.RestoreState.Stage;
-import java.time.ZoneOffset;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.stream.Stream;
 
@@ -59,6 +52,20 @@ public record RestoreStatus(ClusterView view) {
         return chosen.or(() -> current().map(last -> last.origin().leader()));
     }
 
+    public Optional<String> whyNoStart(Request checked) {
+        List<MemberName> silent = silent(checked);
+        return when(
+                        !silent.isEmpty(),
+                        "no answer from "
+                                + silent
+                                + ". Patroni and older versions of Kumki can't take part: upgrade such members, or remove them. Nothing was changed")
+                .or(() ->
+                        when(
+                                !checked.reports().values().stream()
+                                        .allMatch(RestoreState.Report::ok),
+                                "not all members can take part. Nothing was changed"));
+    }
+
     public Optional<String> whyNoConfirmation() {
         return busy().or(() ->
                         when(
@@ -71,7 +78,10 @@ public record RestoreStatus(ClusterView view) {
     }
 
     private Optional<String> whyNoRequest() {
-        ClusterSettings settings = Groups.settings(view);
+        ClusterSettings settings =
+                view.config()
+                        .map(ClusterSettings::of)
+                        .orElseGet(() -> ClusterSettings.of(Map.of()));
         return busy().or(() ->
                         when(
                                 settings.pause(),
@@ -93,37 +103,11 @@ public record RestoreStatus(ClusterView view) {
     }
 
     /** The running members that haven't answered a request. */
-    List<MemberName> silent(Request request) {
+    public List<MemberName> silent(Request request) {
         return Stream.concat(Stream.of(request.member()), view.members().keySet().stream())
                 .distinct()
                 .filter(name -> !request.reports().containsKey(name))
                 .toList();
-    }
-
-    /** Which data the cluster has, and what the operator can do next. */
-    String summary() {
-        Generation current = current().orElse(null);
-        if (current == null) {
-            return "This cluster hasn't been restored. To begin: kumkictl restore --to-time TIME";
-        }
-        String data =
-                current.target()
-                        .map(target ->
-                                "The cluster was restored to "
-                                        + Timestamps.iso(target.atOffset(ZoneOffset.UTC))
-                                        + ". "
-                                        + current.detail())
-                        .orElse(
-                                "The restore was undone"
-                                        + (current.detail().isEmpty()
-                                                ? "."
-                                                : " after this error: " + current.detail()))
-                        .strip();
-        return current.stage() == Stage.CONFIRMED
-                ? data
-                : data
-                        + "\nTo delete the replaced data: kumkictl restore --confirm"
-                        + (current.undoes() ? "" : "\nTo return to it: kumkictl restore --undo");
     }
 
     private static Optional<String> when(boolean applies, String text) {

@@ -1,0 +1,97 @@
+package io.kumki.agent;
+
+import io.kumki.agent.citus.RestorePointSchedule;
+import io.kumki.agent.citus.RestorePoints;
+import io.kumki.agent.config.CitusSettings;
+import io.kumki.agent.restore.GroupBarrier;
+import io.kumki.agent.restore.LocalRestoreJobs;
+import io.kumki.agent.restore.Restorer;
+import io.kumki.dcs.WriteOutcome;
+import io.kumki.dcs.cluster.GroupRestores;
+import io.kumki.dcs.cluster.ProcedureRefusedException;
+import io.kumki.dcs.cluster.RestoreState;
+import io.kumki.restapi.RestoreControl;
+import io.vertx.core.Future;
+import io.vertx.core.Vertx;
+import java.sql.SQLException;
+import java.time.Instant;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.SortedMap;
+import java.util.TreeMap;
+
+/** Connects the restore to the loop and to the REST API. With Citus, it covers all groups. */
+final class AgentRestores implements RestoreControl {
+    private final Vertx vertx;
+    private final AgentParts parts;
+    private final Optional<CitusSettings> coordinator;
+
+    @FunctionalInterface
+    private interface Query<T> {
+        T run(RestorePoints points) throws SQLException;
+    }
+
+    AgentRestores(Vertx vertx, AgentParts parts, Runnable wake) {
+        this.vertx = vertx;
+        this.parts = parts;
+        this.coordinator = parts.node().citus().filter(citus -> citus.group() == 0);
+        LocalRestoreJobs jobs = new LocalRestoreJobs(parts::node, parts.configuration::postgres);
+        parts.server.alsoObserve(jobs::look);
+        parts.loop.takePartIn(
+                parts.citus.isPresent()
+                        ? new Restorer(jobs, new GroupBarrier(parts.store), wake)
+                        : new Restorer(jobs, parts.store::putRestore, wake));
+        if (coordinator.isPresent()) {
+            parts.loop.accompany(
+                    new RestorePointSchedule(
+                            () -> parts.node().backup().isPresent(), this::createPoint));
+        }
+    }
+
+    @Override
+    public Future<GroupRestores> read() {
+        return parts.citus.isPresent()
+                ? parts.store.readGroups().map(GroupRestores::new)
+                : parts.store.read().map(view -> new GroupRestores(new TreeMap<>(Map.of(0, view))));
+    }
+
+    @Override
+    public Future<WriteOutcome> write(SortedMap<Integer, RestoreState> states) {
+        return parts.citus.isPresent()
+                ? parts.store.putRestores(states)
+                : parts.store.putRestore(states.firstEntry().getValue());
+    }
+
+    @Override
+    public Future<List<Instant>> points() {
+        return ask(RestorePoints::list);
+    }
+
+    @Override
+    public Future<Instant> createPoint() {
+        return ask(points -> points.create(parts.clock.wall()));
+    }
+
+    private <T> Future<T> ask(Query<T> query) {
+        return vertx.executeBlocking(
+                        () -> {
+                            CitusSettings settings =
+                                    coordinator.orElseThrow(() ->
+                                            new ProcedureRefusedException(
+                                                    "only the coordinator of a Citus cluster has restore points. Ask its leader"));
+                            try {
+                                return query.run(
+                                        new RestorePoints(
+                                                settings, parts.configuration.postgres()));
+                            } catch (SQLException e) {
+                                throw new ProcedureRefusedException(
+                                        e.getMessage()
+                                                + ". See kumkictl citus status, and try again");
+                            }
+                        },
+                        false)
+                .map(Objects::requireNonNull);
+    }
+}

@@ -1,0 +1,125 @@
+package io.kumki.agent.citus;
+
+import io.kumki.agent.config.CitusSettings;
+import io.kumki.agent.config.PostgresConfig;
+import io.kumki.agent.postgres.sql.PgConnections;
+import io.kumki.agent.postgres.sql.RoleSql;
+import java.io.IOException;
+import java.sql.Connection;
+import java.sql.SQLException;
+import java.sql.Statement;
+import java.time.Duration;
+import java.time.Instant;
+import java.time.temporal.ChronoUnit;
+import java.util.List;
+import java.util.SortedMap;
+import java.util.TreeMap;
+
+/**
+ * The points in the WAL at which all groups are consistent with each other. Each is named after its
+ * time. The coordinator lists them in its maintenance database, so a restore also removes the later
+ * ones. Calls block.
+ */
+public record RestorePoints(CitusSettings settings, PostgresConfig postgres) {
+    private static final Duration LIMIT = Duration.ofSeconds(30);
+    private static final String GROUPS =
+            "SELECT array_agg(groupid ORDER BY groupid)::text FROM pg_dist_node WHERE noderole = 'primary' AND groupid > 0";
+
+    /** The owner of a schema could make the agent run its code. */
+    private static final String EXISTS =
+            "SELECT 1 FROM pg_namespace JOIN pg_roles r ON r.oid = nspowner WHERE nspname = 'kumki_backup' AND rolsuper";
+
+    private static final String UNKNOWN_DATABASE = "3D000";
+
+    /** For {@code recovery_target_name}. */
+    public static String name(Instant point) {
+        return "kumki-" + point.toEpochMilli();
+    }
+
+    /** The row comes first, so that the restored data lists its own point. */
+    public Instant create(Instant now) throws SQLException {
+        Instant point = now.truncatedTo(ChronoUnit.MILLIS);
+        try (Connection own = connect(postgres.listen().database());
+                Statement list = own.createStatement();
+                Connection citus = connect(settings.database());
+                Statement all = citus.createStatement()) {
+            if (PgConnections.rows(own, EXISTS).isEmpty()) {
+                list.execute(
+                        "SET citus.enable_ddl_propagation = off; CREATE SCHEMA kumki_backup; CREATE TABLE kumki_backup.restore_points (at timestamptz PRIMARY KEY, workers text NOT NULL)");
+            }
+            list.execute(
+                    "DELETE FROM kumki_backup.restore_points WHERE at < now() - interval '1 year'; INSERT INTO kumki_backup.restore_points VALUES ('"
+                            + point
+                            + "', "
+                            + RoleSql.literal(workers(citus))
+                            + ")");
+            try {
+                // commits across groups queue behind this lock
+                all.execute(
+                        "SET lock_timeout = '1s'; SELECT citus_create_restore_point('"
+                                + name(point)
+                                + "')");
+            } catch (SQLException e) {
+                list.execute("DELETE FROM kumki_backup.restore_points WHERE at = '" + point + "'");
+                throw e;
+            }
+        }
+        return point;
+    }
+
+    /** The oldest is first. */
+    public List<Instant> list() throws SQLException {
+        return List.copyOf(read().keySet());
+    }
+
+    /** Fails unless the cluster, with the groups that it has now, can return to that point. */
+    public void require(Instant point) throws IOException, SQLException {
+        String then = read().get(point);
+        if (then == null) {
+            throw new IOException(
+                    "there is no restore point at " + point + ". See kumkictl citus backup --list");
+        }
+        try (Connection citus = connect(settings.database())) {
+            String now = workers(citus);
+            if (!now.equals(then)) {
+                throw new IOException(
+                        "the worker groups were "
+                                + then
+                                + " at that point, and are "
+                                + now
+                                + " now. Restore into a new cluster instead");
+            }
+        } catch (SQLException e) {
+            // the restore may be meant to bring that database back
+            if (!UNKNOWN_DATABASE.equals(e.getSQLState())) {
+                throw e;
+            }
+        }
+    }
+
+    private SortedMap<Instant, String> read() throws SQLException {
+        SortedMap<Instant, String> points = new TreeMap<>();
+        try (Connection own = connect(postgres.listen().database())) {
+            if (!PgConnections.rows(own, EXISTS).isEmpty()) {
+                PgConnections.rows(
+                                own,
+                                "SELECT (extract(epoch FROM at) * 1000)::bigint, workers FROM kumki_backup.restore_points")
+                        .forEach(row ->
+                                points.put(
+                                        Instant.ofEpochMilli(
+                                                Long.parseLong(row.getFirst().orElseThrow())),
+                                        row.getLast().orElseThrow()));
+            }
+        }
+        return points;
+    }
+
+    private static String workers(Connection citus) throws SQLException {
+        return PgConnections.rows(citus, GROUPS).getFirst().getFirst().orElse("{}");
+    }
+
+    private Connection connect(String database) throws SQLException {
+        return PgConnections.openPatiently(
+                PgConnections.Target.local(postgres, "restore point").to(database), LIMIT);
+    }
+}

@@ -1,0 +1,77 @@
+package io.kumki.agent.cluster;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import java.nio.file.Files;
+import java.sql.Connection;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.stream.IntStream;
+import org.junit.jupiter.api.Test;
+
+/**
+ * All groups return to one restore point, which was created during transfers between them. Needs
+ * the real Citus.
+ */
+class CitusRestoreIT {
+    private static final String STATE = "SELECT count(*) || ' ' || sum(balance) FROM accounts";
+
+    @Test
+    void allGroupsReturnToOnePoint() throws Exception {
+        try (CitusCluster citus = new CitusCluster()) {
+            citus.startGroupWithBackups(0, 1);
+            citus.startGroupWithBackups(1, 2);
+            citus.startGroupWithBackups(2, 1);
+            citus.awaitRegistered();
+            InProcessCtl ctl = new InProcessCtl(citus.leader(0));
+            citus.sql(
+                    "CREATE TABLE accounts (id int PRIMARY KEY, balance int); SELECT create_distributed_table('accounts', 'id', shard_count => 4); INSERT INTO accounts SELECT n, 0 FROM generate_series(1, 20) n");
+            citus.await(
+                    "the first backups",
+                    () ->
+                            IntStream.range(0, 3)
+                                    .allMatch(group ->
+                                            citus.leader(group)
+                                                            .json("/patroni")
+                                                            .path("backup")
+                                                            .has("last_success")
+                                                    && !citus.leader(group)
+                                                            .json("/patroni")
+                                                            .path("backup")
+                                                            .has("running_since")));
+            assertThat(ctl.exits(1, "restore --force --to-time", RestoreCluster.now()))
+                    .contains("no restore point");
+
+            CompletableFuture<String> backup =
+                    CompletableFuture.supplyAsync(() -> ctl.exits(0, "citus backup"));
+            try (Connection client = citus.connect()) {
+                while (!backup.isDone()) {
+                    TestPoolers.query(
+                            client,
+                            "SELECT pg_sleep(0.02); UPDATE accounts SET balance = balance + CASE id WHEN 1 THEN -19 ELSE 1 END");
+                }
+            }
+            assertThat(backup.get())
+                    .contains(
+                            "Group 2: The diff backup",
+                            ctl.exits(0, "citus backup --list").strip());
+            citus.sql("DELETE FROM accounts WHERE id > 5; UPDATE accounts SET balance = 1");
+            ctl.exits(0, "switchover --force --group 1");
+            citus.awaitRegistered();
+
+            System.out.println(ctl.exits(0, "restore --force --to-time", RestoreCluster.now()));
+            citus.awaitRegistered();
+            citus.await("balanced accounts", () -> citus.sql(STATE).equals(List.of("20 0")));
+            assertThat(citus.sql("SELECT balance < 0 FROM accounts WHERE id = 1"))
+                    .containsExactly("t");
+
+            ctl.exits(0, "restore --force --undo");
+            citus.awaitRegistered();
+            assertThat(citus.sql(STATE)).containsExactly("5 5");
+            ctl.exits(0, "restore --force --confirm");
+            citus.await(
+                    "the removal of the replaced data",
+                    () -> Files.notExists(RestoreCluster.shelf(citus.leader(2))));
+        }
+    }
+}
