@@ -2,9 +2,9 @@
 # missing packages with tools/install-deps, so a bare Debian with a JDK 25 is enough.
 SHELL := /bin/bash
 .DEFAULT_GOAL := help
-.PHONY: help build packages package-check check digest rule-map test demo bench sim chaos containers day backup-check pooler-check citus-check watchdog-vm systemd-check lint format clean
+.PHONY: help build packages package-check check digest rule-map test demo bench sim chaos containers day backup-check pooler-check upgrade-check upgrade-bench citus-check watchdog-vm systemd-check lint format clean
 
-ifneq ($(filter build packages package-check check digest rule-map test demo bench sim chaos containers day backup-check pooler-check citus-check watchdog-vm systemd-check lint format clean,$(MAKECMDGOALS)),)
+ifneq ($(filter build packages package-check check digest rule-map test demo bench sim chaos containers day backup-check pooler-check upgrade-check upgrade-bench citus-check watchdog-vm systemd-check lint format clean,$(MAKECMDGOALS)),)
 export JAVA_HOME := $(shell . packaging/lib/find-java && find_java jdk)
 ifeq ($(JAVA_HOME),)
 $(error no JDK 25, see above)
@@ -56,6 +56,7 @@ test: ## all tests of all modules, with real etcd and PostgreSQL; what CI runs
 	tools/fetch-patroni4 >/dev/null || echo "NO PATRONI 4: the mixed cluster's test is skipped" >&2
 	tools/fetch-postgres-majors >/dev/null || echo "NOT ALL POSTGRESQL MAJORS: the tests of the missing ones are skipped" >&2
 	tools/fetch-etcd-new >/dev/null || true
+	tools/fetch-upgrade-programs 17 || echo "NO POSTGRESQL 17: the tests of the major upgrade are skipped" >&2
 	tools/run-tests
 
 demo: ## three nodes and an etcd on this machine until Ctrl-C; ARGS=--check kills the primary, checks the failover and exits
@@ -94,9 +95,21 @@ backup-check: ## backups and restores with pgBackRest, under failovers and other
 
 pooler-check: ## pgbench through PgBouncer 1.18 and 1.24 under 40 switchovers, 10 restarts and a killed primary
 	tools/install-deps test
-	tools/fetch-pgbouncer-new /var/tmp/kumki-pgbouncer-new
+	tools/fetch-debian-program pgbouncer /var/tmp/kumki-pgbouncer-new
 	$(MVN) -q -Dquick -pl agent -am verify -Dtest=AccessRulesTest '-Dit.test=Pooler*IT' -Dkumki.pooler-check=true \
 	    -Dkumki.pgbouncer=/var/tmp/kumki-pgbouncer-new/pgbouncer -Dsurefire.failIfNoSpecifiedTests=false -Dfailsafe.failIfNoSpecifiedTests=false
+
+upgrade-check: ## major upgrades to 17 and 18 under pgbench, an undo, and agents killed at each step; needs micromamba
+	tools/install-deps test
+	tools/fetch-upgrade-programs 17 18
+	$(MVN) -q -Dquick -pl agent -am verify -Dtest=BundleTest -Dit.test=UpgradeIT,UpgradeFaultsIT -Dkumki.upgrade-check=true -Dit.forks=1 \
+	    -Dsurefire.failIfNoSpecifiedTests=false -Dfailsafe.failIfNoSpecifiedTests=false
+
+upgrade-bench: ## the time without writes in a major upgrade of 100 MB and of 5 GB; needs 20 GB of disk
+	tools/install-deps test
+	tools/fetch-upgrade-programs 17
+	$(MVN) -q -Dquick -pl agent -am verify -Dtest=None -Dit.test=UpgradeBenchIT -Dkumki.upgrade-bench=true \
+	    -Dsurefire.failIfNoSpecifiedTests=false -Dfailsafe.failIfNoSpecifiedTests=false
 
 citus-check: ## switchovers, failovers and shard moves on the real Citus, which you install for PostgreSQL 15; ROUNDS=10
 	tools/install-deps test

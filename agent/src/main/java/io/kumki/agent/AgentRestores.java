@@ -71,7 +71,7 @@ final class AgentRestores implements RestoreControl {
 
     @Override
     public Future<Instant> createPoint() {
-        return ask(points -> points.create(parts.clock.wall()));
+        return ask(points -> points.create(parts.clock::wall));
     }
 
     private <T> Future<T> ask(Query<T> query) {

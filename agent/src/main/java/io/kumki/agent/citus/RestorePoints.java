@@ -10,6 +10,7 @@ import java.sql.SQLException;
 import java.sql.Statement;
 import java.time.Duration;
 import java.time.Instant;
+import java.time.InstantSource;
 import java.time.temporal.ChronoUnit;
 import java.util.List;
 import java.util.SortedMap;
@@ -17,8 +18,8 @@ import java.util.TreeMap;
 
 /**
  * The points in the WAL at which all groups are consistent with each other. Each is named after its
- * time. The coordinator lists them in its maintenance database, so a restore also removes the later
- * ones. Calls block.
+ * time. The coordinator lists them in its maintenance database, so restored data lists only the
+ * earlier ones. Calls block.
  */
 public record RestorePoints(CitusSettings settings, PostgresConfig postgres) {
     private static final Duration LIMIT = Duration.ofSeconds(30);
@@ -36,9 +37,8 @@ public record RestorePoints(CitusSettings settings, PostgresConfig postgres) {
         return "kumki-" + point.toEpochMilli();
     }
 
-    /** The row comes first, so that the restored data lists its own point. */
-    public Instant create(Instant now) throws SQLException {
-        Instant point = now.truncatedTo(ChronoUnit.MILLIS);
+    /** The row comes last, so that no point is listed that a group lacks. */
+    public Instant create(InstantSource clock) throws SQLException {
         try (Connection own = connect(postgres.listen().database());
                 Statement list = own.createStatement();
                 Connection citus = connect(settings.database());
@@ -47,24 +47,21 @@ public record RestorePoints(CitusSettings settings, PostgresConfig postgres) {
                 list.execute(
                         "SET citus.enable_ddl_propagation = off; CREATE SCHEMA kumki_backup; CREATE TABLE kumki_backup.restore_points (at timestamptz PRIMARY KEY, workers text NOT NULL)");
             }
+            String workers = workers(citus);
+            Instant point = clock.instant().truncatedTo(ChronoUnit.MILLIS);
+            // commits across groups queue behind this lock
+            all.execute(
+                    "SET lock_timeout = '1s'; SELECT citus_create_restore_point('"
+                            + name(point)
+                            + "')");
             list.execute(
                     "DELETE FROM kumki_backup.restore_points WHERE at < now() - interval '1 year'; INSERT INTO kumki_backup.restore_points VALUES ('"
                             + point
                             + "', "
-                            + RoleSql.literal(workers(citus))
+                            + RoleSql.literal(workers)
                             + ")");
-            try {
-                // commits across groups queue behind this lock
-                all.execute(
-                        "SET lock_timeout = '1s'; SELECT citus_create_restore_point('"
-                                + name(point)
-                                + "')");
-            } catch (SQLException e) {
-                list.execute("DELETE FROM kumki_backup.restore_points WHERE at = '" + point + "'");
-                throw e;
-            }
+            return point;
         }
-        return point;
     }
 
     /** The oldest is first. */

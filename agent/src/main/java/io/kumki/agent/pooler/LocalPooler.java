@@ -5,6 +5,7 @@ import io.kumki.agent.config.PoolerSettings;
 import io.kumki.agent.config.PostgresConfig;
 import io.kumki.agent.ha.model.Situation;
 import io.kumki.agent.time.LoopClock;
+import io.kumki.dcs.cluster.MajorUpgrade;
 import io.kumki.dcs.cluster.Member;
 import io.kumki.dcs.cluster.MemberName;
 import io.kumki.dcs.config.HostPort;
@@ -289,7 +290,11 @@ final class LocalPooler {
                         serving.now()
                                 && last.server().primary()
                                 && !last.paused()
-                                && last.cluster().procedure().isEmpty());
+                                && last.cluster().procedure().isEmpty(),
+                        last.cluster()
+                                .upgrade()
+                                .flatMap(MajorUpgrade::waitingReserve)
+                                .equals(Optional.of(last.me())));
         Thread.ofVirtual()
                 .name("pooler-files")
                 .start(() -> {

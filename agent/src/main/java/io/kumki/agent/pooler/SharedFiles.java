@@ -65,12 +65,14 @@ final class SharedFiles {
     /**
      * @param serverStart empty unless the local server can be asked
      * @param writable whether this member may change the catalog
+     * @param reserve whether the server stays stopped after a major upgrade, with its own files
      */
     record Inputs(
             PoolerSettings settings,
             PostgresConfig postgres,
             Optional<String> serverStart,
-            boolean writable) {}
+            boolean writable,
+            boolean reserve) {}
 
     /**
      * @param number changes whenever a file does
@@ -180,7 +182,7 @@ final class SharedFiles {
     private void writeRules(Inputs in) throws IOException {
         String file = server.get("hba_file");
         List<String> lines;
-        if (in.serverStart().isPresent() && file != null) {
+        if ((in.serverStart().isPresent() || in.reserve()) && file != null) {
             lines = ForeignText.read(Path.of(file)).lines().toList();
         } else if (in.postgres().pgHba().equals(configured)
                 || in.postgres().parameters().containsKey("hba_file")) {

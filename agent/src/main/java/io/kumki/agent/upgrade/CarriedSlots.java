@@ -24,6 +24,9 @@ record CarriedSlots(int major, List<Slot> slots) {
     /** Most consumers confirm every 10 s. */
     private static final Duration CONSUMER_LIMIT = Duration.ofSeconds(25);
 
+    /** As a position in SQL: the end of the WAL. */
+    private static final String END = "NULL";
+
     private static final Duration STEP = Duration.ofMillis(100);
 
     /**
@@ -63,12 +66,16 @@ record CarriedSlots(int major, List<Slot> slots) {
     static CarriedSlots drained(Queries server, int major, Cancellation cancellation)
             throws IOException, SQLException, InterruptedException {
         Deadline deadline = Deadline.in(CONSUMER_LIMIT);
+        // the shutdown waits for connected consumers, but older versions don't save their last
+        // position
+        String until =
+                major < CARRIES_LOGICAL
+                        ? END
+                        : RoleSql.literal(
+                                server.column("SELECT pg_current_wal_flush_lsn()").getFirst());
         while (true) {
             CarriedSlots now = read(server, major);
-            // the shutdown waits for connected consumers, but older versions don't save their last
-            // position
-            Optional<String> behind =
-                    now.unconsumed(server, slot -> major < CARRIES_LOGICAL || !slot.active);
+            Optional<String> behind = now.unconsumed(server, _ -> true, until);
             if (behind.isEmpty()) {
                 return now;
             }
@@ -81,8 +88,13 @@ record CarriedSlots(int major, List<Slot> slots) {
 
     /** Describes the first of these logical slots that has changes after its confirmed position. */
     Optional<String> unconsumed(Queries server, Predicate<Slot> which) throws SQLException {
+        return unconsumed(server, which, END);
+    }
+
+    private Optional<String> unconsumed(Queries server, Predicate<Slot> which, String until)
+            throws SQLException {
         for (Slot slot : slots) {
-            if (slot.logical() && which.test(slot) && hasChanges(server, slot)) {
+            if (slot.logical() && which.test(slot) && hasChanges(server, slot, until)) {
                 return Optional.of(
                         "the logical slot "
                                 + slot.name
@@ -93,7 +105,7 @@ record CarriedSlots(int major, List<Slot> slots) {
     }
 
     /** Decodes a copy, because the slot's own plugin may need options. */
-    private static boolean hasChanges(Queries server, Slot slot) throws SQLException {
+    private static boolean hasChanges(Queries server, Slot slot, String until) throws SQLException {
         try (Connection connection = server.in(slot.database).connect()) {
             // each decoding would log six lines
             PgConnections.rows(connection, "SELECT set_config('log_min_messages', 'fatal', false)");
@@ -110,7 +122,9 @@ record CarriedSlots(int major, List<Slot> slots) {
             boolean found =
                     !PgConnections.rows(
                                     connection,
-                                    "SELECT 1 FROM pg_logical_slot_peek_binary_changes('kumki_upgrade', NULL, 1, 'skip-empty-xacts', 'on') LIMIT 1")
+                                    "SELECT 1 FROM pg_logical_slot_peek_binary_changes('kumki_upgrade', "
+                                            + until
+                                            + ", 1, 'skip-empty-xacts', 'on') LIMIT 1")
                             .isEmpty();
             PgConnections.rows(connection, "SELECT pg_drop_replication_slot('kumki_upgrade')");
             return found;

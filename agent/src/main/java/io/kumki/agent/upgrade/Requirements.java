@@ -14,7 +14,8 @@ record Requirements(
         SortedSet<String> extensions,
         SortedSet<String> libraries,
         SortedSet<String> icuVersions,
-        long catalogBytes) {
+        long catalogBytes,
+        long largeObjects) {
     private static final String ICU_VERSION =
             "SELECT pg_collation_actual_version(oid) FROM pg_collation WHERE collname = 'und-x-icu'";
     private static final String QUERY =
@@ -22,7 +23,8 @@ record Requirements(
             SELECT 'extension', extname::text FROM pg_extension
             UNION SELECT 'library', probin FROM pg_proc WHERE probin IS NOT NULL AND oid >= 16384
             UNION SELECT 'library', plugin::text FROM pg_replication_slots WHERE plugin IS NOT NULL
-            UNION SELECT 'bytes', sum(pg_relation_size(oid))::text FROM pg_class WHERE oid < 16384 AND relname !~ '^pg_largeobject'
+            UNION SELECT 'bytes', sum(pg_relation_size(oid))::text FROM pg_class WHERE oid < 16384 AND relname !~ '^pg_largeobject(_loid|$)'
+            UNION SELECT 'large', count(*)::text FROM pg_largeobject_metadata
             UNION SELECT 'icu', (%s)
             WHERE EXISTS (SELECT FROM pg_database d WHERE datname = current_database() AND to_jsonb(d)->>'datlocprovider' = 'i')
                OR EXISTS (SELECT FROM pg_index, unnest(indcollation) c JOIN pg_collation l ON l.oid = c WHERE collprovider = 'i')
@@ -32,10 +34,13 @@ record Requirements(
     static Requirements read(Queries server) throws SQLException {
         Map<String, SortedSet<String>> found = new HashMap<>();
         long bytes = 0;
+        long largeObjects = 0;
         for (String database : server.databases()) {
             for (List<String> row : server.in(database).rows(QUERY)) {
                 if (row.getFirst().equals("bytes")) {
                     bytes += Long.parseLong(row.getLast());
+                } else if (row.getFirst().equals("large")) {
+                    largeObjects += Long.parseLong(row.getLast());
                 } else {
                     found.computeIfAbsent(row.getFirst(), _ -> new TreeSet<>()).add(row.getLast());
                 }
@@ -45,7 +50,8 @@ record Requirements(
                 found.getOrDefault("extension", new TreeSet<>()),
                 found.getOrDefault("library", new TreeSet<>()),
                 found.getOrDefault("icu", new TreeSet<>()),
-                bytes);
+                bytes,
+                largeObjects);
     }
 
     /** What an empty server of the new version lacks, one sentence each. */

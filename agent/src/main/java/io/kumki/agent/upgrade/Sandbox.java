@@ -46,6 +46,7 @@ public final class Sandbox implements AutoCloseable {
                     "ssl=off",
                     "archive_command=",
                     "synchronous_standby_names=",
+                    "max_worker_processes=0",
                     "max_logical_replication_workers=0",
                     "autovacuum=off",
                     "shared_buffers=64MB",
@@ -103,9 +104,12 @@ public final class Sandbox implements AutoCloseable {
 
     /** Writes all files of a stopped cluster to disk. */
     public void sync(Path data) throws IOException {
+        int major = DataDirectories.major(data);
+        // one flush for each of a thousand files takes seconds
         run(
                 "initdb --sync-only",
-                call(DataDirectories.major(data), "initdb", "--sync-only", "--pgdata=" + data));
+                call(major, "initdb", "--sync-only", "--pgdata=" + data)
+                        .plus(major >= 17 ? List.of("--sync-method=syncfs") : List.of()));
     }
 
     /** Starts a server with these further options, and stops it cleanly after the visit. */

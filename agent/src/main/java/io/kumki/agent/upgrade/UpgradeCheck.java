@@ -34,7 +34,11 @@ final class UpgradeCheck {
     /** The stops, the starts and the choice of a synchronous standby. */
     private static final Duration FIXED_TIME = Duration.ofSeconds(4);
 
-    private static final String NO_WORKERS = "--max_worker_processes=0";
+    /** pg_upgrade restores each one. This is a cautious guess. */
+    private static final Duration PER_LARGE_OBJECT = Duration.ofMillis(1);
+
+    /** Half of the poolers' default limits on waiting. */
+    private static final Duration LONG_HOLD = Duration.ofSeconds(150);
 
     /** What a copy of the schema doesn't show. */
     private static final String OF_PRIMARY =
@@ -83,12 +87,10 @@ final class UpgradeCheck {
         try (Sandbox sandbox = new Sandbox(config, shelf, old.superuser(), cancellation)) {
             sandbox.initdb(old, major, shelf.next());
             sandbox.visit(
-                    shelf.next(),
-                    NO_WORKERS,
-                    empty -> obstacles.addAll(needed.unmetBy(empty, major)));
+                    shelf.next(), "", empty -> obstacles.addAll(needed.unmetBy(empty, major)));
             notes.addAll(sandbox.of(major).parameterProblems());
             if (leads && obstacles.isEmpty()) {
-                rehearse(sandbox, old);
+                rehearse(sandbox, old, needed.largeObjects());
             }
         } catch (IOException e) {
             obstacles.add(String.valueOf(e.getMessage()));
@@ -127,6 +129,20 @@ final class UpgradeCheck {
                         + " ("
                         + programs.path("postgres")
                         + ")");
+        if (Files.exists(
+                        Path.of(
+                                "/etc/postgresql",
+                                Integer.toString(old.major()),
+                                ClusterLinks.name(shelf.live()),
+                                "postgresql.conf"))
+                || config.files().configDir().startsWith("/etc/postgresql")) {
+            notes.add(
+                    "warning: the new data will be in "
+                            + shelf.live()
+                            + ". pg_dropcluster and \"apt purge postgresql-"
+                            + old.major()
+                            + "\" would delete it");
+        }
     }
 
     private void requireVolumes(long bytes) throws IOException {
@@ -183,7 +199,8 @@ final class UpgradeCheck {
         }
     }
 
-    private void rehearse(Sandbox sandbox, OldCluster old) throws IOException, SQLException {
+    private void rehearse(Sandbox sandbox, OldCluster old, long largeObjects)
+            throws IOException, SQLException {
         Path copy = shelf.shelf().resolve("trial");
         Path schema = shelf.shelf().resolve("schema.sql");
         PgConnections.Target local = server.server();
@@ -214,7 +231,7 @@ final class UpgradeCheck {
         sandbox.initdb(old, old.major(), copy);
         sandbox.visit(
                 copy,
-                NO_WORKERS,
+                "",
                 _ ->
                         Sandbox.run(
                                         "psql",
@@ -236,10 +253,19 @@ final class UpgradeCheck {
         Deadline watch = Deadline.in(Duration.ZERO);
         PgUpgrade.run(sandbox, copy, shelf.next(), "--link");
         // the transfer and the links take about half as long as pg_upgrade
-        Duration estimate = watch.elapsed().multipliedBy(3).dividedBy(2).plus(FIXED_TIME);
+        Duration estimate =
+                watch.elapsed()
+                        .multipliedBy(3)
+                        .dividedBy(2)
+                        .plus(FIXED_TIME)
+                        .plus(PER_LARGE_OBJECT.multipliedBy(largeObjects));
         notes.add(
                 "pg_upgrade succeeded on a copy of the schema. Expect about "
                         + estimate.toSeconds()
                         + " s without writes");
+        if (estimate.compareTo(LONG_HOLD) > 0) {
+            notes.add(
+                    "the poolers disconnect waiting clients after 300 s, unless pgbouncer.parameters raises query_wait_timeout and client_login_timeout");
+        }
     }
 }

@@ -42,6 +42,9 @@ final class UpgradeWork {
     private Optional<KeyPair> keys = Optional.empty();
     private Optional<CarriedSlots> slots = Optional.empty();
 
+    /** The most that the configuration keeps for a stopped standby. */
+    private long keptWalBytes;
+
     /** What a job starts with. */
     record Order(
             Situation s, PostgresConfig config, UpgradeShelf shelf, Cancellation cancellation) {
@@ -80,6 +83,18 @@ final class UpgradeWork {
         old = Optional.of(OldCluster.read(order.server()));
         keys = Optional.of(TransferKeys.pair());
         order.shelf.open();
+        keptWalBytes =
+                Long.parseLong(
+                        order.server()
+                                .column(
+                                        "SELECT coalesce(max(setting::bigint << 20), "
+                                                + (order.config.useSlots() ? Long.MAX_VALUE : 0)
+                                                + ") FROM pg_settings WHERE setting <> '-1' AND name = '"
+                                                + (order.config.useSlots()
+                                                        ? "max_slot_wal_keep_size"
+                                                        : "wal_keep_size")
+                                                + "'")
+                                .getFirst());
         if (order.leads()) {
             try (Sandbox sandbox = sandbox(order)) {
                 sandbox.initdb(old.get(), order.major(), order.shelf.next());
@@ -121,7 +136,10 @@ final class UpgradeWork {
                                 UpgradeValues.NEW_CHECKPOINT,
                                 control.checkpointLsn().toString(),
                                 UpgradeValues.WAL_KEPT_UNTIL,
-                                new Lsn(control.checkpointLsn().bytes() + spareWal).toString()));
+                                new Lsn(
+                                                control.checkpointLsn().bytes()
+                                                        + Math.min(spareWal, keptWalBytes))
+                                        .toString()));
         if (order.run().reports().size() > 1) {
             pack(order, values);
         }

@@ -29,6 +29,7 @@ final class UpgradeCluster implements AutoCloseable {
     final TestNode standby;
     final TestNode reserve;
     final InProcessCtl ctl;
+    int holdSeconds = 15;
     private final List<Process> consumers = new ArrayList<>();
 
     /** Changes a member's configuration file. */
@@ -73,7 +74,7 @@ final class UpgradeCluster implements AutoCloseable {
                                     .replaceFirst(
                                             "( *)max_connections: 50", "$0\n$1wal_level: logical"),
                             node));
-            poolers.enable(node, "hold_timeout: 40");
+            poolers.enable(node, "hold_timeout: " + holdSeconds);
             node.start();
             if (node.equals(leader)) {
                 cluster.awaitLeader(LIMIT);

@@ -140,9 +140,7 @@ public final class SlotPlan {
                 .upgrade()
                 .filter(last -> !last.walIsKept(s.cluster().status()))
                 .flatMap(MajorUpgrade::waitingReserve)
-                .flatMap(s.cluster()::member)
-                .filter(reserve -> reserve.status().state().equals("stopped"))
-                .ifPresent(reserve -> wanted.remove(SlotNames.of(reserve.name())));
+                .ifPresent(reserve -> wanted.remove(SlotNames.of(reserve)));
         return wanted;
     }
 
