@@ -2,7 +2,9 @@ package io.kumki.agent;
 
 import io.kumki.agent.config.BootstrapConfig;
 import io.kumki.agent.config.NodeConfig;
+import io.kumki.agent.config.PasswordPair;
 import io.kumki.agent.config.PostgresConfig;
+import io.kumki.agent.config.PostgresConfig.Credentials;
 import io.kumki.agent.config.RefusedConfigException;
 import io.kumki.agent.config.merge.EffectiveConfig;
 import io.kumki.agent.config.source.DynamicConfigCache;
@@ -37,6 +39,7 @@ final class AgentConfiguration implements ConfigurationSource {
     private NodeConfig node;
     private volatile EffectiveConfig effective;
     private Map<String, ? extends @Nullable Object> dynamic;
+    private volatile List<Credentials> checkedRoles = List.of();
     private boolean cacheIsDue;
     private boolean confirmed;
     private Consumer<PostgresConfig> onPostgres = _ -> {};
@@ -95,7 +98,24 @@ final class AgentConfiguration implements ConfigurationSource {
     }
 
     PostgresConfig postgres() {
-        return effective.postgres();
+        PostgresConfig configured = effective.postgres();
+        List<Credentials> checked = checkedRoles;
+        return checked.isEmpty()
+                ? configured
+                : configured.withRoles(role ->
+                        checked.stream()
+                                .filter(found ->
+                                        found.using(PasswordPair.InForce.UNKNOWN).equals(role))
+                                .findFirst()
+                                .orElse(role));
+    }
+
+    /** Takes over which of their two passwords these roles have. */
+    void usePasswords(List<Credentials> roles) {
+        checkedRoles = List.copyOf(roles);
+        if (confirmed) {
+            onPostgres.accept(postgres());
+        }
     }
 
     @Override
@@ -178,7 +198,7 @@ final class AgentConfiguration implements ConfigurationSource {
         if (ours && !confirmed) {
             // a server that ran before us may have been started with other settings
             confirmed = true;
-            onPostgres.accept(effective.postgres());
+            onPostgres.accept(postgres());
         }
         return effective.settings();
     }
@@ -212,7 +232,7 @@ final class AgentConfiguration implements ConfigurationSource {
             warn(fresh, before);
         }
         if (ours && postgresChanged) {
-            onPostgres.accept(fresh.postgres());
+            onPostgres.accept(postgres());
         }
     }
 

@@ -1,6 +1,9 @@
 package io.kumki.agent;
 
+import io.kumki.agent.passwords.PasswordRotator;
+import io.kumki.agent.passwords.PasswordWatch;
 import io.kumki.agent.roles.ClientHold;
+import io.kumki.agent.rolling.RollingRestarter;
 import io.kumki.agent.upgrade.LocalUpgradeJobs;
 import io.kumki.agent.upgrade.Upgrader;
 import io.kumki.dcs.WriteOutcome;
@@ -12,6 +15,7 @@ import io.vertx.core.Promise;
 import io.vertx.core.Vertx;
 import io.vertx.core.buffer.Buffer;
 import java.time.Duration;
+import java.util.List;
 import java.util.Objects;
 
 /** Connects the procedures to the loop and to the REST API. */
@@ -30,9 +34,34 @@ final class AgentProcedures implements ProcedureControl {
         this.upgradeJobs =
                 new LocalUpgradeJobs(parts::node, parts.configuration::postgres, this::download);
         parts.server.alsoObserve(upgradeJobs::look);
+        parts.loop.accompany(
+                new RollingRestarter(
+                        parts.loop,
+                        parts.clock,
+                        parts.store,
+                        parts.store,
+                        this::refreshConfiguration));
+        parts.loop.accompany(
+                new PasswordWatch(
+                        parts.configuration::postgres,
+                        parts.configuration::usePasswords,
+                        parts.clock));
+        parts.loop.accompany(
+                new PasswordRotator(
+                        parts::node,
+                        parts.configuration::postgres,
+                        parts.store,
+                        parts.clock,
+                        wake));
         parts.loop.takePartIn(
                 new Upgrader(upgradeJobs::disk, upgradeJobs, parts.store, clients, wake));
         this.restores = new AgentRestores(vertx, parts, wake);
+    }
+
+    private Future<List<String>> refreshConfiguration() {
+        return parts.server
+                .applyConfiguration(parts.configuration.postgres())
+                .map(_ -> parts.server.parameterProblems());
     }
 
     private Future<Buffer> download(String url, long offset) {

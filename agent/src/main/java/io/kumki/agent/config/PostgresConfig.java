@@ -9,6 +9,8 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.SortedMap;
 import java.util.TreeMap;
+import java.util.function.UnaryOperator;
+import java.util.stream.Stream;
 
 /**
  * The effective {@code postgresql} section: defaults, under the dynamic configuration, under local
@@ -112,11 +114,48 @@ public record PostgresConfig(
      *
      * @param options TLS and other connection options by libpq's names ({@code sslmode}, {@code
      *     sslcert}, …)
+     * @param pair present if the role has a {@code next_password}. Then {@code password} is the one
+     *     to try first
      */
     public record Credentials(
             Optional<String> username,
             Optional<String> password,
-            SortedMap<String, String> options) {
+            SortedMap<String, String> options,
+            Optional<PasswordPair> pair) {
+
+        public Credentials(
+                Optional<String> username,
+                Optional<String> password,
+                SortedMap<String, String> options) {
+            this(username, password, options, Optional.empty());
+        }
+
+        /** False without a pair. */
+        public boolean has(PasswordPair.InForce inForce) {
+            return pair.filter(both -> both.inForce() == inForce).isPresent();
+        }
+
+        /** Changes nothing without a pair. */
+        public Credentials using(PasswordPair.InForce inForce) {
+            return pair.map(both ->
+                            new Credentials(
+                                    username,
+                                    Optional.of(
+                                            inForce == PasswordPair.InForce.NEXT
+                                                    ? both.next()
+                                                    : both.old()),
+                                    options,
+                                    Optional.of(
+                                            new PasswordPair(both.old(), both.next(), inForce))))
+                    .orElse(this);
+        }
+
+        public Credentials usingOtherPassword() {
+            return using(
+                    has(PasswordPair.InForce.NEXT)
+                            ? PasswordPair.InForce.OLD
+                            : PasswordPair.InForce.NEXT);
+        }
 
         @Override
         public String toString() {
@@ -140,6 +179,36 @@ public record PostgresConfig(
 
     /** Whether own connections go through a unix socket, for the superuser and for replication. */
     public record Sockets(boolean superuser, boolean replication, Optional<String> krbsrvname) {}
+
+    /** The roles that have a {@code next_password}. */
+    public List<Credentials> rotatingRoles() {
+        return Stream.of(superuser, replication, rewind)
+                .filter(role -> role.pair().isPresent())
+                .distinct()
+                .toList();
+    }
+
+    public PostgresConfig withRoles(UnaryOperator<Credentials> change) {
+        return new PostgresConfig(
+                clusterName,
+                memberName,
+                listen,
+                files,
+                change.apply(superuser),
+                change.apply(replication),
+                change.apply(rewind),
+                parameters,
+                pgHba,
+                pgIdent,
+                recoveryConf,
+                useSlots,
+                rejoin,
+                createReplicaMethods,
+                replicaMethods,
+                scripts,
+                pgCtlTimeout,
+                sockets);
+    }
 
     /** The command that gives this member a new base backup, for messages. */
     public String reinitCommand() {

@@ -1,13 +1,17 @@
 package io.kumki.agent.pooler;
 
 import io.kumki.agent.config.NodeConfig;
+import io.kumki.agent.config.PasswordPair;
 import io.kumki.agent.config.PoolerSettings;
 import io.kumki.agent.config.PostgresConfig;
 import io.kumki.agent.ha.model.Situation;
+import io.kumki.agent.ha.procedure.Runs;
 import io.kumki.agent.time.LoopClock;
 import io.kumki.dcs.cluster.MajorUpgrade;
 import io.kumki.dcs.cluster.Member;
 import io.kumki.dcs.cluster.MemberName;
+import io.kumki.dcs.cluster.ProcedureKind;
+import io.kumki.dcs.cluster.ProcedureRun;
 import io.kumki.dcs.config.HostPort;
 import io.kumki.restapi.PoolerStatus;
 import io.vertx.core.Future;
@@ -270,7 +274,11 @@ final class LocalPooler {
     private void updateFiles() {
         Optional<PoolerSettings> settings = parts.node().get().pooler();
         updateAgain = updating;
-        if (updating || settings.isEmpty()) {
+        // the login role's password is derived from the one that is in force
+        boolean undecided =
+                parts.postgres().get().rotatingRoles().stream()
+                        .anyMatch(role -> role.has(PasswordPair.InForce.UNKNOWN));
+        if (updating || settings.isEmpty() || undecided) {
             return;
         }
         updating = true;
@@ -290,7 +298,10 @@ final class LocalPooler {
                         serving.now()
                                 && last.server().primary()
                                 && !last.paused()
-                                && last.cluster().procedure().isEmpty(),
+                                && (last.cluster().procedure().isEmpty()
+                                        || Runs.open(last, ProcedureKind.PASSWORD_ROTATION)
+                                                .filter(ProcedureRun::active)
+                                                .isPresent()),
                         last.cluster()
                                 .upgrade()
                                 .flatMap(MajorUpgrade::waitingReserve)

@@ -47,6 +47,9 @@ final class TestNode {
     /** Added to the URL of the test's own connections. */
     String jdbcOptions = UserSettings.JDBC_OPTIONS;
 
+    /** The superuser's, for the test's own connections. */
+    String password = PASSWORD;
+
     private Process agent;
     private Path runtime;
     private Map<String, String> environment = Map.of();
@@ -351,7 +354,7 @@ final class TestNode {
     // -----------------------------------------------------------------------------------------------------------
 
     Connection connect() throws SQLException {
-        return connect("postgres", PASSWORD);
+        return connect("postgres", password);
     }
 
     Connection connect(String role, String password) throws SQLException {
@@ -360,7 +363,7 @@ final class TestNode {
 
     /** For a client that must give up on a silent server after 5 s, at any load. */
     Connection connectWithFixedTimeouts() throws SQLException {
-        return connect("postgres", PASSWORD, "connectTimeout=2&socketTimeout=5&loginTimeout=3");
+        return connect("postgres", password, "connectTimeout=2&socketTimeout=5&loginTimeout=3");
     }
 
     /** URL options with timeouts that grow with the load. */

@@ -32,6 +32,7 @@ final class Cluster {
     private final SimArchive archive;
     private final RestoreInvariants restores = new RestoreInvariants(this);
     private final UpgradeInvariants upgrades = new UpgradeInvariants(this);
+    private final RollingInvariants rolling = new RollingInvariants(this);
     private final List<SimNode> nodes = new ArrayList<>();
     private @Nullable SimNode namesake;
 
@@ -85,6 +86,10 @@ final class Cluster {
 
     RestoreInvariants restores() {
         return restores;
+    }
+
+    RollingInvariants rolling() {
+        return rolling;
     }
 
     UpgradeInvariants upgrades() {

@@ -83,7 +83,9 @@ final class Faults {
          * The operator cancels a procedure. With this fault, {@link ProcedureOperator} keeps
          * requesting upgrades.
          */
-        UPGRADE_CANCELLED
+        UPGRADE_CANCELLED,
+        /** The same for rolling restarts. */
+        ROLLING_CANCELLED
     }
 
     private final Cluster cluster;
@@ -113,7 +115,7 @@ final class Faults {
 
     void begin() {
         endsAt = world.now() + cluster.scenario().faultPhase();
-        if (cluster.scenario().upgrades()) {
+        if (cluster.scenario().upgrades() || cluster.scenario().rolls()) {
             new ProcedureOperator(cluster, chance.fork(), this).begin();
         }
         if (cluster.scenario().restoresData()) {
@@ -308,7 +310,7 @@ final class Faults {
             }
             case STORE_RESTORED -> restoreStore(cluster.etcd().backup());
             case RESTORE_CANCELLED -> RestoreOperator.cancel(cluster.etcd());
-            case UPGRADE_CANCELLED -> ProcedureOperator.cancel(cluster);
+            case UPGRADE_CANCELLED, ROLLING_CANCELLED -> ProcedureOperator.cancel(cluster);
             case STORE_EMPTIED -> emptyStore();
             case CLUSTER_STOPPED -> stops.stopAndStart(() -> {});
             case STORE_REVOKES_LEASES -> revoke();

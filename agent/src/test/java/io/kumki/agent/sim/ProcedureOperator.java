@@ -18,6 +18,9 @@ import java.util.function.Function;
  */
 record ProcedureOperator(Cluster cluster, Chance chance, Faults faults) {
     void begin() {
+        if (cluster.scenario().rolls()) {
+            cluster.etcd().watch(_ -> cluster.rolling().keyChanged());
+        }
         cluster.etcd()
                 .watch(change -> {
                     if (change == ClusterStore.Change.ANY
@@ -60,6 +63,11 @@ record ProcedureOperator(Cluster cluster, Chance chance, Faults faults) {
                     : ProcedureRequests.start(view, checked.number());
         }
         Instant now = Instant.EPOCH.plusNanos(cluster.world().now());
+        if (cluster.scenario().rolls()) {
+            return faults.over() || chance.happens(0.7)
+                    ? view.procedures()
+                    : ProcedureRequests.check(view, ProcedureKind.ROLLING_RESTART, Map.of(), now);
+        }
         if (view.upgrade().filter(MajorUpgrade::unconfirmed).isPresent()) {
             return chance.happens(0.8)
                     ? view.procedures()

@@ -2,6 +2,7 @@ package io.kumki.agent.sim;
 
 import static java.util.Objects.requireNonNull;
 
+import io.kumki.agent.ha.rolling.RollingSteps;
 import io.kumki.dcs.cluster.ClusterSettings;
 import io.kumki.dcs.cluster.Tags;
 import java.time.Duration;
@@ -68,6 +69,7 @@ record Scenario(
                                 Faults.Kind.STORE_EMPTIED,
                                 Faults.Kind.RESTORE_CANCELLED,
                                 Faults.Kind.UPGRADE_CANCELLED,
+                                Faults.Kind.ROLLING_CANCELLED,
                                 Faults.Kind.COPY_PROMOTED))) {
             weights.put(kind, chance.happens(0.3) ? 0.0 : chance.between(0.1, 1.0));
         }
@@ -147,6 +149,7 @@ record Scenario(
                         Faults.Kind.STORE_EMPTIED,
                         Faults.Kind.RESTORE_CANCELLED,
                         Faults.Kind.UPGRADE_CANCELLED,
+                        Faults.Kind.ROLLING_CANCELLED,
                         Faults.Kind.SWITCHOVER)
                 .containsAll(weights.keySet());
     }
@@ -158,6 +161,10 @@ record Scenario(
     Scenario withProcedures(Faults.Kind cancellation, long seed) {
         Scenario base = seed % 2 == 0 ? this : withSync(seed / 2);
         return seed % 5 == 0 ? base.withOnly(cancellation) : base.withMore(cancellation);
+    }
+
+    boolean rolls() {
+        return has(Faults.Kind.ROLLING_CANCELLED);
     }
 
     boolean upgrades() {
@@ -327,6 +334,7 @@ record Scenario(
         return settings.timing().ttl().multipliedBy(2).toNanos()
                 + settings.timing().loopWait().multipliedBy(6).toNanos()
                 + Duration.ofSeconds(150).toNanos()
+                + (rolls() ? RollingSteps.STEP_LIMIT.toNanos() : 0)
                 + (weights.containsKey(Faults.Kind.LOG_REMOVED)
                         ? Duration.ofSeconds(105).toNanos()
                         : 0)

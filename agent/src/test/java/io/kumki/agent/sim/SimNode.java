@@ -10,9 +10,11 @@ import io.kumki.agent.node.LoopParts;
 import io.kumki.agent.postgres.programs.OperationResult;
 import io.kumki.agent.restore.Restorer;
 import io.kumki.agent.roles.ClientHold;
+import io.kumki.agent.rolling.RollingRestarter;
 import io.kumki.agent.upgrade.Upgrader;
 import io.kumki.agent.watchdog.Watchdog;
 import io.kumki.dcs.ClusterStore;
+import io.vertx.core.Future;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
@@ -320,6 +322,15 @@ final class SimNode {
                                 exit -> ended(fresh, exit.reason())));
         fresh.loop = loop;
         loop.keepLeases(leaseNotes);
+        if (parts.scenario().rolls()) {
+            loop.accompany(
+                    new RollingRestarter(
+                            loop,
+                            clock,
+                            store,
+                            store::putProcedure,
+                            () -> Future.succeededFuture(List.of())));
+        }
         if (parts.scenario().upgrades()) {
             loop.takePartIn(
                     new Upgrader(

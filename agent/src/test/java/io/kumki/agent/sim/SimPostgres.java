@@ -290,6 +290,7 @@ final class SimPostgres implements PostgresServer {
 
     private void started() {
         server.accept();
+        node.parts().cluster().rolling().accepts(server);
         if (server.primary()) {
             node.parts().cluster().invariants().startedAsPrimary(server);
             node.guard().look();
@@ -372,6 +373,7 @@ final class SimPostgres implements PostgresServer {
 
     @Override
     public Future<OperationResult> restart(Duration limit, Cancellation cancellation) {
+        node.parts().cluster().rolling().restarts(node);
         boolean primary = !server.standbySignal();
         server.fix(false);
         return stop(StopMode.FAST, Optional.of(limit), ShutdownListener.NONE)

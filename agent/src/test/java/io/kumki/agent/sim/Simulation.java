@@ -85,13 +85,16 @@ final class Simulation {
          * An operator upgrades the cluster to a new major version, and cancels, undoes or confirms
          * that.
          */
-        UPGRADE;
+        UPGRADE,
+        /** An operator requests and cancels rolling restarts. */
+        ROLLING;
 
         private Scenario of(Scenario drawn, long seed) {
             return switch (this) {
                 case PLAIN -> drawn;
                 case PITR -> drawn.withProcedures(Faults.Kind.RESTORE_CANCELLED, seed);
                 case UPGRADE -> drawn.withProcedures(Faults.Kind.UPGRADE_CANCELLED, seed);
+                case ROLLING -> drawn.withProcedures(Faults.Kind.ROLLING_CANCELLED, seed);
                 case STOPS -> drawn.withOrdinary(Faults.Kind.CLUSTER_STOPPED, seed);
                 case EMPTIED -> drawn.withOrdinary(Faults.Kind.STORE_EMPTIED, seed);
                 case SYNC -> drawn.withSync(seed);
@@ -176,6 +179,7 @@ final class Simulation {
                         || mode == Mode.UNFENCED
                         || mode == Mode.PITR
                         || mode == Mode.UPGRADE
+                        || mode == Mode.ROLLING
                         || scenario.isOrdinaryDay()) {
                     cluster.invariants().leaderKeepsWhatWasAcknowledged();
                 }
@@ -189,7 +193,8 @@ final class Simulation {
                 world.now() / 1e9,
                 cluster.invariants().summary()
                         + cluster.restores().summary()
-                        + cluster.upgrades().summary());
+                        + cluster.upgrades().summary()
+                        + cluster.rolling().summary());
     }
 
     /**

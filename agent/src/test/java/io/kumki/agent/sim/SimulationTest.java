@@ -45,6 +45,7 @@ class SimulationTest {
         "STOPS, 90",
         "EMPTIED, 90",
         "PITR, 40",
+        "ROLLING, 20",
         "UPGRADE, 40"
     })
     @Timeout(value = 10, unit = TimeUnit.MINUTES)

@@ -31,6 +31,7 @@ public final class Commands {
         commands.put("backup", BackupCommand::new);
         commands.put("restore", RestoreCommand::new);
         commands.put("upgrade", UpgradeCommand::new);
+        commands.put("passwords", PasswordsCommand::new);
         commands.put("flush", FlushCommand::new);
         commands.put("wait", WaitCommand::new);
         commands.put("query", QueryCommand::new);

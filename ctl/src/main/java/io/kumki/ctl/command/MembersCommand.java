@@ -27,6 +27,10 @@ abstract class MembersCommand extends ClusterCommand {
         void send(Member member) throws ApiUnreachableException;
     }
 
+    boolean choosesByRole() {
+        return role != RoleFilter.any;
+    }
+
     boolean forced() {
         return force;
     }

@@ -3,17 +3,22 @@ package io.kumki.ctl.command;
 import io.kumki.ctl.console.CtlException;
 import io.kumki.ctl.console.Progress;
 import io.kumki.ctl.output.Timestamps;
+import io.kumki.ctl.procedure.ProcedureClient;
 import io.kumki.ctl.rest.ApiAnswer;
 import io.kumki.ctl.rest.ApiUnreachableException;
 import io.kumki.ctl.rest.MemberApi;
+import io.kumki.ctl.session.ClusterAccess;
 import io.kumki.ctl.session.Groups;
 import io.kumki.dcs.cluster.ClusterView;
 import io.kumki.dcs.cluster.Member;
+import io.kumki.dcs.cluster.ProcedureKind;
+import io.kumki.dcs.cluster.RoutinePlans;
 import java.time.OffsetDateTime;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
@@ -52,9 +57,55 @@ final class RestartCommand extends MembersCommand {
                     "how long the start may take before a leader gives up, such as 60 or 5min")
     private @Nullable String timeout;
 
+    @Option(
+            names = "--rolling",
+            description = "one member at a time: the standbys, a switchover, the old leader")
+    private boolean rolling;
+
+    @Option(names = "--dry-run", description = "with --rolling: only show the plan")
+    private boolean dryRun;
+
+    @Option(names = "--cancel", description = "with --rolling: restart no further member")
+    private boolean cancel;
+
     @Override
     public Integer call() {
-        return withChosen(words, this::restartAll);
+        if (!rolling && (dryRun || cancel)) {
+            throw wrongUsage("--dry-run and --cancel need --rolling.");
+        }
+        return rolling ? roll() : withChosen(words, this::restartAll);
+    }
+
+    private int roll() {
+        Target target = target(words);
+        if (!target.members().isEmpty()
+                || choosesByRole()
+                || any
+                || scheduled != null
+                || version != null
+                || timeout != null) {
+            throw wrongUsage(
+                    "--rolling chooses the members itself. Leave out their names, --role, --any, --scheduled, --pg-version and --timeout.");
+        }
+        if (dryRun && cancel) {
+            throw wrongUsage("Give only one of --dry-run and --cancel.");
+        }
+        try (ClusterAccess cluster = open(target.cluster(), requiredGroup(!forced()))) {
+            if (cluster.allGroups()) {
+                throw groupNeeded();
+            }
+            existing(cluster);
+            ProcedureClient client = new ProcedureClient(session(), cluster);
+            if (cancel) {
+                client.cancel(Set.of(ProcedureKind.ROLLING_RESTART));
+            } else {
+                client.run(
+                        ProcedureKind.ROLLING_RESTART,
+                        Map.of(RoutinePlans.PENDING, Boolean.toString(pending)),
+                        ProcedureClient.Mode.of(dryRun, forced()));
+            }
+            return DONE;
+        }
     }
 
     private int restartAll(Groups groups, List<Member> members) {

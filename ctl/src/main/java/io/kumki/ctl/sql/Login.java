@@ -24,6 +24,7 @@ import java.util.function.Function;
 public final class Login {
 
     private static final String CONNECT_SECONDS = "5";
+    private static final String INVALID_PASSWORD = "28P01";
 
     /** It includes TLS and SCRAM in a JVM that has just started, perhaps on a busy machine. */
     private static final String LOGIN_SECONDS = "15";
@@ -44,6 +45,7 @@ public final class Login {
     private final Properties properties = new Properties();
     private Optional<String> database;
     private boolean ownStatements;
+    private Optional<String> nextPassword = Optional.empty();
 
     /** libpq's defaults. */
     public Login(Map<String, String> environment) {
@@ -86,6 +88,7 @@ public final class Login {
         login.properties.setProperty(
                 "options", OWN_OPTIONS + " -c statement_timeout=" + limit.toMillis());
         login.ownStatements = true;
+        login.nextPassword = key.apply("next_password");
         login.properties.setProperty("socketTimeout", Long.toString(limit.toSeconds() + 1));
         return login.database(
                 Optional.of(session.config().value("postgresql.database").orElse("postgres")));
@@ -109,6 +112,20 @@ public final class Login {
         return this;
     }
 
+    private Connection open(String url) throws SQLException {
+        try {
+            return DriverManager.getConnection(url, properties);
+        } catch (SQLException e) {
+            if (nextPassword.isEmpty() || !INVALID_PASSWORD.equals(e.getSQLState())) {
+                throw e;
+            }
+            Properties rotated = new Properties();
+            rotated.putAll(properties);
+            rotated.setProperty("password", nextPassword.get());
+            return DriverManager.getConnection(url, rotated);
+        }
+    }
+
     public Connection connect(Member member) throws SQLException {
         return connect(
                 ServerAddress.of(member)
@@ -122,9 +139,7 @@ public final class Login {
                 URLEncoder.encode(
                         database.orElse(properties.getProperty("user")), StandardCharsets.UTF_8);
         Connection connection =
-                DriverManager.getConnection(
-                        "jdbc:postgresql://" + host + ":" + address.port() + "/" + name,
-                        properties);
+                open("jdbc:postgresql://" + host + ":" + address.port() + "/" + name);
         if (ownStatements) {
             try (Statement statement = connection.createStatement()) {
                 statement.execute(NO_TIMEOUTS);

@@ -6,6 +6,8 @@ import java.util.stream.Stream;
 
 /** The operations in steps that share the key {@code procedure}. */
 public enum ProcedureKind {
+    ROLLING_RESTART("rolling restart"),
+    PASSWORD_ROTATION("password rotation"),
     UPGRADE("major upgrade"),
     UPGRADE_UNDO("undo of the upgrade"),
     UPGRADE_CONFIRM("confirmation of the upgrade");

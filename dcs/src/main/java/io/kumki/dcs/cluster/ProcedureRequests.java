@@ -32,6 +32,8 @@ public final class ProcedureRequests {
         }
         Plan plan =
                 switch (kind) {
+                    case ROLLING_RESTART -> RoutinePlans.rollingRestart(view, arguments);
+                    case PASSWORD_ROTATION -> RoutinePlans.passwordRotation(view, arguments);
                     case UPGRADE -> UpgradePlans.upgrade(view, arguments);
                     case UPGRADE_UNDO -> UpgradePlans.undo(view, arguments);
                     case UPGRADE_CONFIRM -> UpgradePlans.confirm(view, arguments);

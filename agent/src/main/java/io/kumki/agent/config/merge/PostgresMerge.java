@@ -3,6 +3,7 @@ package io.kumki.agent.config.merge;
 import io.kumki.agent.config.BackupSettings;
 import io.kumki.agent.config.ImageSetup;
 import io.kumki.agent.config.NodeConfig;
+import io.kumki.agent.config.PasswordPair;
 import io.kumki.agent.config.PostgresConfig;
 import io.kumki.agent.config.PostgresConfig.Credentials;
 import io.kumki.agent.config.PostgresConfig.Listen;
@@ -231,12 +232,24 @@ final class PostgresMerge {
     private static Credentials credentials(Section section) {
         SortedMap<String, String> options = new TreeMap<>();
         for (RoleKey key : RoleKey.values()) {
-            if (key != RoleKey.USERNAME && key != RoleKey.PASSWORD) {
+            if (key != RoleKey.USERNAME
+                    && key != RoleKey.PASSWORD
+                    && key != RoleKey.NEXT_PASSWORD) {
                 key.text(section).ifPresent(text -> options.put(key.setting().name(), text));
             }
         }
+        Optional<String> password = RoleKey.PASSWORD.text(section);
         return new Credentials(
-                RoleKey.USERNAME.text(section), RoleKey.PASSWORD.text(section), options);
+                RoleKey.USERNAME.text(section),
+                password,
+                options,
+                password.flatMap(old ->
+                        RoleKey.NEXT_PASSWORD
+                                .text(section)
+                                .filter(next -> !next.isEmpty() && !next.equals(old))
+                                .map(next ->
+                                        new PasswordPair(
+                                                old, next, PasswordPair.InForce.UNKNOWN))));
     }
 
     /**

@@ -10,6 +10,11 @@ import static io.kumki.agent.config.schema.Setting.key;
 public enum RoleKey implements Key {
     USERNAME(key("username", Form.TEXT).means("the role's name").requiredStrictly()),
     PASSWORD(key("password", Form.TEXT).means("its password").masked()),
+    NEXT_PASSWORD(
+            key("next_password", Form.TEXT)
+                    .means(
+                            "the password that `kumkictl passwords rotate` sets. The agent uses whichever of the two works")
+                    .masked()),
     SSLMODE(
             key("sslmode", Form.unchecked("as in libpq"))
                     .means("whether TLS is required and verified")),

@@ -1,5 +1,7 @@
 package io.kumki.agent.ha.procedure;
 
+import io.kumki.agent.ha.model.Situation;
+import java.time.Duration;
 import java.util.Map;
 import java.util.Optional;
 
@@ -25,6 +27,10 @@ public record JobFacts<J>(Optional<Task<J>> running, Map<J, Ended> ended, long s
         return Optional.ofNullable(ended.get(job))
                 .filter(last -> last.number == number)
                 .map(Ended::result);
+    }
+
+    public boolean stepTook(Situation s, Duration limit) {
+        return s.since(stepSinceNanos).compareTo(limit) > 0;
     }
 
     public boolean runs(J job) {

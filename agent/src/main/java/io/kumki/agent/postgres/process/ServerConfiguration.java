@@ -221,8 +221,11 @@ public final class ServerConfiguration {
         write(false);
     }
 
-    /** Nothing is written to a directory while a bootstrap or a clone is filling it. */
-    private void write(boolean always) throws IOException {
+    /**
+     * Nothing is written to a directory while a bootstrap or a clone is filling it. A call that
+     * finds the files unchanged must not return before the reload of an earlier call.
+     */
+    private synchronized void write(boolean always) throws IOException {
         Path dataDir = installation.dataDir();
         if (!ControlFile.exists(dataDir) || UnfinishedMarker.read(dataDir).isPresent()) {
             return;

@@ -418,11 +418,14 @@ public final class Source {
     }
 
     public PgPass.Temporary replicationPasswords() throws IOException {
-        return passwords(config.replication());
+        return passwords(
+                PgConnections.acceptedForReplication(target(config.replication(), "clone"))
+                        .orElse(config.replication()));
     }
 
     public PgPass.Temporary rewindPasswords() throws IOException {
-        return passwords(rewindRole());
+        return passwords(
+                PgConnections.accepted(target(rewindRole(), "rewind")).orElse(rewindRole()));
     }
 
     private PgPass.Temporary passwords(Credentials role) throws IOException {

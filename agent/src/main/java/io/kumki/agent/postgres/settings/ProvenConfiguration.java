@@ -33,6 +33,8 @@ public record ProvenConfiguration(
 
     private static final Logger LOG = LoggerFactory.getLogger(ProvenConfiguration.class);
 
+    private static final String PROBLEM = "the server doesn't start with ";
+
     /** The server's address and name never fall back. Standby names are set elsewhere. */
     private static final Set<String> AS_WANTED =
             Set.of(
@@ -132,9 +134,14 @@ public record ProvenConfiguration(
                 : (parameters.isEmpty() ? "" : parameters + ", ") + "pg_hba";
     }
 
+    /** Whether that text is a {@link #problem}. */
+    public static boolean isItsProblem(String text) {
+        return text.startsWith(PROBLEM);
+    }
+
     /** One sentence for {@code /patroni} and the log. */
     public String problem() {
-        return "the server doesn't start with "
+        return PROBLEM
                 + described()
                 + ": it runs with the configuration of its last start; correct what its log"
                 + " complains of (kumkictl edit-config), then restart it";

@@ -1,5 +1,6 @@
 package io.kumki.agent.postgres.sql;
 
+import io.kumki.agent.config.PasswordPair;
 import io.kumki.agent.config.PostgresConfig;
 import io.kumki.agent.config.PostgresConfig.Credentials;
 import io.kumki.agent.postgres.files.DataDirectories;
@@ -20,9 +21,6 @@ public final class ConfiguredRoles {
 
     private static final Duration LIMIT = Duration.ofSeconds(30);
 
-    /** The SQL state for a wrong password, and for a role that doesn't exist. */
-    private static final String INVALID_PASSWORD = "28P01";
-
     private ConfiguredRoles() {}
 
     /** The roles whose configured password the local server rejects. */
@@ -40,7 +38,8 @@ public final class ConfiguredRoles {
 
     private static boolean rejects(PostgresConfig config, Credentials role) throws SQLException {
         // without the TLS options, which are meant for other hosts
-        Credentials plain = new Credentials(role.username(), role.password(), new TreeMap<>());
+        Credentials plain =
+                new Credentials(role.username(), role.password(), new TreeMap<>(), role.pair());
         PgConnections.Target target =
                 PgConnections.Target.of(
                         LocalAddress.tcpHost(config.listen().addresses()),
@@ -55,7 +54,7 @@ public final class ConfiguredRoles {
             // 28: the login was refused; 42501: the password is right, but the role lacks a
             // privilege
             if (state.startsWith("28") || state.equals("42501")) {
-                return state.equals(INVALID_PASSWORD);
+                return state.equals(PgConnections.INVALID_PASSWORD);
             }
             throw e;
         }
@@ -73,8 +72,13 @@ public final class ConfiguredRoles {
             throws SQLException {
         RoleSql.silence(connection);
         for (Credentials role : roles) {
+            // the old password may have been retired before this agent started
             RoleSql.ensureKeepingLock(
-                    connection, role, role.equals(config.replication()) ? "REPLICATION" : "");
+                    connection,
+                    role.has(PasswordPair.InForce.UNKNOWN)
+                            ? role.using(PasswordPair.InForce.NEXT)
+                            : role,
+                    role.equals(config.replication()) ? "REPLICATION" : "");
         }
         Credentials rewind = config.rewind();
         if (!rewind.equals(config.superuser()) && rewind.username().isPresent()) {

@@ -1,5 +1,6 @@
 package io.kumki.agent.postgres.sql;
 
+import io.kumki.agent.config.PasswordPair;
 import io.kumki.agent.config.PostgresConfig;
 import io.kumki.agent.config.PostgresConfig.Credentials;
 import io.kumki.agent.postgres.socket.UnixSocketFactory;
@@ -34,6 +35,9 @@ public final class PgConnections {
     private static final Duration CONNECT = Duration.ofSeconds(3);
 
     private static final Duration PATIENT_CONNECT = Duration.ofSeconds(30);
+
+    /** The SQL state for a wrong password, and for a role that doesn't exist. */
+    static final String INVALID_PASSWORD = "28P01";
 
     private static final Duration LONGEST = Duration.ofDays(1);
 
@@ -130,11 +134,47 @@ public final class PgConnections {
      * pg_hba.conf} lets it in by the word {@code replication}, as it does a standby.
      */
     public static Connection openReplication(Target target, Duration limit) throws SQLException {
+        return connect(target, replicationProperties(target, limit));
+    }
+
+    /**
+     * The target's role with the one of its two passwords that the server accepts, for programs
+     * that can't try both. Empty if the role has only one, or the server admits neither.
+     */
+    public static Optional<Credentials> accepted(Target target) {
+        return accepted(target, properties(target, CONNECT, CONNECT));
+    }
+
+    private static Optional<Credentials> accepted(Target target, Properties properties) {
+        Credentials role = target.credentials();
+        if (role.pair().isEmpty()) {
+            return Optional.empty();
+        }
+        try (Connection _ = connect(target, properties)) {
+            return Optional.of(
+                    role.using(
+                            role.pair().get().next().equals(properties.getProperty("password"))
+                                    ? PasswordPair.InForce.NEXT
+                                    : PasswordPair.InForce.OLD));
+        } catch (SQLException e) {
+            LOG.atDebug()
+                    .addKeyValue("error", e.getMessage())
+                    .log("can't find out which password the server accepts");
+            return Optional.empty();
+        }
+    }
+
+    /** Like {@link #accepted(Target)}, through a replication connection. */
+    public static Optional<Credentials> acceptedForReplication(Target target) {
+        return accepted(target, replicationProperties(target, CONNECT));
+    }
+
+    private static Properties replicationProperties(Target target, Duration limit) {
         Properties properties = properties(target, bounded(limit), CONNECT);
         properties.setProperty("replication", "true");
         properties.setProperty("preferQueryMode", "simple");
         properties.setProperty("assumeMinServerVersion", "12");
-        return connect(target, properties);
+        return properties;
     }
 
     /** Server and driver count milliseconds in 31 bits. */
@@ -177,7 +217,22 @@ public final class PgConnections {
         return properties;
     }
 
+    /** Tries both passwords of a role, and leaves the one that worked in {@code properties}. */
     private static Connection connect(Target target, Properties properties) throws SQLException {
+        try {
+            return login(target, properties);
+        } catch (SQLException e) {
+            if (target.credentials().pair().isEmpty()
+                    || !INVALID_PASSWORD.equals(e.getSQLState())) {
+                throw e;
+            }
+            properties.setProperty(
+                    "password", target.credentials().usingOtherPassword().password().orElseThrow());
+            return login(target, properties);
+        }
+    }
+
+    private static Connection login(Target target, Properties properties) throws SQLException {
         // a unix socket ignores the host name, but the URL needs one
         String names = target.socket() ? "localhost" : target.hosts();
         String hosts =

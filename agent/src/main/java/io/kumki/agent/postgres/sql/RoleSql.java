@@ -20,6 +20,7 @@ public final class RoleSql {
                     "SET log_min_duration_statement = -1",
                     "SET log_min_error_statement = panic",
                     "SET log_duration = off",
+                    "SELECT pg_catalog.set_config(name, '0', false) FROM pg_catalog.pg_settings WHERE name IN ('log_statement_sample_rate', 'log_transaction_sample_rate', 'debug_print_parse', 'debug_print_rewritten', 'debug_print_plan', 'track_activities')",
                     "SET pg_stat_statements.track_utility = off",
                     "SET pgaudit.log = none",
                     "SET synchronous_commit = local");
