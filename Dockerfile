@@ -122,6 +122,11 @@ RUN set -eux; \
     install -d -o postgres -g postgres -m 0777 /var/lib/postgresql; \
     install -d -o postgres -g postgres -m 0700 /var/lib/postgresql/data; \
     mkdir /docker-entrypoint-initdb.d
+# Such as "15": the versions whose volumes the image can run and upgrade.
+ARG OLD_MAJORS=
+ARG POSTGIS=no
+COPY packaging/image/install-options /opt/kumki/image/
+RUN /opt/kumki/image/install-options
 COPY --from=build /opt/java-25 /opt/java-25
 COPY --from=build /opt/kumki /opt/kumki
 COPY --from=build /opt/own /opt/kumki

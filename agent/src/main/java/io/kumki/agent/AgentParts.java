@@ -34,8 +34,11 @@ import io.kumki.agent.roles.RoleAnnouncer;
 import io.kumki.agent.roles.RoleListener;
 import io.kumki.agent.time.LoopClock;
 import io.kumki.agent.time.VertxClock;
+import io.kumki.agent.upgrade.UpgradeShelf;
+import io.kumki.agent.upgrade.VolumeShelf;
 import io.kumki.agent.watchdog.Watchdog;
 import io.kumki.dcs.OperatorStore;
+import io.kumki.dcs.cluster.MajorUpgrade;
 import io.kumki.dcs.cluster.MemberName;
 import io.kumki.dcs.environment.ImageFiles;
 import io.kumki.dcs.etcd.EtcdClusterStore;
@@ -234,9 +237,17 @@ final class AgentParts {
                 FileClusterStore.open(
                         vertx, Path.of(ImageFiles.STORE), Mapping.path(node), clock::nanos);
         try {
-            file.restart(
-                    Restorer.systemIdentifier(configuration.postgres().files().dataDir()),
-                    configuration.ownDynamicConfig());
+            Path data = configuration.postgres().files().dataDir();
+            Optional<String> identifier = UpgradeShelf.of(data).beingInstalled();
+            if (identifier.isEmpty()) {
+                identifier = Restorer.systemIdentifier(data);
+            }
+            Optional<MajorUpgrade> upgrade = VolumeShelf.of(data).unconfirmed();
+            if (upgrade.isPresent()
+                    && upgrade.map(MajorUpgrade::newIdentifier).equals(identifier)) {
+                file.recordUpgrade(upgrade.get());
+            }
+            file.restart(identifier, configuration.ownDynamicConfig());
             return file;
         } catch (IOException e) {
             throw new RefusedConfigException("can't open the server's state: " + e);

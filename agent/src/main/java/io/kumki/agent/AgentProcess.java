@@ -62,6 +62,9 @@ public final class AgentProcess {
                                     + " /usr/lib/postgresql/15/bin");
             return 1;
         }
+        if (!UpgradeAtStart.run(node)) {
+            return 0;
+        }
         CompletableFuture<Integer> ended = new CompletableFuture<>();
         // both are slow on a cold JVM, so they run in parallel
         CompletableFuture<Vertx> vertx =

@@ -111,10 +111,11 @@ public final class Main {
     }
 
     private static int dryRun(LocalConfig local)
-            throws InvalidConfigException, RefusedConfigException {
+            throws InvalidConfigException, RefusedConfigException, IOException {
         String printed = ResultingConfig.print(local);
-        NodeConfigReader.read(local).warnings().forEach(System.err::println);
-        System.out.print(printed);
+        NodeConfigReader.Reading reading = NodeConfigReader.read(local);
+        reading.warnings().forEach(System.err::println);
+        System.out.print(printed + UpgradeAtStart.plan(reading.config()));
         return 0;
     }
 

@@ -4,6 +4,7 @@ import java.nio.file.Path;
 import java.util.Collections;
 import java.util.List;
 import java.util.Optional;
+import java.util.OptionalInt;
 import java.util.SortedMap;
 import java.util.TreeMap;
 
@@ -26,12 +27,30 @@ public record ImageSetup(
         boolean managesRoles,
         boolean restrictsClients,
         Optional<Path> certificateDirectory,
-        List<String> everyStart) {
+        List<String> everyStart,
+        Upgrade upgrade) {
 
     public ImageSetup {
         baseParameters = Collections.unmodifiableSortedMap(new TreeMap<>(baseParameters));
         clusterParameters = Collections.unmodifiableSortedMap(new TreeMap<>(clusterParameters));
         everyStart = List.copyOf(everyStart);
+    }
+
+    /**
+     * What happens to the volume before the agent starts.
+     *
+     * @param to the major version that the data is upgraded to; empty if it stays
+     */
+    public record Upgrade(OptionalInt to, Exit exit) {
+
+        public static final Upgrade NONE = new Upgrade(OptionalInt.empty(), Exit.NEVER);
+
+        /** When the container exits instead of starting the agent. */
+        public enum Exit {
+            NEVER,
+            AFTER_UPGRADE,
+            ALWAYS
+        }
     }
 
     /** A value and the variable, file or limit that it comes from. */

@@ -81,6 +81,9 @@ public final class ImageConventions implements LocalConfigLoader.Conventions {
                             case POSTGRES_UID,
                                     POSTGRES_GID,
                                     RESET_PASSWORD,
+                                    AUTO_UPGRADE,
+                                    UPGRADE_ONLY,
+                                    START_POSTGRES,
                                     LOG_LEVEL,
                                     TIMEOUT,
                                     PG_TUNE_MEMORY,
@@ -108,8 +111,10 @@ public final class ImageConventions implements LocalConfigLoader.Conventions {
         Tls tls = new Tls(draft, container, parameters);
         Access access = new Access(draft, parameters);
         FirstStart firstStart = new FirstStart(draft, container);
+        ImageSetup.Upgrade upgrade = ImageSetup.Upgrade.NONE;
         try {
             Identity.apply(draft, container);
+            upgrade = new Versions(draft).apply(modes);
             modes.apply();
             modes.applyBackups(container);
             modes.applyPooler();
@@ -134,7 +139,8 @@ public final class ImageConventions implements LocalConfigLoader.Conventions {
                         access.managed(),
                         access.restricted(),
                         tls.certificateDirectory(),
-                        firstStart.everyStart()));
+                        firstStart.everyStart(),
+                        upgrade));
     }
 
     private static void answerUnsupported(Draft draft) {

@@ -9,6 +9,8 @@ import io.kumki.agent.postgres.programs.ProgramCall;
 import io.kumki.agent.postgres.programs.ProgramRun;
 import io.kumki.agent.postgres.programs.Programs;
 import io.kumki.agent.postgres.sql.ConfiguredRoles;
+import io.kumki.agent.upgrade.VolumeShelf;
+import io.kumki.dcs.cluster.MajorUpgrade;
 import io.kumki.dcs.environment.ImageFiles;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -16,6 +18,7 @@ import java.nio.file.Path;
 import java.sql.SQLException;
 import java.time.Duration;
 import java.util.List;
+import java.util.Optional;
 import java.util.concurrent.ArrayBlockingQueue;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.ThreadPoolExecutor;
@@ -85,7 +88,7 @@ public final class ImageDuties {
             try {
                 work(s, config);
                 lastFailure = "";
-            } catch (IOException | SQLException e) {
+            } catch (IOException | SQLException | InterruptedException e) {
                 if (!e.toString().equals(lastFailure)) {
                     lastFailure = e.toString();
                     LOG.atWarn()
@@ -96,7 +99,8 @@ public final class ImageDuties {
         });
     }
 
-    private void work(Situation s, PostgresConfig config) throws IOException, SQLException {
+    private void work(Situation s, PostgresConfig config)
+            throws IOException, SQLException, InterruptedException {
         boolean answers = s.server().answer().isPresent();
         if (!(s.memory().lifecycle().bootstrap() instanceof LifecycleMemory.BootstrapStage.None)) {
             announce("the database is being created, or its init scripts are running");
@@ -124,6 +128,12 @@ public final class ImageDuties {
             } else {
                 announce("the server isn't the primary yet; see \"kumkictl why\"");
             }
+        }
+        Optional<MajorUpgrade> upgrade = s.cluster().upgrade();
+        if (leads
+                && upgrade.isPresent()
+                && VolumeShelf.of(config.files().dataDir()).discardIfConfirmed(upgrade.get())) {
+            LOG.info("deleted the files from before the upgrade");
         }
     }
 

@@ -1,7 +1,6 @@
 package io.kumki.agent.image;
 
 import io.kumki.dcs.environment.ImageFiles;
-import io.kumki.dcs.environment.OwnVariables;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -162,10 +161,7 @@ final class Modes {
     }
 
     private void requireCitus() {
-        String programs =
-                draft.text("postgresql.bin_dir")
-                        .orElse(draft.environment().getOrDefault(OwnVariables.IMAGE, ""));
-        if (!Files.exists(Path.of(programs).resolveSibling("lib/citus.so"))) {
+        if (!Files.exists(Path.of(Versions.programs(draft)).resolveSibling("lib/citus.so"))) {
             draft.refuse(
                     Variable.CITUS_ENABLE,
                     "this image has no Citus; build it with the argument CITUS_PACKAGE (docs/container.md)");

@@ -100,6 +100,16 @@ enum Variable {
     CITUS_AUTO_REGISTER_WORKERS(
             Family.MODES,
             "`false` is refused, because the coordinator registers every worker group"),
+    PG_VERSION(
+            Family.UPGRADE,
+            "the major version to run; default: the build argument `PG_MAJOR`. Alone it upgrades nothing"),
+    AUTO_UPGRADE(
+            Family.UPGRADE,
+            "`true`: a single server [upgrades older data](container-details.md#upgrading-a-volume) at its start"),
+    UPGRADE_ONLY(
+            Family.UPGRADE, "`true`: upgrade if needed, then exit with 0. For an init container"),
+    START_POSTGRES(Family.UPGRADE, "`false`: exit after an upgrade"),
+
     CITUS_COORDINATOR_HOST(
             Family.IGNORED, "members find the coordinator through etcd", "CITUS_COORDINATOR_PORT"),
     TIMEOUT_CHANGE_PASSWORD(
@@ -107,13 +117,7 @@ enum Variable {
     OPENERP_PGSQL_PASSWD(
             Family.IGNORED,
             "create the role with a script in /docker-entrypoint-initdb.d, which can read this variable"),
-    AUTO_UPGRADE(
-            Family.IGNORED,
-            "the image has one major version (build argument PG_MAJOR) and refuses data of another; upgrade with pg_upgrade",
-            "PG_VERSION"),
-    UPGRADE_ONLY(
-            Family.REFUSED,
-            "the image has one major version, so run pg_upgrade in a container that has both"),
+
     REPLICATE_FROM(
             Family.REFUSED,
             "containers with the same KUMKI_SCOPE and KUMKI_ETCD3_HOSTS replicate by themselves. To follow another server, configure standby_cluster",
@@ -147,6 +151,7 @@ enum Variable {
         PARAMETERS,
         ACCESS,
         MODES,
+        UPGRADE,
         /** Causes a warning; the meaning says what to do instead. */
         IGNORED,
         /** Ends a first start unless it is {@code false}; the meaning says what to do instead. */

@@ -36,18 +36,30 @@ final class ArchiveCheck {
                 server.rows(
                                 "SELECT current_setting('archive_command'), current_setting('archive_library', true), (NOT pg_is_in_recovery() AND last_failed_time > coalesce(last_archived_time, '-infinity'))::text FROM pg_stat_archiver")
                         .getFirst();
-        String command = row.getFirst().strip();
         if (row.get(2).equals("true")) {
             obstacles.add(
                     "WAL archiving is failing, and the old WAL can't be archived afterwards. See pg_stat_archiver");
         }
+        check(new Archiver(row.getFirst(), row.get(1)), major, agentTakesBackups, obstacles, notes);
+    }
+
+    /** The values of {@code archive_command} and {@code archive_library}. */
+    record Archiver(String command, String library) {}
+
+    static void check(
+            Archiver archiver,
+            int major,
+            boolean agentTakesBackups,
+            List<String> obstacles,
+            List<String> notes) {
+        String command = archiver.command.strip();
         if (command.contains("pgbackrest")) {
             tooOld(major).ifPresent(obstacles::add);
             if (!agentTakesBackups) {
                 notes.add(
                         "afterwards, WAL piles up until you run pgbackrest stanza-upgrade. Then take a full backup");
             }
-        } else if (!row.get(1).isEmpty()
+        } else if (!archiver.library.isEmpty()
                 || !STORES_NOTHING.matcher(command).matches() && !command.contains("PG_VERSION")) {
             obstacles.add(
                     "the new version's WAL would mix with the old in the archive. Use pgBackRest, or an archive_command and restore_command with $(cat PG_VERSION) in their location");

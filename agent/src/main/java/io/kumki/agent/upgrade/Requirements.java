@@ -6,6 +6,7 @@ import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.SortedSet;
 import java.util.TreeSet;
 
@@ -56,6 +57,15 @@ record Requirements(
 
     /** What an empty server of the new version lacks, one sentence each. */
     List<String> unmetBy(Queries server, int major) throws SQLException {
+        List<String> unmet = missingIn(server, major);
+        otherIcu(server, major)
+                .ifPresent(change ->
+                        unmet.add(change + ". Install a build with the same ICU library"));
+        return unmet;
+    }
+
+    /** The extensions and libraries that it lacks. */
+    List<String> missingIn(Queries server, int major) throws SQLException {
         List<String> unmet = new ArrayList<>();
         List<String> available = server.column("SELECT name FROM pg_available_extensions");
         extensions.stream()
@@ -74,17 +84,19 @@ record Requirements(
                 unmet.add("PostgreSQL " + major + " can't load " + library + ": " + e.getMessage());
             }
         }
-        List<String> icu = server.column(ICU_VERSION);
-        if (!icu.containsAll(icuVersions)) {
-            unmet.add(
-                    "indexes are sorted by ICU's collation "
-                            + icuVersions
-                            + ", but PostgreSQL "
-                            + major
-                            + " has "
-                            + icu
-                            + ". Install a build with the same ICU library");
-        }
         return unmet;
+    }
+
+    Optional<String> otherIcu(Queries server, int major) throws SQLException {
+        List<String> icu = server.column(ICU_VERSION);
+        return icu.containsAll(icuVersions)
+                ? Optional.empty()
+                : Optional.of(
+                        "indexes are sorted by ICU's collation "
+                                + icuVersions
+                                + ", but PostgreSQL "
+                                + major
+                                + " has "
+                                + icu);
     }
 }

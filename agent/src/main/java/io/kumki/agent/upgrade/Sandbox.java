@@ -76,7 +76,12 @@ public final class Sandbox implements AutoCloseable {
         this.shelf = shelf;
         this.superuser = superuser;
         this.cancellation = cancellation;
-        this.home = Files.createTempDirectory(PostmasterPid.UPGRADE_SOCKETS);
+        // a container may have a read-only root
+        Path usual = Path.of(System.getProperty("java.io.tmpdir"));
+        this.home =
+                Files.createTempDirectory(
+                        Files.isWritable(usual) ? usual : Path.of("/dev/shm"),
+                        PostmasterPid.UPGRADE_SOCKETS);
         Files.writeString(home.resolve("hba"), "local all all trust\n");
     }
 
@@ -170,11 +175,14 @@ public final class Sandbox implements AutoCloseable {
         SortedMap<String, String> parameters = of(major).parameters();
         parameters.keySet().removeAll(List.of("listen_addresses", "port", "cluster_name"));
         parameters.put("data_directory", data.toString());
+        // the volume of another image still has its original file
+        Path original = of(major).confFile();
+        boolean foreign = Files.exists(original) && !GeneratedConf.isGenerated(original);
         String text =
                 new ConfigFiles(of(major))
                                 .include()
                                 .map(name -> include(config.files().configDir().resolve(name)))
-                                .orElse("")
+                                .orElse(foreign ? include(original) : "")
                         + GeneratedConf.lines(parameters)
                         + include(shelf.live().resolve("postgresql.auto.conf"));
         List<String> settings = new ArrayList<>(ISOLATION);

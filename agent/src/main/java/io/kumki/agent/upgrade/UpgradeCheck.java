@@ -41,7 +41,7 @@ final class UpgradeCheck {
     private static final Duration LONG_HOLD = Duration.ofSeconds(150);
 
     /** What a copy of the schema doesn't show. */
-    private static final String OF_PRIMARY =
+    static final String OF_PRIMARY =
             """
             SELECT 'the transaction ' || quote_literal(gid) || ' is prepared. Commit it or roll it back' FROM pg_prepared_xacts
             UNION ALL SELECT 'the database ' || datname || ' allows no connections. Allow them, or drop it'

@@ -62,7 +62,7 @@ public record UpgradeShelf(Path live, Path shelf) {
         return shelf.resolve("catalogs");
     }
 
-    private Path old() {
+    Path old() {
         return shelf.resolve("old");
     }
 
@@ -81,6 +81,14 @@ public record UpgradeShelf(Path live, Path shelf) {
         } catch (IllegalArgumentException e) {
             throw new IOException(shelf + " has a damaged marker", e);
         }
+    }
+
+    /** The new system identifier while {@link #install} is unfinished. */
+    public Optional<String> beingInstalled() throws IOException {
+        UpgradeDisk disk = look();
+        return disk.linked()
+                .filter(_ -> disk.stage() == Stage.INSTALLING)
+                .map(UpgradeDisk.Linked::newIdentifier);
     }
 
     /** Leaves an empty shelf. */
@@ -155,6 +163,11 @@ public record UpgradeShelf(Path live, Path shelf) {
             moveWal();
             rename(next(), live);
         }
+        installed();
+    }
+
+    /** From now on, {@link #discard} removes the old version's files instead of the new one's. */
+    void installed() throws IOException {
         forget(MAJOR, LINKED, STAGE);
     }
 
@@ -211,7 +224,7 @@ public record UpgradeShelf(Path live, Path shelf) {
     }
 
     /** The directories of the version that the data directory doesn't have. */
-    private void removeFromTablespaces() throws IOException {
+    void removeFromTablespaces() throws IOException {
         int major =
                 read(MAJOR).map(Integer::parseInt).orElseGet(() -> DataDirectories.major(old()));
         if (major != 0 && major != DataDirectories.major(live)) {
@@ -240,19 +253,19 @@ public record UpgradeShelf(Path live, Path shelf) {
         return found;
     }
 
-    private static void mustBeStopped(Path data) throws IOException {
+    static void mustBeStopped(Path data) throws IOException {
         if (PostmasterPid.runsIn(data)) {
             throw new IOException("a server is running in " + data + "; stop it");
         }
     }
 
-    private static void create(Path directory) throws IOException {
+    static void create(Path directory) throws IOException {
         Files.createDirectories(
                 directory,
                 PosixFilePermissions.asFileAttribute(PosixFilePermissions.fromString("rwx------")));
     }
 
-    private static void rename(Path from, Path to) throws IOException {
+    static void rename(Path from, Path to) throws IOException {
         Files.move(from, to, StandardCopyOption.ATOMIC_MOVE);
         AtomicFiles.syncDirectory(to.resolveSibling("."));
         AtomicFiles.syncDirectory(from.resolveSibling("."));

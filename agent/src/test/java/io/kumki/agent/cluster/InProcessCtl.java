@@ -11,6 +11,7 @@ import java.io.ByteArrayOutputStream;
 import java.io.PrintStream;
 import java.io.StringReader;
 import java.nio.charset.StandardCharsets;
+import java.nio.file.Path;
 import java.time.Clock;
 import java.util.Map;
 import java.util.Random;
@@ -21,6 +22,10 @@ record InProcessCtl(TestNode node) {
 
     /** Checks the exit code, and returns standard output and standard error together. */
     String exits(int expected, String words, String... more) {
+        return run(node.config(), expected, words, more);
+    }
+
+    static String run(Path config, int expected, String words, String... more) {
         ByteArrayOutputStream bytes = new ByteArrayOutputStream();
         PrintStream out = new PrintStream(bytes, true, StandardCharsets.UTF_8);
         Console console = new Console(new BufferedReader(new StringReader("")), out, out, false);
@@ -42,7 +47,7 @@ record InProcessCtl(TestNode node) {
                                             Thread::sleep,
                                             new Random(1),
                                             stores,
-                                            node.config()))
+                                            config))
                             .run(
                                     Stream.concat(Stream.of(words.split(" ", -1)), Stream.of(more))
                                             .toList());

@@ -81,7 +81,6 @@ class VariableEffectsTest {
                 "SLAVEUSER",
                 "PROMOTE_MASTER",
                 "DESTROY_DATABASE_ON_RESTART",
-                "UPGRADE_ONLY",
                 "BACKUPS",
                 "BACKUP_ONLY_FILTER",
                 "POSTGRES_UID",
@@ -94,8 +93,7 @@ class VariableEffectsTest {
     @ParameterizedTest
     @ValueSource(
             strings = {
-                "AUTO_UPGRADE",
-                "PG_VERSION",
+                "START_POSTGRES",
                 "TIMEOUT_CHANGE_PASSWORD",
                 "OPENERP_PGSQL_PASSWD",
                 "CITUS_COORDINATOR_HOST",

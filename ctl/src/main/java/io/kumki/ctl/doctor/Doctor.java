@@ -42,13 +42,22 @@ public record Doctor(Session session, ClusterAccess cluster, Set<Check> skipped)
         findings.addAll(etcd(Groups.settings(groups.view(cluster.group().orElse(0)))));
         return findings.stream()
                 .filter(finding -> !skipped.contains(finding.check()))
+                .filter(finding ->
+                        !(singleServer()
+                                && List.of(Check.standbys, Check.fencing)
+                                        .contains(finding.check())))
                 .sorted(Comparator.comparing(Finding::severity).thenComparing(Finding::check))
                 .toList();
     }
 
+    /** One server without etcd has no standby, and no second primary to be fenced from. */
+    private boolean singleServer() {
+        return StoreChoice.etcd3(session.config().root()).containsKey(ImageFiles.STORE_KEY);
+    }
+
     private List<Finding> etcd(ClusterSettings settings) {
-        if (StoreChoice.etcd3(session.config().root()).containsKey(ImageFiles.STORE_KEY)) {
-            return List.of(); // a single server without etcd
+        if (singleServer()) {
+            return List.of();
         }
         try {
             return EtcdChecks.of(cluster.await(cluster.store().checkHealth()), settings);

@@ -116,7 +116,7 @@ public final class UpgradePlans {
                 upgrade.reserve()
                         .orElseThrow(() ->
                                 new ProcedureRefusedException(
-                                        "the upgrade has no reserve. Restore a backup of the old version into a new cluster"));
+                                        "the upgrade has no reserve. Restore a backup of the old version into a new cluster. After AUTO_UPGRADE, see docs/container-details.md"));
         refuseIf(
                 view.member(reserve).isEmpty(),
                 "the agent of the reserve " + reserve + " isn't running. Start it");
@@ -145,7 +145,7 @@ public final class UpgradePlans {
                                                 + " on PostgreSQL "
                                                 + upgrade.to()
                                                 + ", and the upgrade can't be undone any more.\n")
-                                .orElse("")
+                                .orElse("Old data that a container has kept is deleted.\n")
                         + "The backups of PostgreSQL "
                         + upgrade.from()
                         + " will expire as usual.");

@@ -7,8 +7,11 @@ import io.kumki.dcs.StoreUnavailableException;
 import io.kumki.dcs.WriteOutcome;
 import io.kumki.dcs.cluster.ClusterSettings.Timing;
 import io.kumki.dcs.cluster.ClusterView;
+import io.kumki.dcs.cluster.MajorUpgrade;
+import io.kumki.dcs.cluster.ProcedureState;
 import io.kumki.dcs.etcd.KeyFile.Keys;
 import io.kumki.dcs.json.ConfigJson;
+import io.kumki.dcs.json.ProcedureJson;
 import io.vertx.core.Context;
 import io.vertx.core.Future;
 import io.vertx.core.Promise;
@@ -122,6 +125,33 @@ public final class FileClusterStore extends KeyValueStore {
                     && keys.apply(
                             Write.putAtRevision(path, "config", ConfigJson.write(savedConfig), 0)
                                     .transaction());
+        });
+    }
+
+    /**
+     * Before {@link #restart}: records an upgrade that ran without an agent, unless the file has
+     * it. Blocks.
+     */
+    public void recordUpgrade(MajorUpgrade upgrade) throws IOException {
+        file.update(keys -> {
+            String stored =
+                    keys.byName
+                            .getOrDefault(path.key("initialize"), KeyValue.getDefaultInstance())
+                            .getValue()
+                            .toStringUtf8();
+            if (stored.equals(upgrade.newIdentifier())) {
+                return false;
+            }
+            if (!stored.equals(upgrade.oldIdentifier())) {
+                keys.byName.clear();
+            }
+            keys.byName.remove(path.key("history"));
+            return keys.apply(
+                    Write.put(path, "initialize", upgrade.newIdentifier(), 0)
+                            .andPut(
+                                    path.key("procedure"),
+                                    ProcedureJson.write(ProcedureState.NONE.with(upgrade)))
+                            .transaction());
         });
     }
 

@@ -19,7 +19,7 @@ public final class DataDirectoryCheck {
     /** Whose remedies fit. */
     public enum Place {
         MACHINE,
-        /** The container image, with one version of PostgreSQL and one volume. */
+        /** The container image, with one volume. */
         IMAGE
     }
 
@@ -85,15 +85,21 @@ public final class DataDirectoryCheck {
         return major == 0 || binaryMajor == 0 || major == binaryMajor
                 ? Optional.empty()
                 : Optional.of(
-                        "it holds a cluster of PostgreSQL %1$d, but the program is PostgreSQL %2$d: %3$s, or upgrade the cluster with pg_upgrade first"
+                        "it holds a cluster of PostgreSQL %1$d, but the program is PostgreSQL %2$d: %3$s"
                                 .formatted(
                                         major,
                                         binaryMajor,
                                         where == Place.IMAGE
-                                                ? "use an image with %1$d (build argument PG_MAJOR, docs/container.md)"
-                                                        .formatted(major)
-                                                : "set postgresql.bin_dir to the programs of %1$d"
+                                                ? imageRemedy(major, binaryMajor)
+                                                : "set postgresql.bin_dir to the programs of %1$d, or upgrade the cluster with pg_upgrade first"
                                                         .formatted(major)));
+    }
+
+    private static String imageRemedy(int major, int binaryMajor) {
+        return major < binaryMajor
+                ? "build the image with OLD_MAJORS=%1$d, then set AUTO_UPGRADE=true or PG_VERSION=%1$d (docs/container-details.md)"
+                        .formatted(major)
+                : "data can't be downgraded, so build the image with PG_MAJOR=" + major;
     }
 
     private static Optional<String> wrongVolume(Path dataDir, Path place, Place where) {

@@ -70,8 +70,10 @@ class ContainerDocumentTest {
     void everyPortAndEveryVariableOfTheComposeFilesIsNamed() throws IOException {
         String exposed =
                 String.join(" ", found("Dockerfile", "(?m)^EXPOSE (.*)$")).replace(" ", " and ");
-        assertThat(exposed).isEqualTo("5432 and 8008");
-        assertThat(Files.readString(DOCUMENT)).contains("| ports | 5432 PostgreSQL, 8008 REST |");
+        assertThat(exposed).isEqualTo("5432 and 6432 and 8008");
+        assertThat(Files.readString(DOCUMENT))
+                .contains(
+                        "| ports | 5432 PostgreSQL, 6432 the optional [pooler](pooler.md), 8008 REST |");
         String readme = Files.readString(TOP.resolve("compose/README.md"));
         for (String file :
                 new String[] {"compose/ha.yml", "compose/single.yml", "compose/citus.yml"}) {
