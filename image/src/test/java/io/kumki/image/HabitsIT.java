@@ -84,6 +84,13 @@ class HabitsIT {
     }
 
     @Test
+    void aPythonScriptWithoutPythonEndsTheFirstStart() {
+        bash("echo pass >1.py");
+        assertThat(ended(containers.run("a", mounts("/var/lib/postgresql"), "PGPORT=5544", "")))
+                .contains("the image has no python3");
+    }
+
+    @Test
     void helpIsTheAgents() {
         assertThat(docker("run", "--rm", "--network", "none", Docker.IMAGE, "--help"))
                 .contains("--dry-run");

@@ -87,6 +87,12 @@ class ImageIT {
                                                 "uid=70,gid=70,mode=0700"))),
                         "/var/lib/postgresql/data belongs to uid 70, and PostgreSQL runs as postgres (uid 999): run chown -R 999:999 on the volume"),
                 Arguments.argumentSet(
+                        "the user is root",
+                        given(node ->
+                                node.withCreateContainerCmdModifier(
+                                        command -> command.withUser("0"))),
+                        "chown -R postgres:postgres"),
+                Arguments.argumentSet(
                         "the volume is read-only",
                         given(node -> node.withTmpFs(Map.of(VOLUME, "uid=999,gid=999,ro"))),
                         "/var/lib/postgresql is read-only: mount it writable"),

@@ -30,6 +30,13 @@ public record ImageSetup(
         List<String> everyStart,
         Upgrade upgrade) {
 
+    /** The origin of the TLS that the image offers unasked. */
+    public static final String OFFERED_TLS = "the image offers TLS";
+
+    /** If the user sets any of these, the image offers none. */
+    public static final List<String> OWN_TLS =
+            List.of("ssl", "ssl_cert_file", "ssl_key_file", "ssl_ca_file", "hba_file");
+
     public ImageSetup {
         baseParameters = Collections.unmodifiableSortedMap(new TreeMap<>(baseParameters));
         clusterParameters = Collections.unmodifiableSortedMap(new TreeMap<>(clusterParameters));

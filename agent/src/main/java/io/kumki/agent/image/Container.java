@@ -35,11 +35,7 @@ record Container(Path root) {
             existing = existing.getParent();
         }
         Path real = existing.toRealPath().resolve(existing.relativize(path));
-        Map<Path, String> sources = new HashMap<>();
-        for (String line : read("/proc/self/mountinfo").lines().toList()) {
-            String[] fields = line.split(" ", -1);
-            sources.put(Path.of(fields[4].replace("\\040", " ")), fields[3]);
-        }
+        Map<Path, String> sources = mounts();
         sources.remove(Path.of("/"));
         Path volume = file(ImageFiles.VOLUME);
         if (sources.containsKey(volume.resolve("data"))
@@ -47,6 +43,16 @@ record Container(Path root) {
             sources.remove(volume);
         }
         return sources.keySet().stream().anyMatch(real::startsWith);
+    }
+
+    /** The source of each mount point. */
+    Map<Path, String> mounts() throws IOException {
+        Map<Path, String> sources = new HashMap<>();
+        for (String line : read("/proc/self/mountinfo").lines().toList()) {
+            String[] fields = line.split(" ", -1);
+            sources.put(Path.of(fields[4].replace("\\040", " ")), fields[3]);
+        }
+        return sources;
     }
 
     /**

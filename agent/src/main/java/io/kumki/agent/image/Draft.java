@@ -205,6 +205,26 @@ final class Draft {
         problems.add(new Problem(name, "", message));
     }
 
+    /** Ends a first start. A volume that has a database starts with a warning. */
+    void refuseFirstStart(String name, String message) {
+        if (Identity.hasData(this)) {
+            warn(name + ": " + message);
+        } else {
+            refuse(name, message);
+        }
+    }
+
+    /** A draft of the same sources, for an attempt that must leave this one unchanged. */
+    Draft blank() {
+        Draft blank = new Draft(written, fixed, environment);
+        blank.problems.clear();
+        return blank;
+    }
+
+    List<Problem> problems() {
+        return List.copyOf(problems);
+    }
+
     void warn(String sentence) {
         warnings.add(sentence);
     }

@@ -71,7 +71,7 @@ public final class ImageConventions implements LocalConfigLoader.Conventions {
                 .filter(variable -> variable.names.contains(name.replaceFirst("_FILE$", "")))
                 .anyMatch(variable ->
                         switch (variable) {
-                            case POSTGRES_PASSWORD -> !name.startsWith(variable.name());
+                            case POSTGRES_PASSWORD, PG_TUNE -> !name.startsWith(variable.name());
                             // the other directory may be outdated, which only a cluster would
                             // notice
                             case PGDATA ->
@@ -81,6 +81,7 @@ public final class ImageConventions implements LocalConfigLoader.Conventions {
                             case POSTGRES_UID,
                                     POSTGRES_GID,
                                     RESET_PASSWORD,
+                                    PGPORT,
                                     AUTO_UPGRADE,
                                     UPGRADE_ONLY,
                                     START_POSTGRES,
@@ -95,6 +96,7 @@ public final class ImageConventions implements LocalConfigLoader.Conventions {
                                     true;
                             default ->
                                     variable.family == Variable.Family.REFUSED
+                                            || variable.family == Variable.Family.IGNORED
                                             || variable.family == Variable.Family.FIRST_START;
                         });
     }
@@ -119,11 +121,12 @@ public final class ImageConventions implements LocalConfigLoader.Conventions {
             modes.applyBackups(container);
             modes.applyPooler();
             parameters.apply();
-            List<String> extensions =
-                    modes.applyCitus(parameters, firstStart.databases().getFirst());
+            WalArchive.apply(draft, container, parameters, modes);
+            List<String> extensions = new ArrayList<>(PostGis.apply(draft, container, parameters));
+            extensions.addAll(0, modes.applyCitus(parameters, firstStart.databases().getFirst()));
             Tuning.apply(draft, container, parameters);
-            tls.apply();
             access.apply(modes);
+            tls.apply(access);
             Initdb.apply(draft, container);
             firstStart.apply(extensions);
         } catch (IOException e) {

@@ -2,6 +2,9 @@ package io.kumki.agent.image;
 
 import io.kumki.agent.config.ImageSetup.Sourced;
 import io.kumki.agent.config.Section;
+import io.kumki.agent.postgres.programs.ProgramCall;
+import io.kumki.agent.postgres.programs.ProgramRun;
+import io.kumki.agent.postgres.programs.Programs;
 import io.kumki.agent.postgres.programs.ShellWords;
 import java.io.IOException;
 import java.util.ArrayList;
@@ -40,6 +43,9 @@ final class Initdb {
     private Initdb() {}
 
     static void apply(Draft draft, Container container) throws IOException {
+        for (Variable variable : List.of(Variable.DEFAULT_COLLATION, Variable.DEFAULT_CTYPE)) {
+            draft.get(variable).ifPresent(given -> requireLocale(draft, given, given.value()));
+        }
         List<Object> options = new ArrayList<>();
         draft.get(Variable.DEFAULT_ENCODING)
                 .ifPresent(given -> options.add("encoding=" + given.value()));
@@ -79,6 +85,18 @@ final class Initdb {
                 && draft.at("bootstrap.dcs.standby_cluster") == null;
     }
 
+    private static void requireLocale(Draft draft, Sourced given, String locale) {
+        ProgramRun run =
+                Programs.run(ProgramCall.of(List.of("locale", "charmap")).with("LC_ALL", locale));
+        if (runs(draft) && run.stderr().contains("Cannot set LC_")) {
+            draft.refuse(
+                    given,
+                    "the image lacks the locale "
+                            + locale
+                            + "; add it to the build argument LOCALES, or choose one of \"locale -a\"");
+        }
+    }
+
     private static void append(Draft draft, String path, List<Object> options, String origin) {
         List<Object> all = new ArrayList<>();
         if (draft.at(path) instanceof List<?> list) {
@@ -116,6 +134,9 @@ final class Initdb {
             String name = option.replaceFirst("=.*", "");
             if (OWN_VARIABLES.containsKey(name)) {
                 draft.refuse(given, "can't set --" + name + "; use " + OWN_VARIABLES.get(name));
+            } else if (option.matches("(locale|lc-\\w+)=.*")
+                    && !given.value().contains("locale-provider")) {
+                requireLocale(draft, given, option.substring(name.length() + 1));
             } else if (name.startsWith("auth")) {
                 draft.warn(
                         "--"

@@ -12,6 +12,7 @@ import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
 import java.util.Locale;
+import java.util.Map;
 import java.util.Optional;
 import java.util.SortedMap;
 import java.util.TreeMap;
@@ -42,6 +43,7 @@ final class Parameters {
                     Variable.ARCHIVE_CLEANUP_COMMAND,
                     Variable.RESTORE_COMMAND);
 
+    private static final int HIGHEST_PORT = 65535;
     private static final String LISTEN = "postgresql.listen";
 
     private static final String NOT_UTF_8 = "is not UTF-8 text: save it as UTF-8";
@@ -51,6 +53,11 @@ final class Parameters {
 
     private static final String BYTE_ORDER_MARK = "\ufeff";
 
+    /** What initdb writes into {@code postgresql.conf}; another value there is the user's. */
+    private static final Map<String, String> OF_INITDB =
+            Map.of("shared_buffers", "128MB", "max_wal_size", "1GB");
+
+    private final Map<String, String> inDataDirectory = new TreeMap<>();
     private final Draft draft;
     private final Container container;
     private final SortedMap<String, Sourced> base = new TreeMap<>();
@@ -70,6 +77,7 @@ final class Parameters {
     }
 
     void apply() throws IOException {
+        readDataDirectory();
         SortedMap<String, Sourced> asked = fromVariables();
         Sourced named = asked.remove("config_file");
         Path mounted =
@@ -79,10 +87,72 @@ final class Parameters {
         if (named != null || Files.exists(mounted)) {
             readFile(mounted);
         }
-        readDirectory();
+        readPgconfig();
+        readDirectory(Variable.EXTRA_CONF_DIR, "/settings");
         draft.get(Variable.EXTRA_CONF)
                 .ifPresent(given -> readLines(given.value().replace("\\n", "\n"), given.origin()));
         asked.forEach(this::set);
+        if (!asked.containsKey("port")) {
+            applyPgport();
+        }
+    }
+
+    /** As in PostgreSQL, any other setting of the port wins. */
+    private void applyPgport() {
+        draft.number(Variable.PGPORT, 1)
+                .ifPresent(port -> {
+                    String listen = draft.text(LISTEN).orElse(":5432");
+                    if (port > HIGHEST_PORT) {
+                        draft.refuse(Variable.PGPORT, "must be at most " + HIGHEST_PORT);
+                    } else if (listen.endsWith(":5432")
+                            && draft.text("postgresql.connect_address")
+                                    .filter(address -> !address.endsWith(":" + port))
+                                    .isEmpty()) {
+                        set("port", new Sourced(port.toString(), "PGPORT"));
+                    } else if (!listen.endsWith(":" + port)) {
+                        draft.ignore(
+                                "the server's port or its published address is already configured",
+                                Variable.PGPORT);
+                    }
+                });
+    }
+
+    private void readDataDirectory() {
+        Optional<Path> data = draft.text(Identity.DATA_DIR).map(Path::of);
+        draft.text("postgresql.config_dir")
+                .map(Path::of)
+                .or(() -> data)
+                .ifPresent(directory -> {
+                    Path own =
+                            directory.resolve(
+                                    draft.text("postgresql.custom_conf")
+                                            .orElse("postgresql.base.conf"));
+                    inDataDirectory.putAll(
+                            GeneratedConf.read(
+                                    Files.exists(own)
+                                            ? own
+                                            : directory.resolve("postgresql.conf")));
+                });
+        OF_INITDB.forEach(inDataDirectory::remove);
+    }
+
+    /** If the directory has a mistake, an existing database starts without any of it. */
+    private void readPgconfig() throws IOException {
+        String usual = "/usr/local/pgsql/config";
+        Draft attempt = draft.blank();
+        try {
+            new Parameters(attempt, container).readDirectory(Variable.PGCONFIG, usual);
+        } catch (IOException e) {
+            attempt.refuse("a file", "can't be read: " + e);
+        }
+        if (attempt.problems().isEmpty() || !Identity.hasData(draft)) {
+            readDirectory(Variable.PGCONFIG, usual);
+        } else {
+            attempt.problems()
+                    .forEach(problem ->
+                            draft.warn(
+                                    "The directory of PGCONFIG is ignored: " + problem.sentence()));
+        }
     }
 
     private SortedMap<String, Sourced> fromVariables() {
@@ -132,14 +202,12 @@ final class Parameters {
         }
     }
 
-    private void readDirectory() throws IOException {
-        Optional<Path> named = draft.path(Variable.EXTRA_CONF_DIR);
+    private void readDirectory(Variable variable, String usual) throws IOException {
+        Optional<Path> named = draft.path(variable);
         if (named.isPresent() && !Files.isDirectory(named.get())) {
-            draft.refuse(
-                    Variable.EXTRA_CONF_DIR,
-                    "isn't a directory; mount one there, or remove the variable");
+            draft.refuse(variable, "isn't a directory; mount one there, or remove the variable");
         }
-        for (Path file : Container.list(named.orElse(container.file("/settings")))) {
+        for (Path file : Container.list(named.orElse(container.file(usual)))) {
             if (file.endsWith("pg_hba.conf") || file.endsWith("pg_ident.conf")) {
                 draft.refuse(
                         file.toString(),
@@ -190,7 +258,18 @@ final class Parameters {
 
     /** Sets a parameter that every other source overrides. */
     void suggest(String name, Sourced given) {
-        base.putIfAbsent(name, given);
+        if (!inDataDirectory.containsKey(name)) {
+            base.putIfAbsent(name, given);
+        }
+    }
+
+    /** Whether a local source sets one of these, also {@code ALTER SYSTEM}. */
+    boolean anySet(List<String> names) {
+        Map<String, String> stored = new TreeMap<>(inDataDirectory);
+        draft.text(Identity.DATA_DIR)
+                .ifPresent(data ->
+                        stored.putAll(GeneratedConf.read(Path.of(data, "postgresql.auto.conf"))));
+        return names.stream().anyMatch(name -> value(name).isPresent() || stored.containsKey(name));
     }
 
     /** The value so far, as a new cluster would have it. */

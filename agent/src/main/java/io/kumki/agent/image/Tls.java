@@ -1,5 +1,6 @@
 package io.kumki.agent.image;
 
+import io.kumki.agent.config.ImageSetup;
 import io.kumki.agent.config.ImageSetup.Sourced;
 import io.kumki.agent.postgres.files.AtomicFiles;
 import io.kumki.agent.postgres.programs.ProgramCall;
@@ -14,6 +15,7 @@ import java.nio.file.attribute.PosixFilePermissions;
 import java.util.List;
 import java.util.Locale;
 import java.util.Optional;
+import java.util.function.BiConsumer;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -40,13 +42,18 @@ final class Tls {
         return certificateDirectory;
     }
 
-    void apply() throws IOException {
+    void apply(Access access) throws IOException {
         if (!draft.isTrue(Variable.FORCE_SSL)
                 && draft.names(Variable.SSL_KEY_FILE, Variable.SSL_CA_FILE, Variable.SSL_DIR)
                         .isEmpty()) {
             // OpenSSL uses this name for its list of CAs, so it may be meant for other programs
             draft.ignore(
                     "PostgreSQL uses it only together with SSL_KEY_FILE", Variable.SSL_CERT_FILE);
+            // TLS would change which of the user's own hostssl and hostnossl rules apply
+            if (access.managed() && !parameters.anySet(ImageSetup.OWN_TLS)) {
+                parameters.suggest("ssl", new Sourced("on", ImageSetup.OFFERED_TLS));
+                choosePair(ImageSetup.OFFERED_TLS, parameters::suggest);
+            }
             return;
         }
         String origin =
@@ -69,17 +76,47 @@ final class Tls {
                 checkKey(key.get(), "SSL_KEY_FILE");
             }
         } else {
-            Path directory =
-                    draft.path(Variable.SSL_DIR).orElse(container.file(ImageFiles.STATE + "/tls"));
+            choosePair(origin, parameters::set);
+        }
+    }
+
+    private void choosePair(String origin, BiConsumer<String, Sourced> set) throws IOException {
+        Optional<Path> named = draft.path(Variable.SSL_DIR);
+        Path mounted = named.orElse(container.file("/ssl_certificates"));
+        Path certificate = mounted.resolve("fullchain.pem");
+        Path key = mounted.resolve("privkey.pem");
+        if (!usable(certificate, key)) {
+            Path directory = named.orElse(container.file(ImageFiles.STATE + "/tls"));
             certificateDirectory = Optional.of(directory);
-            parameters.set(
-                    "ssl_cert_file",
-                    new Sourced(directory.resolve(CERTIFICATE).toString(), origin));
-            parameters.set("ssl_key_file", new Sourced(directory.resolve(KEY).toString(), origin));
-            if (!correctable(directory.resolve(KEY))) {
-                checkKey(directory.resolve(KEY), origin);
+            certificate = directory.resolve(CERTIFICATE);
+            key = directory.resolve(KEY);
+            if (!correctable(key)) {
+                checkKey(key, origin);
             }
         }
+        set.accept("ssl_cert_file", new Sourced(certificate.toString(), origin));
+        set.accept("ssl_key_file", new Sourced(key.toString(), origin));
+    }
+
+    /** Reports a pair that is there, but isn't used. */
+    private boolean usable(Path chain, Path key) throws IOException {
+        if (Files.notExists(chain) && Files.notExists(key)) {
+            return false;
+        }
+        if (draft.get(Variable.SSL_DIR).isPresent()
+                && Files.exists(chain.resolveSibling(CERTIFICATE))) {
+            draft.warn(chain + " is ignored: remove server.crt and server.key beside it to use it");
+            return false;
+        }
+        if (Files.isReadable(chain) && Files.isReadable(key) && !tooOpen(key)) {
+            return true;
+        }
+        draft.refuseFirstStart(
+                chain.toString(),
+                "can't be used. It and privkey.pem must exist and be readable; run chown "
+                        + container.id("uid")
+                        + " and chmod 600 on them");
+        return false;
     }
 
     private Optional<Path> use(Variable variable) {

@@ -1,44 +1,19 @@
 package io.kumki.agent.image;
 
 import io.kumki.agent.config.ImageSetup.Sourced;
-import io.kumki.agent.postgres.files.GeneratedConf;
 import io.kumki.dcs.cluster.LenientValues;
 import java.io.IOException;
-import java.nio.file.Files;
-import java.nio.file.Path;
-import java.util.Map;
 import java.util.Optional;
-import java.util.TreeMap;
 
 /** Derives server parameters from the container's limits. Every other source overrides them. */
 final class Tuning {
 
     private static final int LEAST_MEGABYTES = 64;
 
-    /** What initdb writes into {@code postgresql.conf}; another value there is the user's. */
-    private static final Map<String, String> OF_INITDB =
-            Map.of("shared_buffers", "128MB", "max_wal_size", "1GB");
-
     private final Parameters parameters;
-    private final Map<String, String> inDataDirectory = new TreeMap<>();
 
-    private Tuning(Draft draft, Parameters parameters) {
+    private Tuning(Parameters parameters) {
         this.parameters = parameters;
-        draft.text("postgresql.config_dir")
-                .or(() -> draft.text(Identity.DATA_DIR))
-                .map(Path::of)
-                .ifPresent(directory -> {
-                    Path base =
-                            directory.resolve(
-                                    draft.text("postgresql.custom_conf")
-                                            .orElse("postgresql.base.conf"));
-                    inDataDirectory.putAll(
-                            GeneratedConf.read(
-                                    Files.exists(base)
-                                            ? base
-                                            : directory.resolve("postgresql.conf")));
-                });
-        OF_INITDB.forEach(inDataDirectory::remove);
     }
 
     static void apply(Draft draft, Container container, Parameters parameters) throws IOException {
@@ -46,7 +21,7 @@ final class Tuning {
             draft.ignore("PG_TUNE is false", Variable.PG_TUNE_MEMORY, Variable.PG_TUNE_CPUS);
             return;
         }
-        Tuning tuning = new Tuning(draft, parameters);
+        Tuning tuning = new Tuning(parameters);
         Optional<Long> limit = container.limitMegabytes();
         Optional<Integer> asked = draft.number(Variable.PG_TUNE_MEMORY, LEAST_MEGABYTES);
         if (asked.isPresent()) {
@@ -111,8 +86,6 @@ final class Tuning {
     }
 
     private void suggest(String name, String value, String reason) {
-        if (!inDataDirectory.containsKey(name)) {
-            parameters.suggest(name, new Sourced(value, reason));
-        }
+        parameters.suggest(name, new Sourced(value, reason));
     }
 }

@@ -40,18 +40,25 @@ enum Variable {
     EXTRA_CONF(Family.PARAMETERS, "lines of `postgresql.conf`, joined by `\\n`"),
     EXTRA_CONF_DIR(
             Family.PARAMETERS, "a directory of `*.conf` files in UTF-8; default `/settings`"),
+    PGCONFIG(
+            Family.PARAMETERS,
+            "another such directory, which is read first; default `/usr/local/pgsql/config`"),
+    PGPORT(Family.PARAMETERS, "the port of the server and of the image's clients"),
     WAL_SIZE(Family.PARAMETERS, "`max_wal_size`"),
     MIN_WAL_SIZE(Family.PARAMETERS, "`min_wal_size`"),
     WAL_LEVEL(Family.PARAMETERS, "`wal_level`"),
     MAINTENANCE_WORK_MEM(Family.PARAMETERS, "`maintenance_work_mem`"),
     SHARED_PRELOAD_LIBRARIES(Family.PARAMETERS, "`shared_preload_libraries`"),
-    ARCHIVE_MODE(Family.PARAMETERS, "`archive_mode`"),
+    ARCHIVE_MODE(
+            Family.PARAMETERS,
+            "`archive_mode`. Without a command, WAL is copied to a volume at `/opt/archivedir`. Nothing reads or deletes it there"),
     ARCHIVE_COMMAND(Family.PARAMETERS, "`archive_command`"),
     ARCHIVE_CLEANUP_COMMAND(Family.PARAMETERS, "`archive_cleanup_command`"),
     RESTORE_COMMAND(Family.PARAMETERS, "`restore_command`"),
     PG_TUNE(
             Family.PARAMETERS,
-            "`false`: no tuning. `true`: tune even without limits, from the machine's memory"),
+            "`false`: no tuning. `true`: tune even without limits, from the machine's memory",
+            "PGCONFIG_AUTO_TUNE"),
     PG_TUNE_MEMORY(Family.PARAMETERS, "the memory to tune for, in MB"),
     PG_TUNE_CPUS(Family.PARAMETERS, "the number of CPUs to tune for"),
     PG_TUNE_MAX_CONNECTIONS(Family.PARAMETERS, "`max_connections`"),
@@ -74,7 +81,7 @@ enum Variable {
             "the CA of client certificates. With `FORCE_SSL` clients need a certificate and a password"),
     SSL_DIR(
             Family.ACCESS,
-            "a directory with `server.crt` and `server.key`. If both are missing, a self-signed pair is created"),
+            "a directory with `server.crt` and `server.key`, or `fullchain.pem` and `privkey.pem`. If it has neither, a self-signed pair is created. The second pair is also found in `/ssl_certificates`"),
     PATRONI_ENABLE(
             Family.MODES,
             "`true`: a cluster member, with `postgres-cluster` as the default scope. `false`: one server without etcd"),
@@ -112,12 +119,34 @@ enum Variable {
 
     CITUS_COORDINATOR_HOST(
             Family.IGNORED, "members find the coordinator through etcd", "CITUS_COORDINATOR_PORT"),
+    PG_USER(
+            Family.IGNORED,
+            "the clients read PGUSER, PGHOST, PGPORT and PGDATABASE",
+            "PG_HOST",
+            "PG_PORT",
+            "PG_DATABASE"),
+    ACCEPT_TIMESCALE_TUNING(
+            Family.IGNORED, "the image has its own tuning; see PG_TUNE", "TIMESCALE_TUNING_PARAMS"),
+    RUN_AS_ROOT(
+            Family.IGNORED,
+            "choose the system user with `--user UID:GID`. USER has no effect either",
+            "GROUP_NAME"),
+    REPLICATION(
+            Family.IGNORED,
+            "replication is always possible. Containers with the same KUMKI_SCOPE and KUMKI_ETCD3_HOSTS form a cluster"),
+    CONF_LOCKFILE_DIR(
+            Family.IGNORED,
+            "the configuration applies at every start, and init scripts run once; see IGNORE_INIT_HOOK_LOCKFILE",
+            "SCRIPTS_LOCKFILE_DIR"),
     TIMEOUT_CHANGE_PASSWORD(
             Family.IGNORED, "the leader retries a password change until it succeeds"),
     OPENERP_PGSQL_PASSWD(
             Family.IGNORED,
             "create the role with a script in /docker-entrypoint-initdb.d, which can read this variable"),
 
+    POSTGRES_CLI_ARGS(
+            Family.REFUSED,
+            "use PG_TUNE, PG_AUTH_METHOD, AUTO_UPGRADE or RESET_PASSWORD, and give `--dry-run` as the container's argument"),
     REPLICATE_FROM(
             Family.REFUSED,
             "containers with the same KUMKI_SCOPE and KUMKI_ETCD3_HOSTS replicate by themselves. To follow another server, configure standby_cluster",

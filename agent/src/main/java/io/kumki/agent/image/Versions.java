@@ -107,6 +107,17 @@ final class Versions {
         return ofData;
     }
 
+    /** Whether both the configured version and that of the data have it. */
+    boolean hasLibrary(String name) {
+        return standard != 0
+                && IntStream.of(standard, ofData)
+                        .filter(major -> major != 0)
+                        .allMatch(major ->
+                                Files.exists(
+                                        Path.of(directory(major))
+                                                .resolveSibling("lib/" + name + ".so")));
+    }
+
     private boolean installed(int major) {
         return standard != 0 && Files.exists(Path.of(directory(major), "postgres"));
     }

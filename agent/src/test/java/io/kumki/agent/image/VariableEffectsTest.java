@@ -44,11 +44,15 @@ class VariableEffectsTest {
                     WAL_LEVEL=logical                            | wal_level: logical
                     MIN_WAL_SIZE=1GB                             | min_wal_size: 1GB
                     MAINTENANCE_WORK_MEM=9MB                     | maintenance_work_mem: 9MB
-                    ARCHIVE_MODE=always                          | archive_mode: always
+                    ARCHIVE_MODE=always;ARCHIVE_COMMAND=x        | archive_mode: always
                     ARCHIVE_COMMAND=push                         | archive_command: push
                     ARCHIVE_CLEANUP_COMMAND=clean                | archive_cleanup_command: clean
                     RESTORE_COMMAND=fetch                        | restore_command: fetch
                     EXTRA_CONF_DIR=~/more                        | work_mem: 7MB
+                    PGCONFIG=~/more                         | work_mem: 7MB
+                    PGCONFIG_AUTO_TUNE=true                 | shared_buffers: 16384MB
+                    PGPORT=5544                             | connect_address: node1:5544
+                    PGPORT=5544;POSTGRESQL_PORT=5433        | listen: 0.0.0.0:5433
                     PG_TUNE=true                                 | shared_buffers: 16384MB
                     PG_TUNE_CPUS=6                               | max_parallel_workers_per_gather: 3
                     PG_TUNE_MAX_CONNECTIONS=300                  | max_connections: 300
@@ -94,6 +98,11 @@ class VariableEffectsTest {
     @ValueSource(
             strings = {
                 "START_POSTGRES",
+                "PG_HOST",
+                "TIMESCALE_TUNING_PARAMS",
+                "RUN_AS_ROOT",
+                "REPLICATION",
+                "SCRIPTS_LOCKFILE_DIR",
                 "TIMEOUT_CHANGE_PASSWORD",
                 "OPENERP_PGSQL_PASSWD",
                 "CITUS_COORDINATOR_HOST",

@@ -35,9 +35,17 @@ final class ParameterMerge {
      * @param dynamic the dynamic {@code postgresql} section
      */
     ParameterMerge(NodeConfig node, Section dynamic) {
+        boolean ownTls =
+                ImageSetup.OWN_TLS.stream()
+                        .anyMatch(lowerCase(dynamic.section("parameters"))::containsKey);
         node.image()
                 .ifPresent(image ->
-                        image.baseParameters().forEach((name, given) -> put(name, given.value())));
+                        image.baseParameters()
+                                .forEach((name, given) -> {
+                                    if (!ownTls || !given.origin().equals(ImageSetup.OFFERED_TLS)) {
+                                        put(name, given.value());
+                                    }
+                                }));
         lowerCase(dynamic.section("parameters")).forEach(this::putDynamic);
         lowerCase(Section.of(node.postgresql()).section("parameters"))
                 .forEach((name, value) -> {
