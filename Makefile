@@ -102,7 +102,7 @@ pooler-check: ## pgbench through PgBouncer 1.18 and 1.24 under 40 switchovers, 1
 upgrade-check: ## major upgrades to 17 and 18 under pgbench, an undo, and agents killed at each step; needs micromamba
 	tools/install-deps test
 	tools/fetch-upgrade-programs 17 18
-	$(MVN) -q -Dquick -pl agent -am verify -Dtest=BundleTest -Dit.test=UpgradeIT,UpgradeFaultsIT -Dkumki.upgrade-check=true -Dit.forks=1 \
+	$(MVN) -q -Dquick -pl agent -am verify -Dtest=BundleTest -Dit.test=UpgradeIT,UpgradeFaultsIT,VolumeUpgradeIT -Dkumki.upgrade-check=true -Dit.forks=1 \
 	    -Dsurefire.failIfNoSpecifiedTests=false -Dfailsafe.failIfNoSpecifiedTests=false
 
 upgrade-bench: ## the time without writes in a major upgrade of 100 MB and of 5 GB; needs 20 GB of disk

@@ -5,6 +5,7 @@ import io.kumki.agent.config.ImageSetup.Upgrade;
 import io.kumki.agent.config.NodeConfig;
 import io.kumki.agent.config.RefusedConfigException;
 import io.kumki.agent.config.merge.EffectiveConfig;
+import io.kumki.agent.config.source.DynamicConfigCache;
 import io.kumki.agent.host.Signals;
 import io.kumki.agent.image.ImageVolume;
 import io.kumki.agent.postgres.files.DataDirectories;
@@ -78,6 +79,9 @@ final class UpgradeAtStart {
                                     + DataDirectories.major(data)
                                     + ", and run kumkictl restore --confirm");
                 }
+                // the limits of another image's volume come from pg_control, which the upgrade
+                // changes
+                new DynamicConfigCache(data).write(configuration.ownDynamicConfig());
                 upgrade.run(asked.to().getAsInt(), node.backup().isPresent());
                 upgraded = true;
             }

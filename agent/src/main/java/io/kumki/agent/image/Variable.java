@@ -90,7 +90,7 @@ enum Variable {
     TIMEOUT(Family.MODES, "seconds that PostgreSQL may take to start or stop (`pg_ctl_timeout`)"),
     BACKUP_ENABLED(
             Family.MODES,
-            "`true`: scheduled [backups](#backups). Needs a repository in `PGBACKREST_REPO1_*`"),
+            "`true`: scheduled [backups](container.md#backups). Needs a repository in `PGBACKREST_REPO1_*`"),
     PGBOUNCER_ENABLED(
             Family.MODES, "`true`: a [pooler](pooler.md) on port 6432 that leads to the primary"),
     PGBOUNCER_POOL_MODE(Family.MODES, "`transaction` (default), `session` or `statement`"),

@@ -151,7 +151,7 @@ public final class VolumeUpgrade {
             sandbox.initdb(survey.old, major, next);
             sandbox.visit(
                     next,
-                    UpgradeCheck.NO_WORKERS,
+                    "",
                     empty -> {
                         refuse(survey.needed.missingIn(empty, major));
                         survey.needed

@@ -18,15 +18,15 @@ import java.util.stream.Collectors;
 import org.junit.jupiter.api.Test;
 
 /**
- * {@code docs/container.md} names every variable and every port. Its table of variables is made
- * from {@link EnvironmentVariables}: {@code mvn -pl agent -am test -Dtest=ContainerDocumentTest
+ * The manual names every variable and every port. Its table of variables is made from {@link
+ * EnvironmentVariables}: {@code mvn -pl agent -am test -Dtest=ContainerDocumentTest
  * -Dsurefire.failIfNoSpecifiedTests=false -Dkumki.write-variables=true} regenerates it.
  */
 class ContainerDocumentTest {
 
     private static final Path TOP =
             Path.of("").toAbsolutePath().endsWith("agent") ? Path.of("..") : Path.of("");
-    private static final Path DOCUMENT = TOP.resolve("docs/container.md").normalize();
+    private static final Path DOCUMENT = TOP.resolve("docs/container-variables.md").normalize();
     private static final String BEGIN = "<!-- variables: made by ContainerDocumentTest -->\n";
     private static final String END = "<!-- end of variables -->\n";
 
@@ -48,7 +48,7 @@ class ContainerDocumentTest {
 
     @Test
     void everyVariableOfTheImagesOwnScriptsIsNamed() throws IOException {
-        assertThat(Files.readString(DOCUMENT))
+        assertThat(manual())
                 .contains(
                         List.of(
                                 "`KUMKI_NAME`",
@@ -71,7 +71,7 @@ class ContainerDocumentTest {
         String exposed =
                 String.join(" ", found("Dockerfile", "(?m)^EXPOSE (.*)$")).replace(" ", " and ");
         assertThat(exposed).isEqualTo("5432 and 6432 and 8008");
-        assertThat(Files.readString(DOCUMENT))
+        assertThat(manual())
                 .contains(
                         "| ports | 5432 PostgreSQL, 6432 the optional [pooler](pooler.md), 8008 REST |");
         String readme = Files.readString(TOP.resolve("compose/README.md"));
@@ -83,6 +83,10 @@ class ContainerDocumentTest {
                                     .map(name -> "`" + name + "`")
                                     .toList());
         }
+    }
+
+    private static String manual() throws IOException {
+        return Files.readString(DOCUMENT) + Files.readString(TOP.resolve("docs/container.md"));
     }
 
     private static SortedSet<String> found(String file, String pattern) throws IOException {
