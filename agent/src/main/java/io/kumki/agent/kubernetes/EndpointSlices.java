@@ -111,11 +111,10 @@ public final class EndpointSlices implements Companion, RoleListener {
         if (before.role() != Role.SERVES) {
             settledNanos = s.nowNanos() + s.settings().timing().ttl().toNanos();
         }
-        boolean due =
-                role == Role.SERVES
-                        && s.since(updatedNanos)
-                                        .compareTo(s.settings().timing().loopWait().dividedBy(2))
-                                >= 0;
+        // Standbys read too, so that a promotion finds an open connection, and a fault shows
+        // earlier.
+        Duration interval = s.settings().timing().loopWait().dividedBy(2);
+        boolean due = s.since(updatedNanos).compareTo(interval) >= 0;
         if (due || !state.equals(before)) {
             update();
         }

@@ -38,7 +38,7 @@ import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /** The members' addresses are only data here. All calls go to the fake on loopback. */
-@Timeout(30)
+@Timeout(60)
 class EndpointSlicesTest {
 
     private static final String FIRST = "192.0.2.1";
@@ -107,12 +107,16 @@ class EndpointSlicesTest {
 
     @Test
     void aRestartEmptiesTheSliceUntilTheServerIsBack() {
-        onLoop(() -> first.beforePlannedStop(Duration.ofSeconds(1)));
-        awaitAddresses("primary");
+        int before = api.connections.get();
+        for (int restart = 0; restart < 5; restart++) {
+            onLoop(() -> first.beforePlannedStop(Duration.ofSeconds(1)));
+            awaitAddresses("primary");
 
-        turn(first, Situations.leader());
+            turn(first, Situations.leader());
 
-        awaitAddresses("primary", FIRST);
+            awaitAddresses("primary", FIRST);
+        }
+        assertThat(api.connections).as("connections are reused").hasValueLessThan(before + 5);
     }
 
     @Test
@@ -237,6 +241,8 @@ class EndpointSlicesTest {
     }
 
     private static ConditionFactory await() {
-        return Awaitility.await().pollInterval(Duration.ofMillis(10));
+        return Awaitility.await()
+                .atMost(Duration.ofSeconds(30))
+                .pollInterval(Duration.ofMillis(10));
     }
 }

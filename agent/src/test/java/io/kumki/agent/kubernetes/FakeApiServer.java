@@ -13,6 +13,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.atomic.AtomicInteger;
 import java.util.stream.IntStream;
 
 /**
@@ -23,6 +24,7 @@ final class FakeApiServer {
     private static final String PATH = "/apis/discovery.k8s.io/v1/namespaces/shop/endpointslices/";
 
     final int port;
+    final AtomicInteger connections = new AtomicInteger();
     volatile String token = "first";
 
     private final Map<String, JsonObject> slices = new HashMap<>();
@@ -40,6 +42,7 @@ final class FakeApiServer {
                         .setKeyPath(keys.file("api.key"));
         port =
                 vertx.createHttpServer(new HttpServerOptions().setSsl(true).setKeyCertOptions(pair))
+                        .connectionHandler(_ -> connections.incrementAndGet())
                         .requestHandler(
                                 request -> request.body().onSuccess(body -> answer(request, body)))
                         .listen(0, "127.0.0.1")
