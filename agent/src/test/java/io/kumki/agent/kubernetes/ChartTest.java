@@ -1,0 +1,197 @@
+package io.kumki.agent.kubernetes;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import com.fasterxml.jackson.databind.JsonNode;
+import java.util.Base64;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+
+/** The rendered objects. {@code make kubernetes} runs them. */
+@Timeout(60)
+class ChartTest {
+
+    private static final String MEMBERS = "/StatefulSet/shop/spec/template";
+    private static final String ETCD = "/StatefulSet/shop-etcd/spec/template";
+    private static final String OPTIONS =
+            "pgbouncer.enabled=true,postgrest.enabled=true,monitoring.podMonitor=true,database.version=17,"
+                    + "walg.enabled=true,walg.s3.bucket=safe,walg.s3.endpoint=s3.invalid,walg.existingSecret=keys,walg.caSecret=ca,walg.options.repo1-bundle=true";
+
+    @Test
+    void lintFindsNothing() throws Exception {
+        for (String values : List.of("", OPTIONS)) {
+            Helm.Result lint = Helm.run("lint", "--strict", Helm.CHART, "--set", values);
+            assertThat(lint.code()).as(lint.output()).isZero();
+        }
+    }
+
+    @Test
+    void theDefaultIsASynchronousClusterWhoseAgentsOwnTheSlices() throws Exception {
+        JsonNode all = Helm.render("");
+
+        for (String name : List.of("shop", "shop-etcd")) {
+            assertThat(text(all, "/StatefulSet/" + name + "/spec/replicas")).isEqualTo("3");
+            assertThat(text(all, "/StatefulSet/" + name + "/spec/podManagementPolicy"))
+                    .isEqualTo("Parallel");
+            assertThat(
+                            all.requiredAt(
+                                    "/PodDisruptionBudget/" + name + "/spec/selector/matchLabels"))
+                    .isEqualTo(all.at("/StatefulSet/" + name + "/spec/template/metadata/labels"));
+        }
+        for (String name : List.of("shop-primary", "shop-standbys")) {
+            assertThat(all.requiredAt("/Service/" + name + "/spec").has("selector")).isFalse();
+            assertThat(all.requiredAt("/EndpointSlice/" + name).has("endpoints")).isFalse();
+            assertThat(variables(all, MEMBERS).get("KUMKI_CONFIGURATION")).contains(name);
+            assertThat(all.at("/Role/shop-member/rules/0/resourceNames"))
+                    .extracting(JsonNode::asText)
+                    .hasSize(2)
+                    .contains(name);
+        }
+        assertThat(text(all, "/ConfigMap/shop-contents/data/SETUP_DYNAMIC"))
+                .contains("\"synchronous_mode\":true");
+        assertThat(all.at("/Secret/shop-passwords/data")).hasSize(6).doesNotHaveDuplicates();
+        assertThat(
+                        text(
+                                all,
+                                "/Secret/shop-passwords/metadata/annotations/helm.sh~1resource-policy"))
+                .isEqualTo("keep");
+    }
+
+    @Test
+    void everyPodIsRestrictedAndKeepsItsEntryPoint() throws Exception {
+        assertThat(Helm.render(OPTIONS).findParents("containers"))
+                .hasSize(6)
+                .allSatisfy(pod -> {
+                    assertThat(text(pod, "/securityContext/runAsNonRoot")).isEqualTo("true");
+                    assertThat(text(pod, "/securityContext/fsGroup")).isEqualTo("999");
+                    assertThat(text(pod, "/securityContext/seccompProfile/type"))
+                            .isEqualTo("RuntimeDefault");
+                    for (JsonNode container : pod.path("containers")) {
+                        assertThat(text(container, "/securityContext/readOnlyRootFilesystem"))
+                                .isEqualTo("true");
+                        assertThat(text(container, "/securityContext/allowPrivilegeEscalation"))
+                                .isEqualTo("false");
+                        assertThat(text(container, "/securityContext/capabilities/drop/0"))
+                                .isEqualTo("ALL");
+                        assertThat(container.has("command")).isFalse();
+                    }
+                });
+    }
+
+    @Test
+    void optionsReachTheirObjectsAndLeaveEtcdAlone() throws Exception {
+        JsonNode all =
+                Helm.render(
+                        OPTIONS,
+                        "monitoring.rules=../docs/monitoring/alerts.yml,monitoring.dashboard=../docs/monitoring/grafana-dashboard.json");
+
+        assertThat(variables(all, MEMBERS))
+                .containsEntry("PG_VERSION", "17")
+                .containsEntry("BACKUP_ENABLED", "true")
+                .containsEntry("PGBACKREST_REPO1_S3_BUCKET", "safe")
+                .containsEntry("PGBACKREST_REPO1_PATH", "/default/shop")
+                .containsEntry("PGBACKREST_REPO1_BUNDLE", "y")
+                .containsKey("PGBACKREST_REPO1_STORAGE_CA_FILE");
+        assertThat(text(all, "/Service/shop-pooler/spec/ports/0/port")).isEqualTo("6432");
+        assertThat(variables(all, "/Deployment/shop-postgrest/spec/template"))
+                .containsEntry("PGRST_DB_ANON_ROLE", "anon")
+                .hasEntrySatisfying(
+                        "PGRST_DB_URI",
+                        uri ->
+                                assertThat(uri)
+                                        .startsWith(
+                                                "postgresql://authenticator@shop-primary/app?"));
+        assertThat(text(all, "/ConfigMap/shop-contents/data/SETUP_POSTGREST_PASSWORD_FILE"))
+                .endsWith("/postgrest-password");
+        assertThat(all.at("/PrometheusRule/shop-monitoring/spec").findValuesAsText("alert"))
+                .contains("KumkiNoLeader");
+        assertThat(text(all, "/ConfigMap/shop-monitoring/data/kumki.json")).contains("\"panels\"");
+        assertThat(text(all, "/PodMonitor/shop-monitoring/spec/podMetricsEndpoints/0/port"))
+                .isEqualTo("rest");
+        assertThat(all.requiredAt(ETCD)).isEqualTo(Helm.render("").at(ETCD));
+    }
+
+    @Test
+    void parametersPasswordsAndTheNumberOfMembersReplaceNoPod() throws Exception {
+        JsonNode all =
+                Helm.render(
+                        "replicas=5,database.password=123456789,database.config.max_connections=200,"
+                                + "database.config.shared_preload_libraries=auto_explain,extensions.enabled=pgvector\\, pg_cron");
+
+        assertThat(all.requiredAt(MEMBERS)).isEqualTo(Helm.render("").at(MEMBERS));
+        assertThat(
+                        Base64.getDecoder()
+                                .decode(text(all, "/Secret/shop-passwords/data/postgres-password")))
+                .asString()
+                .isEqualTo("123456789");
+        Map<String, String> job = variables(all, "/Job/shop-apply/spec/template");
+        assertThat(job).containsEntry("SETUP_EXTENSIONS", "vector pg_cron");
+        assertThat(job.get("JOB_PARAMETERS"))
+                .contains(
+                        "\"max_connections\":200",
+                        "\"pg_cron,auto_explain\"",
+                        "\"cron.database_name\":\"app\"");
+    }
+
+    @Test
+    void anExistingEtcdAndSecretReplaceTheChartsOwn() throws Exception {
+        JsonNode all = Helm.render("etcd.hosts={a:2379,b:2379},database.existingSecret=mine");
+
+        assertThat(all.toString()).doesNotContain("shop-etcd", "shop-passwords");
+        assertThat(all.has("Secret")).isFalse();
+        assertThat(variables(all, MEMBERS)).containsEntry("KUMKI_ETCD3_HOSTS", "a:2379,b:2379");
+    }
+
+    @Test
+    void aSingleServerNeedsNeitherEtcdNorTheApiServer() throws Exception {
+        JsonNode all =
+                Helm.render(
+                        "standalone=true,database.config.work_mem=8MB,database.version=18,database.autoUpgrade=true");
+
+        assertThat(all.toString())
+                .doesNotContain("shop-etcd", "EndpointSlice", "endpoint_slices", "RoleBinding");
+        assertThat(text(all, "/StatefulSet/shop/spec/replicas")).isEqualTo("1");
+        assertThat(all.requiredAt("/Service/shop-primary/spec/selector"))
+                .isEqualTo(all.at(MEMBERS + "/metadata/labels"));
+        assertThat(text(all, MEMBERS + "/spec/containers/0/args/1")).isEqualTo("--work_mem=8MB");
+        assertThat(variables(all, MEMBERS)).containsEntry("AUTO_UPGRADE", "true");
+    }
+
+    @ParameterizedTest
+    @CsvSource(
+            delimiter = '|',
+            textBlock =
+                    """
+                    database.pasword=x                            | pasword
+                    replicas=0                                    | replicas
+                    database.user=postgres                        | database.user = postgres
+                    database.resetPassword=true                   | set database.password
+                    database.autoUpgrade=true                     | set database.version
+                    database.existingSecret=a,database.password=b | remove database.password
+                    standalone=true,etcd.hosts={a:2379}           | uses no etcd
+                    walg.enabled=true                             | walg.s3.bucket
+                    walg.enabled=true,walg.s3.bucket=a            | walg.existingSecret
+                    """)
+    void aMistakeIsNamed(String values, String message) throws Exception {
+        Helm.Result result = Helm.run("template", "shop", Helm.CHART, "--set", values);
+
+        assertThat(result.code()).isEqualTo(1);
+        assertThat(result.output()).contains(message);
+    }
+
+    private static String text(JsonNode node, String pointer) {
+        return node.requiredAt(pointer).asText();
+    }
+
+    private static Map<String, String> variables(JsonNode all, String template) {
+        Map<String, String> variables = new HashMap<>();
+        all.requiredAt(template + "/spec/containers/0/env")
+                .forEach(one -> variables.put(text(one, "/name"), one.path("value").asText()));
+        return variables;
+    }
+}

@@ -1,0 +1,6 @@
+apiVersion: v2
+name: kumki
+description: PostgreSQL with automatic failover
+type: application
+version: 0.1.0
+kubeVersion: ">=1.27.0-0"

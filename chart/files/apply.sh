@@ -1,0 +1,46 @@
+# Runs after Helm has changed the objects, and applies what etcd and the database store. setup.sh follows it.
+check_image
+for pod in "${pods[@]}"; do
+    await "$pod runs with the new pod template" shows "$pod" /patroni "\"$JOB_TEMPLATE\""
+done
+
+# It doesn't wait for a healthy cluster first, because the new parameters may be the repair.
+configure() {
+    local said
+    await "the cluster exists" shows "${pods[0]}" /config '"ttl"'
+    said=$(kumkictl edit-config --force --apply - -s "postgresql.parameters=$JOB_PARAMETERS" <<<"$SETUP_DYNAMIC")
+    echo "$said"
+    # Members apply a change within one loop iteration, and only then report a pending restart.
+    [[ $said == *"Not changed"* ]] || sleep $(($(setting "${pods[0]}" loop_wait 10) + 1))
+}
+
+# The pods stay, and so do the clients of their poolers.
+restart_pending() {
+    local pod status
+    for pod in "${pods[@]}"; do
+        status=$(get "$pod" '/patroni?fresh=true')
+        [[ $status == *'"pending_restart": true'* ]] || continue
+        kumkictl restart --rolling --pending --force || refuse "the restart failed; check database.config and the members' logs"
+        await_health
+        return
+    done
+}
+
+await_primary() { await "the primary's Service answers" psql -Xw -d 'dbname=postgres target_session_attrs=primary' -c ''; }
+
+if has_etcd; then
+    configure
+    await_health
+    restart_pending
+    # A standby cluster gets its roles from its source.
+    [[ $SETUP_DYNAMIC != *'"standby_cluster":{'* ]] || exit 0
+fi
+PGPASSWORD=$(<"$KUMKI_SUPERUSER_PASSWORD_FILE")
+export PGPASSWORD
+await_primary
+major=$(psql -XwAt -d postgres -c "SELECT current_setting('server_version_num')::int / 10000")
+if has_etcd && [ "$JOB_UPGRADE" = true ] && [ "$major" != "$JOB_MAJOR" ]; then
+    # A reserve would stay stopped, and its unready pod would block drains.
+    kumkictl upgrade --to "$JOB_MAJOR" --no-reserve --force || refuse "database.version = $JOB_MAJOR: the upgrade failed; see \"kumkictl upgrade\""
+    await_primary
+fi

@@ -1,0 +1,47 @@
+#!/bin/bash
+# The beginning of each Job's script.
+set -euo pipefail
+export PGHOST=$KUMKI_SCOPE-primary PGUSER=$KUMKI_SUPERUSER_USERNAME PGCONNECT_TIMEOUT=3
+export PATRONICTL_CONFIG_FILE=/tmp/kumkictl.yml
+printf '%s\n' "$JOB_CONFIGURATION" >"$PATRONICTL_CONFIG_FILE"
+mapfile -t pods < <(seq -f "$KUMKI_SCOPE-%g" 0 $((JOB_REPLICAS - 1)))
+
+# With this code, Kubernetes doesn't repeat the Job.
+refuse() {
+    echo "ERROR: $*" >&2
+    exit 10
+}
+
+await() { # WHAT COMMAND...
+    local end=$((SECONDS + JOB_TIMEOUT)) said
+    echo "waiting until $1"
+    until said=$("${@:2}" 2>&1); do
+        [ "$SECONDS" -lt "$end" ] || refuse "waited $JOB_TIMEOUT s until $1; see \"kubectl get pods\" and \"kumkictl why\". $said"
+        sleep 1
+    done
+}
+
+# Prints the whole answer of the REST API. The image has no curl.
+get() { # POD PATH
+    timeout 3 bash -c 'exec 3<>"/dev/tcp/$0/8008" && printf "GET %s HTTP/1.0\r\n\r\n" "$1" >&3 && cat <&3' "$1.$KUMKI_SCOPE-members" "$2"
+}
+shows() { [[ $(get "$1" "$2") == *"$3"* ]]; } # POD PATH TEXT
+passes() { [[ $(get "$1" "$2") == HTTP/1.?" 200"* ]]; } # POD PATH
+
+setting() { # POD NAME DEFAULT: a number in the dynamic configuration
+    local config
+    config=$(get "$1" /config) || return
+    if [[ $config =~ \"$2\":\ *\"?([0-9]+) ]]; then echo "${BASH_REMATCH[1]}"; else echo "$3"; fi
+}
+
+has_etcd() { [ -n "${KUMKI_ETCD3_HOSTS:-}" ]; }
+await_health() { kumkictl wait --members "$JOB_REPLICAS" --timeout "$JOB_TIMEOUT" || refuse 'the cluster is unhealthy; see "kumkictl why"'; }
+
+check_image() {
+    local major=${JOB_MAJOR:-$(basename "${KUMKI_IMAGE_BIN_DIR%/bin}")} extension
+    [ -x "/usr/lib/postgresql/$major/bin/postgres" ] || refuse "database.version = $major: the image lacks this version; see docs/container.md"
+    for extension in $SETUP_EXTENSIONS; do
+        [ -e "/usr/share/postgresql/$major/extension/$extension.control" ] ||
+            refuse "extensions.enabled: the image lacks $extension; remove it, or build the image with the argument EXTENSIONS"
+    done
+}

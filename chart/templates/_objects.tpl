@@ -1,0 +1,91 @@
+{{/* Parts that several objects share. Those with a list take the root first, and then the component. */}}
+
+{{- define "kumki.selector" -}}
+{{ toJson (dict "app.kubernetes.io/name" "kumki" "app.kubernetes.io/instance" (first .).Release.Name "app.kubernetes.io/component" (index . 1)) }}
+{{- end }}
+
+{{/* The third item follows the release's name. */}}
+{{- define "kumki.metadata" -}}
+name: {{ print (first .).Release.Name (index . 2) | quote }}
+namespace: {{ quote (first .).Release.Namespace }}
+labels: {{ include "kumki.selector" . }}
+{{- end }}
+
+{{/* A value as text. Helm would print a large number with an exponent. */}}
+{{- define "kumki.text" -}}
+{{ kindIs "string" . | ternary . (toJson .) }}
+{{- end }}
+
+{{/* Quotes an argument or a variable's value, in which Kubernetes would expand $(NAME) and $$. */}}
+{{- define "kumki.literal" -}}
+{{ include "kumki.text" . | replace "$" "$$" | quote }}
+{{- end }}
+
+{{/* Takes an image's values. */}}
+{{- define "kumki.container" -}}
+image: "{{ .repository }}:{{ include "kumki.text" .tag }}"
+imagePullPolicy: {{ .pullPolicy }}
+terminationMessagePolicy: FallbackToLogsOnError
+securityContext:
+  allowPrivilegeEscalation: false
+  readOnlyRootFilesystem: true
+  capabilities: {drop: [ALL]}
+{{- end }}
+
+{{- define "kumki.pod" -}}
+{{- $all := (first .).Values }}
+{{- $own := eq (last .) "etcd" | ternary $all.etcd $all }}
+{{- $restricted := dict "runAsNonRoot" true "fsGroupChangePolicy" "OnRootMismatch" "seccompProfile" (dict "type" "RuntimeDefault") -}}
+enableServiceLinks: false
+automountServiceAccountToken: {{ and (eq (last .) "member") (not $all.standalone) }}
+securityContext: {{ mergeOverwrite $restricted (default dict $own.podSecurityContext) | toJson }}
+{{- range $key, $value := merge (pick $own "nodeSelector" "tolerations" "priorityClassName") (pick $all "imagePullSecrets") }}
+{{- if $value }}
+{{ $key }}: {{ toJson $value }}
+{{- end }}
+{{- end }}
+{{- end }}
+
+{{/* Only preferred, so that a fourth member also starts on three nodes. */}}
+{{- define "kumki.affinity" -}}
+{{- $all := (first .).Values }}
+{{- with (eq (last .) "etcd" | ternary $all.etcd $all).affinity -}}
+affinity: {{ toJson . }}
+{{- else -}}
+affinity:
+  podAntiAffinity:
+    preferredDuringSchedulingIgnoredDuringExecution:
+      {{- range $key := list "kubernetes.io/hostname" "topology.kubernetes.io/zone" }}
+      - weight: 100
+        podAffinityTerm:
+          topologyKey: {{ $key }}
+          labelSelector:
+            matchLabels: {{ include "kumki.selector" $ }}
+      {{- end }}
+{{- end }}
+{{- end }}
+
+{{/* Takes the values of "persistence". */}}
+{{- define "kumki.claim" -}}
+volumeClaimTemplates:
+  - apiVersion: v1
+    kind: PersistentVolumeClaim
+    metadata: {name: data}
+    spec:
+      accessModes: [ReadWriteOnce]
+      resources:
+        requests: {storage: {{ .size }}}
+      {{- with .storageClass }}
+      storageClassName: {{ quote . }}
+      {{- end }}
+{{- end }}
+
+{{- define "kumki.budget" -}}
+apiVersion: policy/v1
+kind: PodDisruptionBudget
+metadata: {{- include "kumki.metadata" . | nindent 2 }}
+spec:
+  maxUnavailable: 1
+  selector:
+    matchLabels: {{ include "kumki.selector" . }}
+{{- end }}

@@ -1,0 +1,129 @@
+{{/* Turns the values into Kumki's settings and variables. */}}
+
+{{- define "kumki.store" -}}
+{{ if .Values.standalone }}no etcd{{ else if .Values.etcd.hosts }}an existing etcd{{ else }}its own etcd{{ end }}
+{{- end }}
+
+{{- define "kumki.replicas" -}}
+{{ .Values.standalone | ternary 1 (int .Values.replicas) }}
+{{- end }}
+
+{{- define "kumki.secret" -}}
+{{ .Values.database.existingSecret | default (print .Release.Name "-passwords") }}
+{{- end }}
+
+{{/* Their names in SQL, separated by spaces. */}}
+{{- define "kumki.extensions" -}}
+{{- $names := list }}
+{{- range join "," .Values.extensions.enabled | replace " " "," | splitList "," | compact }}
+{{- $names = append $names (eq . "pgvector" | ternary "vector" .) }}
+{{- end }}
+{{- join " " $names }}
+{{- end }}
+
+{{- define "kumki.parameters" -}}
+{{- $parameters := dict }}
+{{- range $name, $value := .Values.database.config }}
+{{- if not (kindIs "invalid" $value) }}{{ $_ := set $parameters $name $value }}{{ end }}
+{{- end }}
+{{- $extensions := include "kumki.extensions" . | splitList " " }}
+{{- $libraries := list }}
+{{- range list "citus" "timescaledb" "pg_stat_statements" "pg_stat_monitor" "pgaudit" "pg_cron" "pgsodium" }}
+{{- if has . $extensions }}{{ $libraries = append $libraries . }}{{ end }}
+{{- end }}
+{{- with get $parameters "shared_preload_libraries" | nospace | splitList "," | concat $libraries | compact | uniq }}
+{{- $_ := set $parameters "shared_preload_libraries" (join "," .) }}
+{{- end }}
+{{- if has "pg_cron" $extensions }}
+{{- /* Its jobs have no password, so they need the socket. */}}
+{{- $_ := merge $parameters (dict "cron.database_name" .Values.database.name "cron.host" "/var/run/postgresql") }}
+{{- end }}
+{{- toJson $parameters }}
+{{- end }}
+
+{{/* What the first start and the Jobs apply. A change of these replaces no pod. */}}
+{{- define "kumki.contents" -}}
+POSTGRES_DB: {{ quote .Values.database.name }}
+PGDATABASE: {{ quote .Values.database.name }}
+SETUP_EXTENSIONS: {{ include "kumki.extensions" . | quote }}
+SETUP_OWNER: {{ quote .Values.database.user }}
+SETUP_OWNER_PASSWORD_FILE: /etc/passwords/user-password
+SETUP_POSTGRES_PASSWORD_FILE: /etc/passwords/postgres-password
+{{- if .Values.postgrest.enabled }}
+SETUP_POSTGREST_PASSWORD_FILE: /etc/passwords/postgrest-password
+{{- end }}
+{{- if not .Values.standalone }}
+{{- $parameters := dict "postgresql" (dict "parameters" (include "kumki.parameters" . | fromJson)) }}
+SETUP_DYNAMIC: {{ mergeOverwrite (deepCopy .Values.cluster) $parameters | toJson | quote }}
+{{- end }}
+{{- end }}
+
+{{/* Variables for both the agent and kumkictl. */}}
+{{- define "kumki.access" -}}
+- {name: KUMKI_SCOPE, value: {{ quote .Release.Name }}}
+{{- if .Values.standalone }}
+- {name: PATRONI_ENABLE, value: "false"}
+{{- else }}
+- {name: KUMKI_NAMESPACE, value: /kumki/{{ .Release.Namespace }}/}
+- name: KUMKI_ETCD3_HOSTS
+  value: {{ join "," .Values.etcd.hosts | default (printf "%[1]s-etcd-0:2379,%[1]s-etcd-1:2379,%[1]s-etcd-2:2379" .Release.Name) | quote }}
+{{- end }}
+- {name: KUMKI_SUPERUSER_USERNAME, value: kumki}
+- {name: KUMKI_SUPERUSER_PASSWORD_FILE, value: /etc/passwords/agent-password}
+- {name: KUMKI_RESTAPI_USERNAME, value: admin}
+- {name: KUMKI_RESTAPI_PASSWORD_FILE, value: /etc/passwords/rest-password}
+{{- end }}
+
+{{/* Takes the root and the name of a variable with an IP address. */}}
+{{- define "kumki.host" -}}
+{{ printf (eq (first .).Values.service.ipFamily "IPv6" | ternary "[$(%s)]" "$(%s)") (last .) }}
+{{- end }}
+
+{{/* A member's local configuration. Kubernetes expands its $(NAME). */}}
+{{- define "kumki.configuration" -}}
+{{- $host := include "kumki.host" (list . "POD_IP") }}
+{{- $ipv6 := eq .Values.service.ipFamily "IPv6" }}
+{{- $any := $ipv6 | ternary "[::]" "0.0.0.0" -}}
+restapi: {listen: "{{ $any }}:8008", connect_address: "{{ $host }}:8008"}
+postgresql: {listen: "{{ $ipv6 | ternary "*" $any }}:5432", connect_address: "{{ $host }}:5432"}
+tags: {template: "@TEMPLATE@"}
+{{- if not .Values.standalone }}
+bootstrap: {dcs: "@DYNAMIC@"}
+endpoint_slices:
+  api_server: "{{ include "kumki.host" (list . "KUBERNETES_SERVICE_HOST") }}:$(KUBERNETES_SERVICE_PORT)"
+  account_dir: /var/run/secrets/kubernetes.io/serviceaccount
+  primary: {{ .Release.Name }}-primary
+  standbys: {{ .Release.Name }}-standbys
+{{- end }}
+{{- if .Values.pgbouncer.enabled }}
+pgbouncer:
+  enabled: true
+  listen: "{{ $any }}:6432"
+  pool_mode: {{ .Values.pgbouncer.poolMode }}
+  max_client_conn: {{ int .Values.pgbouncer.maxClientConn }}
+  default_pool_size: {{ int .Values.pgbouncer.defaultPoolSize }}
+{{- end }}
+{{- end }}
+
+{{/* The options of pgBackRest. */}}
+{{- define "kumki.repository" -}}
+{{- with .Values.walg -}}
+repo1-path: {{ .path | default (printf "/%s/%s" $.Release.Namespace $.Release.Name) | quote }}
+{{- if .s3.bucket }}
+repo1-type: s3
+repo1-s3-bucket: {{ quote .s3.bucket }}
+repo1-s3-region: {{ quote .s3.region }}
+repo1-s3-endpoint: {{ .s3.endpoint | default (printf "s3.%s.amazonaws.com" .s3.region) | quote }}
+repo1-s3-uri-style: {{ .s3.uriStyle }}
+{{- else if .gcs.bucket }}
+repo1-type: gcs
+repo1-gcs-bucket: {{ quote .gcs.bucket }}
+{{- else }}
+repo1-type: azure
+repo1-azure-container: {{ quote .azure.container }}
+{{- end }}
+{{- if .caSecret }}
+repo1-storage-ca-file: /etc/backup-ca/ca.crt
+{{- end }}
+{{- end }}
+{{- end }}

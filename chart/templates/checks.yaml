@@ -1,0 +1,42 @@
+{{- /* Mistakes that the schema can't explain. This file makes no object. */}}
+{{- $database := .Values.database }}
+{{- if not (regexMatch "^[a-z][a-z0-9-]{0,44}$" .Release.Name) }}
+{{- fail (printf "the release's name %s can't be part of a Service's name; begin with a letter, and use at most 45 letters, digits and hyphens" .Release.Name) }}
+{{- end }}
+{{- if and .Values.standalone .Values.etcd.hosts }}
+{{- fail "standalone = true: a single server uses no etcd; remove it or etcd.hosts" }}
+{{- end }}
+{{- if has $database.user (list "postgres" "kumki" "kumki_pooler" "replicator" "authenticator" "anon") }}
+{{- fail (printf "database.user = %s: the chart uses this role itself; choose another name for the application's role" $database.user) }}
+{{- end }}
+{{- if has $database.name (list "postgres" "template0" "template1") }}
+{{- fail (printf "database.name = %s: the application must not own this database; choose another name" $database.name) }}
+{{- end }}
+{{- if and $database.existingSecret (or $database.password $database.userPassword) }}
+{{- fail (printf "database.existingSecret = %s: it holds all passwords; remove database.password and database.userPassword" $database.existingSecret) }}
+{{- end }}
+{{- if and $database.resetPassword (not (or $database.password $database.existingSecret)) }}
+{{- fail "database.resetPassword = true: there is no new password; set database.password" }}
+{{- end }}
+{{- if and $database.autoUpgrade (not $database.version) }}
+{{- fail "database.autoUpgrade = true: there is no target; set database.version" }}
+{{- end }}
+{{- if or (dig "postgresql" "parameters" "" .Values.cluster) (dig "bootstrap" "dcs" "" .Values.configuration) }}
+{{- fail "the chart sets cluster.postgresql.parameters and configuration.bootstrap.dcs itself; use database.config and cluster" }}
+{{- end }}
+{{- if dig "restapi" "certfile" "" .Values.configuration }}
+{{- fail "configuration.restapi.certfile: the chart's probes and Jobs use the REST API without TLS; remove it" }}
+{{- end }}
+{{- with .Values.walg }}
+{{- if and .enabled (ne 1 (list .s3.bucket .gcs.bucket .azure.container | compact | len)) }}
+{{- fail "walg.enabled = true: set exactly one of walg.s3.bucket, walg.gcs.bucket and walg.azure.container" }}
+{{- end }}
+{{- if and .enabled (not (or .existingSecret .options $.Values.env)) }}
+{{- fail "walg.enabled = true: without credentials, WAL would fill the volume; set walg.existingSecret, or a key type in walg.options" }}
+{{- end }}
+{{- end }}
+{{- $store := include "kumki.store" . }}
+{{- $before := lookup "apps/v1" "StatefulSet" .Release.Namespace .Release.Name | dig "metadata" "annotations" "kumki.io/store" $store }}
+{{- if ne $before $store }}
+{{- fail (printf "this release uses %s, and new pods with %s would start a second primary; restore standalone and etcd.hosts, or see \"Change the store\" in docs/kubernetes.md" $before $store) }}
+{{- end }}

@@ -1,0 +1,76 @@
+{{- if not (or .Values.standalone .Values.etcd.hosts) }}
+{{- $etcd := list . "etcd" }}
+{{- $metadata := include "kumki.metadata" (append $etcd "-etcd") | nindent 2 }}
+{{- $selector := include "kumki.selector" $etcd -}}
+apiVersion: apps/v1
+kind: StatefulSet
+metadata: {{- $metadata }}
+spec:
+  serviceName: {{ .Release.Name }}-etcd
+  replicas: 3
+  podManagementPolicy: Parallel
+  minReadySeconds: 5
+  selector:
+    matchLabels: {{ $selector }}
+  {{- include "kumki.claim" .Values.etcd.persistence | nindent 2 }}
+  template:
+    metadata:
+      labels: {{ $selector }}
+    spec:
+      {{- include "kumki.pod" $etcd | nindent 6 }}
+      {{- include "kumki.affinity" $etcd | nindent 6 }}
+      # An etcd that ignores SIGTERM must not hold up a drain.
+      terminationGracePeriodSeconds: 15
+      containers:
+        - name: etcd
+          {{- include "kumki.container" .Values.etcd.image | nindent 10 }}
+          args: [bash, -c, {{ include "kumki.literal" (.Files.Get "files/etcd.sh") }}]
+          resources: {{ toJson .Values.etcd.resources }}
+          env:
+            - {name: POD, valueFrom: {fieldRef: {fieldPath: metadata.name}}}
+            - {name: NAMESPACE, value: {{ quote .Release.Namespace }}}
+          ports:
+            - {name: client, containerPort: 2379}
+            - {name: peer, containerPort: 2380}
+          readinessProbe:
+            httpGet: {path: /health, port: client}
+            periodSeconds: 3
+            timeoutSeconds: 3
+          volumeMounts:
+            - {name: data, mountPath: /var/lib/etcd}
+---
+{{ include "kumki.budget" (append $etcd "-etcd") }}
+{{- range until 3 }}
+---
+# A Service's address outlives the pod, so no DNS cache delays a replaced pod's return.
+apiVersion: v1
+kind: Service
+metadata: {{- include "kumki.metadata" (append $etcd (printf "-etcd-%d" .)) | nindent 2 }}
+spec:
+  publishNotReadyAddresses: true
+  selector:
+    statefulset.kubernetes.io/pod-name: {{ $.Release.Name }}-etcd-{{ . }}
+  ports:
+    - {name: client, port: 2379}
+    - {name: peer, port: 2380}
+{{- end }}
+---
+# A client that can write to etcd can run commands in the members' pods.
+apiVersion: networking.k8s.io/v1
+kind: NetworkPolicy
+metadata: {{- $metadata }}
+spec:
+  podSelector:
+    matchLabels: {{ $selector }}
+  policyTypes: [Ingress]
+  ingress:
+    - from:
+        - podSelector:
+            matchLabels: {{ $selector }}
+    - ports: [{port: 2379, protocol: TCP}]
+      from:
+        {{- range list "member" "job" }}
+        - podSelector:
+            matchLabels: {{ include "kumki.selector" (list $ .) }}
+        {{- end }}
+{{- end }}

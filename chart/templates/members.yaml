@@ -1,0 +1,26 @@
+apiVersion: apps/v1
+kind: StatefulSet
+metadata: {{- include "kumki.metadata" (list . "member" "") | nindent 2 }}
+  annotations:
+    kumki.io/store: {{ include "kumki.store" . }}
+spec:
+  serviceName: {{ .Release.Name }}-members
+  replicas: {{ include "kumki.replicas" . }}
+  # A standby isn't ready without a leader, so an ordered start could wait indefinitely.
+  podManagementPolicy: Parallel
+  selector:
+    matchLabels: {{ include "kumki.selector" (list . "member") }}
+  {{- include "kumki.claim" .Values.persistence | nindent 2 }}
+  template: {{- include "kumki.member" . | replace "@TEMPLATE@" (include "kumki.template" .) | nindent 4 }}
+---
+{{ include "kumki.budget" (list . "member" "") }}
+---
+apiVersion: v1
+kind: ConfigMap
+metadata: {{- include "kumki.metadata" (list . "member" "-contents") | nindent 2 }}
+data: {{- include "kumki.contents" . | nindent 2 }}
+---
+apiVersion: v1
+kind: ConfigMap
+metadata: {{- include "kumki.metadata" (list . "member" "-scripts") | nindent 2 }}
+data: {{- merge (dict "0-0-setup.sh" (.Files.Get "files/setup.sh")) .Values.database.initScripts | toYaml | nindent 2 }}

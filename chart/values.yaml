@@ -1,0 +1,140 @@
+# docs/kubernetes.md leads through the installation.
+
+# The number of members. Change it with "helm upgrade", which first moves the leadership to a pod that stays.
+replicas: 3
+# One server without etcd. "replicas", "etcd" and "cluster" don't apply.
+standalone: false
+
+# compose/prepare builds this image and etcd's.
+image:
+  repository: kumki
+  tag: latest
+  pullPolicy: IfNotPresent
+imagePullSecrets: []
+
+database:
+  # The password of the superuser "postgres". An empty one is generated once, and survives "helm uninstall".
+  password: ""
+  # True requires a password. A changed password is set even without it, and the old one is never needed.
+  resetPassword: false
+  # The application's database, its owner, and the owner's password.
+  name: app
+  user: app
+  userPassword: ""
+  # Your own Secret instead, with the keys postgres-password, user-password, agent-password, replication-password and
+  # rest-password. PostgREST also needs postgrest-password.
+  existingSecret: ""
+  # The major version; default: the image's. Existing data is upgraded only with autoUpgrade, and the image needs both versions.
+  version: ""
+  autoUpgrade: false
+  # Server parameters, such as max_connections: 200. They override the tuning.
+  config: {}
+  # File names (.sql or .sh) and their content. They run once, when the cluster is created.
+  initScripts: {}
+
+extensions:
+  # Created in the application's database, and preloaded if they need it: "pgvector,pgaudit,pg_cron", or a list.
+  enabled: ""
+
+# Merged into the dynamic configuration (docs/settings.md). A key that you remove here keeps its value there.
+cluster:
+  synchronous_mode: true
+  synchronous_node_count: 1
+  loop_wait: 10
+# Merged into each member's local configuration, such as log: {type: json}.
+configuration: {}
+
+# The limits drive the tuning of PostgreSQL.
+resources:
+  requests: {cpu: 250m, memory: 1Gi}
+  limits: {memory: 1Gi}
+
+# These can't change after the installation.
+persistence:
+  size: 10Gi
+  storageClass: ""
+
+service:
+  type: ClusterIP
+  annotations: {}
+  # The family of the pods' first address.
+  ipFamily: IPv4
+
+etcd:
+  # An existing etcd, as a list of HOST:PORT. Its login and TLS go into configuration.etcd3 or env.
+  hosts: []
+  # The rest describes the chart's own etcd. The image needs bash, etcd and etcdctl.
+  image:
+    repository: kumki-tools
+    tag: latest
+    pullPolicy: IfNotPresent
+  resources:
+    requests: {cpu: 100m, memory: 128Mi}
+  persistence:
+    size: 4Gi
+    storageClass: ""
+  podSecurityContext: {runAsUser: 999, runAsGroup: 999, fsGroup: 999}
+  nodeSelector: {}
+  tolerations: []
+  affinity: {}
+  priorityClassName: ""
+
+pgbouncer:
+  enabled: false
+  poolMode: transaction
+  maxClientConn: 1000
+  defaultPoolSize: 20
+
+postgrest:
+  enabled: false
+  schemas: public
+  replicas: 1
+  image:
+    repository: postgrest/postgrest
+    tag: v12.2.3
+    pullPolicy: IfNotPresent
+  resources: {}
+  # More variables, such as PGRST_JWT_SECRET.
+  env: []
+
+# Backups. Other charts use this name, but the program is pgBackRest, which can't read WAL-G's backups.
+walg:
+  enabled: false
+  # Set one bucket or container.
+  s3: {bucket: "", region: us-east-1, endpoint: "", uriStyle: host}
+  gcs: {bucket: ""}
+  azure: {container: ""}
+  # Default: /NAMESPACE/RELEASE.
+  path: ""
+  # A Secret whose keys become variables, such as PGBACKREST_REPO1_S3_KEY and PGBACKREST_REPO1_S3_KEY_SECRET.
+  existingSecret: ""
+  # A Secret whose ca.crt verifies the storage server.
+  caSecret: ""
+  # More options of pgBackRest, such as repo1-s3-key-type: web-id.
+  options: {}
+
+monitoring:
+  # These two need the Prometheus Operator.
+  podMonitor: false
+  # --set-file monitoring.rules=docs/monitoring/alerts.yml
+  rules: ""
+  # --set-file monitoring.dashboard=docs/monitoring/grafana-dashboard.json
+  dashboard: ""
+  labels: {}
+
+# For the members' pods. The Jobs also get the variables, volumes, user, node selector and tolerations.
+env: []
+extraVolumes: []
+extraVolumeMounts: []
+podAnnotations: {}
+serviceAccountAnnotations: {}
+podSecurityContext: {runAsUser: 999, runAsGroup: 999, fsGroup: 999}
+nodeSelector: {}
+tolerations: []
+# Replaces the default, which prefers different nodes and zones.
+affinity: {}
+priorityClassName: ""
+terminationGracePeriodSeconds: 90
+
+# How long a Job waits for the members at each of its steps.
+jobTimeoutSeconds: 900
