@@ -2,9 +2,9 @@
 # missing packages with tools/install-deps, so a bare Debian with a JDK 25 is enough.
 SHELL := /bin/bash
 .DEFAULT_GOAL := help
-.PHONY: help build packages package-check check digest rule-map test demo bench sim chaos containers day backup-check pooler-check upgrade-check upgrade-bench citus-check watchdog-vm systemd-check lint format clean
+.PHONY: help build packages package-check check digest rule-map test demo bench sim chaos containers kubernetes day backup-check pooler-check upgrade-check upgrade-bench citus-check watchdog-vm systemd-check lint format clean
 
-ifneq ($(filter build packages package-check check digest rule-map test demo bench sim chaos containers day backup-check pooler-check upgrade-check upgrade-bench citus-check watchdog-vm systemd-check lint format clean,$(MAKECMDGOALS)),)
+ifneq ($(filter build packages package-check check digest rule-map test demo bench sim chaos containers kubernetes day backup-check pooler-check upgrade-check upgrade-bench citus-check watchdog-vm systemd-check lint format clean,$(MAKECMDGOALS)),)
 export JAVA_HOME := $(shell . packaging/lib/find-java && find_java jdk)
 ifeq ($(JAVA_HOME),)
 $(error no JDK 25, see above)
@@ -57,6 +57,7 @@ test: ## all tests of all modules, with real etcd and PostgreSQL; what CI runs
 	tools/fetch-postgres-majors >/dev/null || echo "NOT ALL POSTGRESQL MAJORS: the tests of the missing ones are skipped" >&2
 	tools/fetch-etcd-new >/dev/null || true
 	tools/fetch-upgrade-programs 17 || echo "NO POSTGRESQL 17: the tests of the major upgrade are skipped" >&2
+	tools/fetch-kubernetes helm >/dev/null || echo "NO HELM: the chart's tests are skipped" >&2
 	tools/run-tests
 
 demo: ## three nodes and an etcd on this machine until Ctrl-C; ARGS=--check kills the primary, checks the failover and exits
@@ -82,6 +83,16 @@ containers: ## image and compose clusters under faults, with a Docker engine tha
 	tools/install-deps build containers
 	tools/make-distribution
 	KUMKI_TEST_SLOW=yes tools/run-containers $(TEST)
+
+# KUBECONFIG counts only as an argument of make, because the environment's may name a production cluster.
+kubernetes: ## the chart under faults on three real nodes, as root; STEPS=; KUBECONFIG=FILE drains a node of that test cluster instead
+ifeq ($(origin KUBECONFIG),command line)
+	tools/run-kubernetes --kubeconfig "$(KUBECONFIG)" $(STEPS)
+else
+	tools/install-deps build containers kubernetes
+	tools/make-distribution
+	tools/run-kubernetes $(STEPS)
+endif
 
 day: ## stops, restarts, a lost etcd and a lost backup repository under a writer; LAYOUT=single, async, sync or quorum; KEEP=yes keeps the logs
 	tools/install-deps test
