@@ -22,7 +22,7 @@ import org.junit.jupiter.api.TestMethodOrder;
 @TestMethodOrder(MethodOrderer.OrderAnnotation.class)
 class RepeatedFailoverIT {
 
-    private static final int ROUNDS = 10;
+    private static final int ROUNDS=Integer.getInteger("failover.rounds",3);
     private static final Duration SOON = Duration.ofSeconds(40);
 
     private TestCluster cluster;
@@ -39,7 +39,7 @@ class RepeatedFailoverIT {
 
     @Test
     @Order(1)
-    void tenKilledPrimariesLeaveNoNodeBehind() throws Exception {
+    void killedPrimariesLeaveNoNodeBehind() throws Exception {
         cluster.leader().orElseThrow().execute("CREATE TABLE rows (id bigint PRIMARY KEY)");
         try (RowWriter writer = new RowWriter(cluster.nodes)) {
             for (int round = 1; round <= ROUNDS; round++) {

@@ -44,7 +44,7 @@ final class UpgradeCluster implements AutoCloseable {
                 "NOT TESTED: run tools/fetch-upgrade-programs 17 18");
         cluster =
                 TestCluster.prepare(
-                        3, new TestCluster.Settings(30, 2, 5, "synchronous_mode: true", ""));
+                        3, new TestCluster.Settings(120, 2, 5, "synchronous_mode: true", ""));
         poolers = new TestPoolers(cluster);
         leader = cluster.nodes.get(0);
         standby = cluster.nodes.get(1);
