@@ -67,6 +67,22 @@ class CitusCtlIT {
         }
     }
 
+    @Test
+    void aRollingRestartStaysInItsGroup() throws Exception {
+        try (CitusCluster citus = new CitusCluster()) {
+            citus.startGroup(0, 1);
+            citus.startGroup(1, 2);
+            citus.awaitRegistered();
+            InProcessCtl ctl = new InProcessCtl(citus.leader(0));
+            assertThat(ctl.exits(1, "restart --rolling --force")).contains("--group");
+
+            assertThat(ctl.exits(0, "restart --rolling --group 1 --force"))
+                    .contains("Switching over", "Restarted g1n1, g1n2.");
+
+            citus.awaitRegistered();
+        }
+    }
+
     private static void etcdctl(CitusCluster citus, String... arguments) throws IOException {
         String hosts =
                 Files.readString(citus.leader(0).config())

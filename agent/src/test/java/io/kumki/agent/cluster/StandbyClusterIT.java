@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import com.fasterxml.jackson.databind.JsonNode;
 import io.kumki.dcs.etcd.EtcdProcess;
 import java.time.Duration;
+import java.util.List;
 import org.junit.jupiter.api.Test;
 
 /** A cluster that follows another one: from its first copy to its promotion, and back. */
@@ -40,6 +41,7 @@ class StandbyClusterIT {
                 TestNode second = site.nodes.get(1);
                 createsItselfFromTheRemote(primary, first);
                 cascades(primary, first, second);
+                lowersALimit(primary, first, second);
                 switchesOver(primary, first, second);
                 failsOver(primary, first, second);
                 isDelayed(primary, first, second);
@@ -89,6 +91,22 @@ class StandbyClusterIT {
                 () -> second.status("/replica") == 200,
                 this::describe);
         assertThat(second.status("/standby-leader")).isEqualTo(503);
+    }
+
+    /**
+     * By rolling restarts: of the source, which has one member, and then of the standby cluster.
+     */
+    private void lowersALimit(TestNode primary, TestNode first, TestNode second) throws Exception {
+        for (TestNode leader : List.of(primary, first)) {
+            InProcessCtl ctl = new InProcessCtl(leader);
+            ctl.exits(0, "edit-config --force -p max_connections=45");
+            assertThat(ctl.exits(0, "restart --rolling --pending --force"))
+                    .contains("Restarting the leader n1");
+            leadsAndFollows(first, primary);
+        }
+        for (TestNode node : List.of(primary, first, second)) {
+            assertThat(node.query("SHOW max_connections")).isEqualTo("45");
+        }
     }
 
     private void switchesOver(TestNode primary, TestNode first, TestNode second) throws Exception {
