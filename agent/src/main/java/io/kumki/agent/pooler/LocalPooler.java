@@ -177,7 +177,7 @@ final class LocalPooler {
      * it.
      */
     Future<Void> steer() {
-        if (holds.expire(clock.nanos())&&!holds.byProcedure()) {
+        if (holds.expire(clock.nanos()) && !holds.byProcedure()) {
             LOG.warn(
                     "no server was ready within pgbouncer.hold_timeout, so the pooler's clients may see errors");
         }

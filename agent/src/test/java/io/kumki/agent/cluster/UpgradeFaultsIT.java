@@ -36,7 +36,7 @@ class UpgradeFaultsIT {
     }
 
     private static void killAtEachStep(UpgradeCluster it, TestNode victim) throws Exception {
-        it.holdSeconds=120; // an agent starts slowly on a busy machine
+        it.holdSeconds = 120; // an agent starts slowly on a busy machine
         it.start((yaml, _) -> yaml);
         int major = 15;
         long rows = 0;
