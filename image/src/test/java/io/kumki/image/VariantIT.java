@@ -79,6 +79,7 @@ class VariantIT {
                 export PATH=/usr/lib/postgresql/15/bin:$PATH PGDATA=/var/lib/postgresql/data
                 initdb -U admin --locale=en_US.UTF-8
                 echo 'work_mem = 7MB' >>$PGDATA/postgresql.conf
+                echo 'max_worker_processes = 11' >>$PGDATA/postgresql.conf
                 pg_ctl start -l /dev/null
                 psql -U admin postgres -c "CREATE TABLE t AS SELECT 7 AS n; UPDATE pg_database SET datcollversion = '2.0' WHERE datname = 'template1'"
                 """);
@@ -91,6 +92,7 @@ class VariantIT {
         String query =
                 "SELECT n, left(current_setting('server_version'), 2), current_setting('work_mem') FROM t";
         assertThat(sql(node, "postgres", query)).isEqualTo("7|17|7MB");
+        assertThat(sql(node, "postgres", "SHOW max_worker_processes")).isEqualTo("11");
         assertThat(docker("logs", node)).contains("collation version of database template1");
         docker("exec", node, "kumkictl", "doctor", "--skip", "disk");
         docker("stop", "-t", "60", node);

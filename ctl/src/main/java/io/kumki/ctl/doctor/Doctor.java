@@ -21,6 +21,7 @@ import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
+import java.util.stream.Stream;
 
 /** Gathers facts from etcd, the agents and the servers, and runs all checks. It changes nothing. */
 public record Doctor(Session session, ClusterAccess cluster, Set<Check> skipped) {
@@ -42,15 +43,23 @@ public record Doctor(Session session, ClusterAccess cluster, Set<Check> skipped)
         findings.addAll(etcd(Groups.settings(groups.view(cluster.group().orElse(0)))));
         return findings.stream()
                 .filter(finding -> !skipped.contains(finding.check()))
-                .filter(finding ->
-                        !(singleServer()
-                                && List.of(Check.standbys, Check.fencing)
-                                        .contains(finding.check())))
+                .flatMap(finding -> singleServer() ? ofSingleServer(finding) : Stream.of(finding))
                 .sorted(Comparator.comparing(Finding::severity).thenComparing(Finding::check))
                 .toList();
     }
 
     /** One server without etcd has no standby, and no second primary to be fenced from. */
+    private static Stream<Finding> ofSingleServer(Finding finding) {
+        return switch (finding.check()) {
+            case standbys, fencing -> Stream.empty();
+            case sync ->
+                    Stream.of(finding).filter(_ -> finding.severity() != Finding.Severity.NOTE);
+            // its password may be random, and it may admit no client at its published address
+            case sql -> Stream.of(Check.sql.note(finding.problem(), finding.remedy()));
+            default -> Stream.of(finding);
+        };
+    }
+
     private boolean singleServer() {
         return StoreChoice.etcd3(session.config().root()).containsKey(ImageFiles.STORE_KEY);
     }
