@@ -99,9 +99,10 @@ day: ## stops, restarts, a lost etcd and a lost backup repository under a writer
 	$(MVN) -q -Dquick -pl agent -am verify -Dtest=None -Dit.test=OperatorsDayIT -Dkumki.day=$(or $(LAYOUT),all) \
 	    $(if $(filter yes,$(KEEP)),-Dkumki.it.keep=true) -Dsurefire.failIfNoSpecifiedTests=false -Dfailsafe.failIfNoSpecifiedTests=false
 
-backup-check: ## backups and restores with pgBackRest, under failovers and other faults
+backup-check: ## backups and restores with pgBackRest, under faults and to S3; needs micromamba
 	tools/install-deps test
-	$(MVN) -q -Dquick -pl agent -am verify -Dtest=ScheduleTest -Dit.test=BackupIT,RestoreFaultsIT -Dkumki.backup-check=true \
+	tools/fetch-s3-server
+	$(MVN) -q -Dquick -pl agent -am verify -Dtest=ScheduleTest -Dit.test=BackupIT,RestoreFaultsIT,S3BackupIT -Dkumki.backup-check=true \
 	    -Dsurefire.failIfNoSpecifiedTests=false -Dfailsafe.failIfNoSpecifiedTests=false
 
 pooler-check: ## pgbench through PgBouncer 1.18 and 1.24 under 40 switchovers, 10 restarts and a killed primary

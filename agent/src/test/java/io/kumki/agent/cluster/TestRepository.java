@@ -46,13 +46,18 @@ final class TestRepository {
 
     /** Adds backups to a node's configuration, into a repository beside the nodes' directories. */
     static String withBackups(String yaml, TestNode node) throws IOException {
-        return yaml.replace(
-                                "unix_socket_directories: ''",
-                                "unix_socket_directories: " + node.dir.getParent())
-                        .replace("  pg_hba:\n", "  pg_hba:\n    - local all all trust\n")
+        return withSocket(yaml, node)
                 + "\nbackup: {enabled: true, config: "
                 + writeConfig(node)
                 + "}\n";
+    }
+
+    /** pgBackRest logs in through the unix socket. */
+    static String withSocket(String yaml, TestNode node) {
+        return yaml.replace(
+                        "unix_socket_directories: ''",
+                        "unix_socket_directories: " + node.dir.getParent())
+                .replace("  pg_hba:\n", "  pg_hba:\n    - local all all trust\n");
     }
 
     private static Path writeConfig(TestNode node) throws IOException {
