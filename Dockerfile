@@ -133,7 +133,7 @@ COPY --from=build /opt/own /opt/kumki
 RUN set -eu; \
     chmod a+r /etc/pgbackrest.conf; \
     chmod 1777 /var/log/pgbackrest /var/lib/pgbackrest; \
-    install -d -m 1777 /var/spool/pgbackrest /opt/archivedir; \
+    install -d -m 1777 /var/spool/pgbackrest /opt/archivedir /usr/local/openerp/backups; \
     ln -s /opt/kumki/bin/kumki /opt/kumki/bin/kumkictl /opt/kumki/image/healthcheck.sh /usr/local/bin/; \
     for name in psql pg_dump pg_dumpall pg_restore pg_isready createdb dropdb createuser vacuumdb; do \
         ln -s /opt/kumki/image/client "/usr/local/bin/$name"; \

@@ -177,6 +177,13 @@ groups:
         annotations:
           summary: "backups of {{ $labels.scope }} fail, or the newest is older than two days"
           action: "The log of {{ $labels.name }} has the error of pgBackRest."
+      - alert: KumkiDumps
+        expr: kumki_dump_failing + kumki_dump_overdue + kumki_dump_nothing_matches > 0
+        for: 15m
+        labels: {severity: warning}
+        annotations:
+          summary: "dumps on {{ $labels.name }} fail, are overdue, or match no database"
+          action: "Run kumkictl doctor and kumkictl dump list."
       - alert: KumkiEndpointSlices
         expr: kumki_endpoint_slices_failing == 1
         for: 1m

@@ -119,13 +119,14 @@ public final class Agent {
                         vertx,
                         Mapping.rest(parts.node().rest()),
                         new AgentView(
-                                parts.loop.publisher(),
-                                parts.clock,
-                                parts.server::walPosition,
-                                parts.citus,
-                                parts.backups::status,
-                                parts.slices,
-                                Optional.of(parts.pooler)),
+                                        parts.loop.publisher(),
+                                        parts.clock,
+                                        parts.server::walPosition,
+                                        parts.citus,
+                                        parts.backups::status,
+                                        parts.slices,
+                                        Optional.of(parts.pooler))
+                                .with(parts.dumps),
                         new AgentControl(
                                         parts.loop,
                                         parts.ofLoop,

@@ -8,6 +8,7 @@ import io.kumki.agent.config.CitusSettings;
 import io.kumki.agent.config.NodeConfig;
 import io.kumki.agent.config.RefusedConfigException;
 import io.kumki.agent.config.WatchdogSettings;
+import io.kumki.agent.dump.Dumps;
 import io.kumki.agent.ha.Rules;
 import io.kumki.agent.ha.model.Action;
 import io.kumki.agent.host.CrashFile;
@@ -68,6 +69,7 @@ final class AgentParts {
     final HttpPeers peers;
     final Optional<CitusNode> citus;
     final Backups backups;
+    final Dumps dumps;
     final AgentProcedures procedures;
     final ClientHold clients;
     final Pooler pooler;
@@ -150,6 +152,8 @@ final class AgentParts {
         loop.accompany(new RewindGrants(configuration::postgres));
         this.procedures = new AgentProcedures(vertx, this, clients);
         loop.accompany(backups::afterTurn);
+        this.dumps = new Dumps(this::node, configuration::postgres, peers::takesDumps, clock);
+        loop.accompany(dumps::afterTurn);
         image.ifPresent(duties -> loop.accompany(duties::afterTurn));
     }
 

@@ -9,6 +9,7 @@ import io.kumki.dcs.cluster.Lsn;
 import io.kumki.restapi.BackupStatus;
 import io.kumki.restapi.CitusStatus;
 import io.kumki.restapi.DecisionEntry;
+import io.kumki.restapi.DumpControl;
 import io.kumki.restapi.LoopMetrics;
 import io.kumki.restapi.NodeSnapshot;
 import io.kumki.restapi.NodeView;
@@ -31,6 +32,7 @@ final class AgentView implements NodeView {
     private final Optional<PoolerControl> pooler;
     private final Optional<EndpointSlices> slices;
     private final Supplier<Optional<BackupStatus>> backup;
+    private Optional<DumpControl> dumps = Optional.empty();
 
     /**
      * @param walPosition asks the server, on threads of its own
@@ -55,6 +57,16 @@ final class AgentView implements NodeView {
     @Override
     public Optional<BackupStatus> backup() {
         return backup.get();
+    }
+
+    AgentView with(DumpControl control) {
+        dumps = Optional.of(control);
+        return this;
+    }
+
+    @Override
+    public Optional<DumpControl> dumps() {
+        return dumps;
     }
 
     @Override

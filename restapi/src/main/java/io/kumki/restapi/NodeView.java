@@ -51,6 +51,15 @@ public interface NodeView {
         return Optional.empty();
     }
 
+    default Optional<DumpControl> dumps() {
+        return Optional.empty();
+    }
+
+    /** Empty if dumps are off. */
+    default Optional<DumpStatus> dumpStatus() {
+        return dumps().flatMap(DumpControl::status);
+    }
+
     /** How many records the log file couldn't take, as on a full disk. */
     default long logRecordsLost() {
         return 0;

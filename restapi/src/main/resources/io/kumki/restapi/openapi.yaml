@@ -1005,6 +1005,90 @@ paths:
         '411': {$ref: '#/components/responses/NoLength'}
         '413': {$ref: '#/components/responses/LargeBody'}
         default: {$ref: '#/components/responses/Refused'}
+  /dumps:
+    get:
+      tags: [control]
+      summary: The dumps in this member's directory
+      security: [{basic: []}, {}]
+      responses:
+        '200':
+          description: with the error of the last scheduled dump
+          content:
+            application/json:
+              schema:
+                type: object
+                properties:
+                  error: {type: string}
+                  files:
+                    type: array
+                    items: {type: object, properties: {file: {type: string}, database: {type: string}, time: {type: string}, bytes: {type: integer}}}
+        '401': {$ref: '#/components/responses/Unauthorized'}
+        '403': {$ref: '#/components/responses/Forbidden'}
+        '409': {$ref: '#/components/responses/BackupError'}
+        '502': {$ref: '#/components/responses/BackupError'}
+        default: {$ref: '#/components/responses/Refused'}
+  /dump:
+    get:
+      tags: [control]
+      summary: The last requested dump or load
+      security: [{basic: []}, {}]
+      responses:
+        '200':
+          description: it is under way until it has a result or an error
+          content:
+            application/json:
+              schema: {type: object, properties: {id: {type: string}, result: {type: string}, error: {type: string}}}
+        '401': {$ref: '#/components/responses/Unauthorized'}
+        '403': {$ref: '#/components/responses/Forbidden'}
+        '409': {$ref: '#/components/responses/BackupError'}
+        default: {$ref: '#/components/responses/Refused'}
+    post:
+      tags: [control]
+      summary: Take dumps on this member
+      security: [{basic: []}, {}]
+      requestBody:
+        required: false
+        content:
+          application/json:
+            schema: {type: object, properties: {database: {type: string}}}
+      responses:
+        '202':
+          description: accepted; GET /dump shows the result
+          content:
+            application/json:
+              schema: {type: object, required: [id], properties: {id: {type: string}}}
+        '400': {$ref: '#/components/responses/BadBody'}
+        '401': {$ref: '#/components/responses/Unauthorized'}
+        '403': {$ref: '#/components/responses/Forbidden'}
+        '408': {$ref: '#/components/responses/SlowBody'}
+        '409': {$ref: '#/components/responses/BackupError'}
+        '411': {$ref: '#/components/responses/NoLength'}
+        '413': {$ref: '#/components/responses/LargeBody'}
+        default: {$ref: '#/components/responses/Refused'}
+  /loaddump:
+    post:
+      tags: [control]
+      summary: Load one of this member's dumps into a database on the leader
+      security: [{basic: []}, {}]
+      requestBody:
+        required: true
+        content:
+          application/json:
+            schema: {type: object, required: [file, database], properties: {file: {type: string}, database: {type: string}}}
+      responses:
+        '202':
+          description: accepted; GET /dump shows the result
+          content:
+            application/json:
+              schema: {type: object, required: [id], properties: {id: {type: string}}}
+        '400': {$ref: '#/components/responses/BadBody'}
+        '401': {$ref: '#/components/responses/Unauthorized'}
+        '403': {$ref: '#/components/responses/Forbidden'}
+        '408': {$ref: '#/components/responses/SlowBody'}
+        '409': {$ref: '#/components/responses/BackupError'}
+        '411': {$ref: '#/components/responses/NoLength'}
+        '413': {$ref: '#/components/responses/LargeBody'}
+        default: {$ref: '#/components/responses/Refused'}
   /procedure:
     get:
       tags: [control]
@@ -1652,6 +1736,15 @@ components:
         foreign_timeline: {type: string}
         citus: {$ref: '#/components/schemas/Citus'}
         backup: {$ref: '#/components/schemas/BackupStatus'}
+        dumps:
+          type: object
+          description: only if dumps are on
+          properties:
+            responsible: {type: boolean}
+            last_success: {type: string}
+            overdue: {type: boolean}
+            nothing_matches: {type: boolean}
+            failing: {type: boolean}
         pooler: {$ref: '#/components/schemas/Pooler'}
         archiver_stuck: {type: string, description: the WAL segment that the primary's archiver is stuck on}
         multiple_primaries: {type: array, items: {type: string}}

@@ -43,6 +43,7 @@ public final class FakeNode implements NodeView, NodeControl {
 
     public volatile Optional<CitusStatus> citus = Optional.empty();
     public volatile Optional<BackupStatus> backup = Optional.empty();
+    public volatile Optional<DumpStatus> dumps = Optional.empty();
     public volatile Optional<Boolean> slicesFailing = Optional.empty();
     public volatile Optional<BackupControl> backups = Optional.empty();
     public volatile Future<Void> citusDone = Future.succeededFuture();
@@ -148,6 +149,11 @@ public final class FakeNode implements NodeView, NodeControl {
     @Override
     public Optional<Boolean> slicesFailing() {
         return slicesFailing;
+    }
+
+    @Override
+    public Optional<DumpStatus> dumpStatus() {
+        return dumps;
     }
 
     @Override

@@ -35,7 +35,8 @@ public record NodeConfig(
         Optional<ImageSetup> image,
         Optional<PoolerSettings> pooler,
         Optional<SliceSettings> slices,
-        Optional<BackupSettings> backup) {
+        Optional<BackupSettings> backup,
+        Optional<DumpSettings> dumps) {
 
     // not the compact form: it loses the annotation on the map's values for other modules
     public NodeConfig(
@@ -56,10 +57,12 @@ public record NodeConfig(
             Optional<ImageSetup> image,
             Optional<PoolerSettings> pooler,
             Optional<SliceSettings> slices,
-            Optional<BackupSettings> backup) {
+            Optional<BackupSettings> backup,
+            Optional<DumpSettings> dumps) {
         this.pooler = pooler;
         this.slices = slices;
         this.backup = backup;
+        this.dumps = dumps;
         this.image = image;
         this.scope = scope;
         this.namespace = namespace;

@@ -92,6 +92,8 @@ public final class ImageConventions implements LocalConfigLoader.Conventions {
                                     PGBOUNCER_ENABLED,
                                     PGBOUNCER_MAX_CLIENT_CONN,
                                     PGBOUNCER_DEFAULT_POOL_SIZE,
+                                    BACKUPS,
+                                    BACKUP_ONLY_FILTER,
                                     BACKUP_ENABLED ->
                                     true;
                             default ->
@@ -119,6 +121,7 @@ public final class ImageConventions implements LocalConfigLoader.Conventions {
             upgrade = new Versions(draft).apply(modes);
             modes.apply();
             modes.applyBackups(container);
+            DumpVolume.apply(draft, container);
             modes.applyPooler();
             parameters.apply();
             WalArchive.apply(draft, container, parameters, modes);

@@ -91,6 +91,10 @@ enum Variable {
     BACKUP_ENABLED(
             Family.MODES,
             "`true`: scheduled [backups](container.md#backups). Needs a repository in `PGBACKREST_REPO1_*`"),
+    BACKUPS(
+            Family.MODES,
+            "hourly [dumps](backup.md#dumps) into a volume at `/usr/local/openerp/backups`. Default: `true` with that volume or a filter"),
+    BACKUP_ONLY_FILTER(Family.MODES, "dump only the databases whose names contain this text"),
     PGBOUNCER_ENABLED(
             Family.MODES, "`true`: a [pooler](pooler.md) on port 6432 that leads to the primary"),
     PGBOUNCER_POOL_MODE(Family.MODES, "`transaction` (default), `session` or `statement`"),
@@ -160,10 +164,6 @@ enum Variable {
             Family.REFUSED,
             "no variable deletes data. Use `kumkictl reinit`, or remove the volume",
             "RECREATE_DATADIR"),
-    BACKUPS(
-            Family.REFUSED,
-            "the image doesn't schedule dumps. Run `pg_dump` from a timer (docs/container.md, Backups)",
-            "BACKUP_ONLY_FILTER"),
     POSTGRESQL_PASSWORD(
             Family.REFUSED,
             "it isn't a server parameter. Use POSTGRES_USER, POSTGRES_PASSWORD, REPLICATION_PASS, POSTGRES_DB or PGDATA",

@@ -94,6 +94,21 @@ public final class HttpPeers implements Peers {
                 .otherwise(Optional.empty());
     }
 
+    /** Whether the member has dumps switched on, and they don't fail. False without an answer. */
+    public Future<Boolean> takesDumps(Member member) {
+        return get(member, "", Duration.ofSeconds(10))
+                .map(body ->
+                        body.length() <= MAX_BODY_BYTES
+                                && Json.object(body)
+                                        .filter(status ->
+                                                status.get("dumps") instanceof Map<?, ?> dumps
+                                                        && dumps.get("failing")
+                                                                instanceof Boolean failing
+                                                        && !failing)
+                                        .isPresent())
+                .otherwise(false);
+    }
+
     private Future<Buffer> get(Member member, String query, Duration limit) {
         String url = member.addresses().apiUrl().orElse("");
         RequestOptions request;

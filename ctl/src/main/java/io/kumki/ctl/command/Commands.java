@@ -29,6 +29,7 @@ public final class Commands {
         commands.put("restart", RestartCommand::new);
         commands.put("reinit", ReinitCommand::new);
         commands.put("backup", BackupCommand::new);
+        commands.put("dump", DumpCommand::new);
         commands.put("restore", RestoreCommand::new);
         commands.put("upgrade", UpgradeCommand::new);
         commands.put("passwords", PasswordsCommand::new);

@@ -48,6 +48,7 @@ final class MemberChecks {
         checks.parameters();
         checks.replay();
         checks.volumes();
+        checks.dumps();
         checks.clock();
         report.certificateEnd()
                 .flatMap(end ->
@@ -128,6 +129,31 @@ final class MemberChecks {
                                                 + " isn't ready for a failover to "
                                                 + name,
                                         "Check that its consumer is running. See docs/slots.md.")));
+    }
+
+    private void dumps() {
+        JsonNode dumps = report.status().path("dumps");
+        String last =
+                dumps.has("last_success")
+                        ? "; the last complete ones are from " + dumps.path("last_success").asText()
+                        : "";
+        if (dumps.path("failing").asBoolean()) {
+            findings.add(
+                    Check.dumps.warning(
+                            "the dumps on " + name + " fail" + last,
+                            "kumkictl dump list shows the error."));
+        } else if (dumps.path("overdue").asBoolean()) {
+            findings.add(
+                    Check.dumps.warning(
+                            "the dumps on " + name + " are overdue" + last,
+                            "Read that member's log. If they take this long, raise dumps.interval_minutes."));
+        }
+        if (dumps.path("nothing_matches").asBoolean()) {
+            findings.add(
+                    Check.dumps.warning(
+                            "the dump filter of " + name + " matches no database",
+                            "Correct dumps.filter, or BACKUP_ONLY_FILTER in a container."));
+        }
     }
 
     private void volumes() {

@@ -58,6 +58,7 @@ public final class StatusDocument {
             document.put("logical_slots_lost", confirmed);
         }
         probes.backup().ifPresent(backup -> document.put("backup", backup.toDocument()));
+        probes.dumps().ifPresent(dumps -> document.put("dumps", dumps.toDocument()));
         probes.citus().ifPresent(citus -> document.put("citus", CitusDocument.summary(citus)));
         putMemory(document, node);
         return document;

@@ -3,6 +3,7 @@ package io.kumki.restapi.metrics;
 import io.kumki.dcs.cluster.Volumes;
 import io.kumki.restapi.BackupStatus;
 import io.kumki.restapi.CitusStatus;
+import io.kumki.restapi.DumpStatus;
 import io.kumki.restapi.LoopMetrics;
 import io.kumki.restapi.NodeSnapshot;
 import io.kumki.restapi.PoolerStatus;
@@ -39,6 +40,7 @@ final class KumkiMetrics {
             condition(probes.node().condition());
             probes.citus().ifPresent(this::citus);
             probes.backup().ifPresent(this::backup);
+            probes.dumps().ifPresent(this::dumps);
             probes.pooler().ifPresent(this::pooler);
             probes.slicesFailing().ifPresent(this::slices);
             jvm();
@@ -165,6 +167,25 @@ final class KumkiMetrics {
                 "kumki_backup_failing",
                 "1 if the last attempt failed",
                 backup.error().isPresent() ? 1 : 0);
+    }
+
+    private void dumps(DumpStatus dumps) {
+        meters.gauge(
+                "kumki_dump_last_success_timestamp_seconds",
+                "When this member's last complete dumps began, 0 without any",
+                dumps.lastSuccess().map(time -> (double) time.getEpochSecond()).orElse(0.0));
+        meters.gauge(
+                "kumki_dump_failing",
+                "1 if the last scheduled dump failed",
+                dumps.error().isPresent() ? 1 : 0);
+        meters.gauge(
+                "kumki_dump_overdue",
+                "1 after two intervals without complete dumps",
+                dumps.overdue() ? 1 : 0);
+        meters.gauge(
+                "kumki_dump_nothing_matches",
+                "1 if the filter matches no database",
+                dumps.nothingMatches() ? 1 : 0);
     }
 
     private void slices(boolean failing) {

@@ -7,6 +7,7 @@ import io.kumki.dcs.cluster.Member;
 import io.kumki.dcs.cluster.MemberName;
 import io.kumki.restapi.BackupStatus;
 import io.kumki.restapi.CitusStatus;
+import io.kumki.restapi.DumpStatus;
 import io.kumki.restapi.Lease;
 import io.kumki.restapi.NodeSnapshot;
 import io.kumki.restapi.NodeSnapshot.Wal;
@@ -37,6 +38,7 @@ public record Probes(
         long nowNanos,
         Optional<CitusStatus> citus,
         Optional<BackupStatus> backup,
+        Optional<DumpStatus> dumps,
         Optional<PoolerStatus> pooler,
         Optional<Boolean> slicesFailing) {
 
@@ -45,13 +47,14 @@ public record Probes(
             NodeSnapshot node,
             long nowNanos,
             Optional<CitusStatus> citus,
-            Optional<BackupStatus> backup) {
-        this(node, nowNanos, citus, backup, Optional.empty(), Optional.empty());
+            Optional<BackupStatus> backup,
+            Optional<DumpStatus> dumps) {
+        this(node, nowNanos, citus, backup, dumps, Optional.empty(), Optional.empty());
     }
 
     /** For a node without Citus and backups. */
     public Probes(NodeSnapshot node, long nowNanos) {
-        this(node, nowNanos, Optional.empty(), Optional.empty());
+        this(node, nowNanos, Optional.empty(), Optional.empty(), Optional.empty());
     }
 
     public static Probes of(NodeView view) {
@@ -60,6 +63,7 @@ public record Probes(
                 view.nowNanos(),
                 view.citus(),
                 view.backup(),
+                view.dumpStatus(),
                 Optional.empty(),
                 view.slicesFailing());
     }
@@ -111,7 +115,7 @@ public record Probes(
     }
 
     public Probes withPooler(Optional<PoolerStatus> status) {
-        return new Probes(node, nowNanos, citus, backup, status, slicesFailing);
+        return new Probes(node, nowNanos, citus, backup, dumps, status, slicesFailing);
     }
 
     public Moment moment() {

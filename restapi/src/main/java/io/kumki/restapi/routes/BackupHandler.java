@@ -56,10 +56,15 @@ final class BackupHandler {
     }
 
     private Future<Answer> answer(int status, Function<BackupControl, Future<Object>> command) {
-        return control.backups()
-                .map(command)
-                .orElseGet(() -> Future.failedFuture(Refused.backupsAreOff()))
-                .map(document -> Answer.json(status, document))
+        return answer(
+                status,
+                control.backups()
+                        .map(command)
+                        .orElseGet(() -> Future.failedFuture(Refused.backupsAreOff())));
+    }
+
+    static Future<Answer> answer(int status, Future<Object> result) {
+        return result.map(document -> Answer.json(status, document))
                 .recover(failure ->
                         switch (failure) {
                             case Refused _ -> error(409, failure);

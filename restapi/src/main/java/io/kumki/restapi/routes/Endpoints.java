@@ -70,6 +70,12 @@ public final class Endpoints {
         table.put("GET backups", Endpoint.unsafe(Body.NONE, backup::list).uncounted());
         table.put("POST checkbackup", Endpoint.unsafe(Body.NONE, backup::check).uncounted());
 
+        DumpHandler dump = new DumpHandler(view);
+        table.put("GET dumps", Endpoint.unsafe(Body.NONE, dump::list).uncounted());
+        table.put("GET dump", Endpoint.unsafe(Body.NONE, dump::request).uncounted());
+        table.put("POST dump", Endpoint.unsafe(Body.OPTIONAL, dump::run));
+        table.put("POST loaddump", Endpoint.unsafe(Body.REQUIRED, dump::load));
+
         ProcedureHandler procedure = new ProcedureHandler(control, clock);
         table.put("GET procedure", Endpoint.unsafe(Body.NONE, procedure::get));
         table.put("POST procedure", Endpoint.unsafe(Body.REQUIRED, procedure::check));

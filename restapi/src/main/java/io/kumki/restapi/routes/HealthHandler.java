@@ -48,7 +48,9 @@ public final class HealthHandler {
 
     /** Answers a {@code GET} of one of {@link Probes#CHECKS} without parameters. */
     public Answer get(String path, long nowNanos) {
-        Probes probes = new Probes(view.snapshot(), nowNanos, view.citus(), view.backup());
+        Probes probes =
+                new Probes(
+                        view.snapshot(), nowNanos, view.citus(), view.backup(), view.dumpStatus());
         return Answer.json(probes.healthy(path, Query.NONE) ? 200 : 503, body.of(probes));
     }
 

@@ -70,7 +70,13 @@ final class ReadHandler {
         Future<Void> counted =
                 call.query().get("fresh").isEmpty() ? countClients() : Future.succeededFuture();
         return counted.compose(_ -> observeServer(recentIsEnough ? RECENT : Duration.ZERO))
-                .map(node -> new Probes(node, view.nowNanos(), view.citus(), view.backup()))
+                .map(node ->
+                        new Probes(
+                                node,
+                                view.nowNanos(),
+                                view.citus(),
+                                view.backup(),
+                                view.dumpStatus()))
                 .map(this::statusAnswer);
     }
 

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.kumki.dcs.cluster.Volumes;
 import io.kumki.restapi.BackupStatus;
+import io.kumki.restapi.DumpStatus;
 import io.kumki.restapi.FakeNode;
 import io.kumki.restapi.NodeSnapshot;
 import io.kumki.restapi.Nodes;
@@ -151,6 +152,8 @@ class MonitoringDocumentsTest {
                                         List.of()));
         FakeNode node = new FakeNode();
         node.snapshot = full;
+        node.dumps =
+                Optional.of(new DumpStatus(true, Optional.empty(), false, false, Optional.empty()));
         node.slicesFailing = Optional.of(false);
         node.backup =
                 Optional.of(

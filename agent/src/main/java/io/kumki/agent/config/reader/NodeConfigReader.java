@@ -132,7 +132,8 @@ public final class NodeConfigReader {
                 image,
                 PoolerReader.of(root, warnings),
                 SliceReader.of(root),
-                BackupReader.of(root));
+                BackupReader.of(root),
+                DumpReader.of(root));
     }
 
     private static String withMeaning(String unknown) {

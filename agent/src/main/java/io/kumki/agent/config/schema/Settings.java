@@ -24,6 +24,7 @@ public final class Settings {
                             OtherStoreKey.values(),
                             CitusKey.values(),
                             BackupKey.values(),
+                            DumpKey.values(),
                             PoolerKey.values(),
                             SliceKey.values(),
                             PostgresKey.values(),

@@ -1,0 +1,227 @@
+package io.kumki.agent.dump;
+
+import io.kumki.agent.config.DumpSettings;
+import io.kumki.agent.postgres.files.AtomicFiles;
+import io.kumki.agent.postgres.programs.Cancellation;
+import io.kumki.agent.postgres.programs.ProgramCall;
+import io.kumki.agent.postgres.programs.ProgramRun;
+import io.kumki.dcs.cluster.Member;
+import java.io.File;
+import java.io.IOException;
+import java.nio.channels.FileChannel;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.nio.file.StandardCopyOption;
+import java.nio.file.StandardOpenOption;
+import java.nio.file.attribute.PosixFilePermissions;
+import java.sql.Connection;
+import java.sql.SQLException;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Optional;
+import java.util.stream.Stream;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Dumps the roles and the databases once. Each file is written, synced and renamed before older
+ * ones expire. A database that fails doesn't stop the others. Calls block.
+ *
+ * @param origin see {@link DumpFile}
+ */
+record DumpRun(
+        DumpSettings settings,
+        DumpServer local,
+        Member leader,
+        String origin,
+        Cancellation cancellation) {
+    private static final Logger LOG = LoggerFactory.getLogger(DumpRun.class);
+
+    /** A connection limit of -2 marks a database whose DROP was interrupted. */
+    private static final String DATABASES =
+            "SELECT datname FROM pg_database WHERE datallowconn AND datconnlimit <> -2 ORDER BY 1";
+
+    /** Takes the dumps that the current interval lacks, and returns all of its dumps. */
+    List<DumpFile> due(Instant now) throws IOException, SQLException {
+        return take(selected(Optional.empty()), now, stored());
+    }
+
+    List<DumpFile> requested(Optional<String> database, Instant now)
+            throws IOException, SQLException {
+        List<String> names = selected(database);
+        if (names.isEmpty()) {
+            throw new IOException(
+                    database.map(name ->
+                                    local.config().memberName()
+                                            + " has no database "
+                                            + name
+                                            + " that accepts connections")
+                            .orElse(
+                                    "dumps.filter = "
+                                            + settings.filter()
+                                            + " matches no database"));
+        }
+        return take(names, now, List.of());
+    }
+
+    private List<String> selected(Optional<String> only) throws SQLException {
+        try (Connection connection = local.connect()) {
+            return DumpServer.column(connection, DATABASES).stream()
+                    .filter(name -> only.map(name::equals).orElseGet(() -> scheduled(name)))
+                    .toList();
+        }
+    }
+
+    private boolean scheduled(String name) {
+        return name.contains(settings.filter())
+                && !name.equals("template1")
+                && !name.equals(DumpLoad.UNFINISHED)
+                && !name.startsWith(DumpLoad.REPLACED);
+    }
+
+    private List<DumpFile> take(List<String> databases, Instant now, List<DumpFile> reusable)
+            throws IOException {
+        createDirectory();
+        List<DumpFile> complete = new ArrayList<>();
+        List<String> failures = new ArrayList<>();
+        try (FileChannel lock =
+                FileChannel.open(
+                        workFile("lock"), StandardOpenOption.CREATE, StandardOpenOption.WRITE)) {
+            if (lock.tryLock() == null) {
+                throw new IOException(
+                        "another member is writing dumps to "
+                                + settings.directory()
+                                + "; try again later");
+            }
+            for (String database :
+                    Stream.concat(Stream.of(DumpFile.ROLES), databases.stream()).toList()) {
+                DumpFile wanted = new DumpFile(database, now, origin);
+                Optional<DumpFile> taken =
+                        DumpPlan.alreadyTaken(wanted, reusable, settings.interval());
+                try {
+                    if (taken.isEmpty()) {
+                        write(wanted);
+                    }
+                    complete.add(taken.orElse(wanted));
+                } catch (IOException e) {
+                    failures.add(wanted.name() + ": " + Dumps.describe(e));
+                }
+                if (cancellation.cancelled()) {
+                    throw new IOException("the dump was cancelled");
+                }
+            }
+        }
+        if (!failures.isEmpty()) {
+            throw new IOException(
+                    "%d of %d dumps failed, first %s"
+                            .formatted(failures.size(), databases.size() + 1, failures.getFirst()));
+        }
+        return complete;
+    }
+
+    private void createDirectory() throws IOException {
+        Path directory = settings.directory();
+        if (!Files.isDirectory(directory)) {
+            Files.createDirectories(
+                    directory,
+                    PosixFilePermissions.asFileAttribute(
+                            PosixFilePermissions.fromString("rwx------")));
+        }
+        if (directory.toRealPath().startsWith(local.config().files().dataDir().toRealPath())) {
+            throw new IOException(
+                    "dumps.directory = "
+                            + directory
+                            + " is inside the data directory, which a rejoin may replace; choose another one");
+        }
+    }
+
+    private void write(DumpFile file) throws IOException {
+        Path partial = workFile("partial");
+        try {
+            ProgramRun run = dump(local, file.database(), partial);
+            // The server's messages may be translated, so any error may be a recovery conflict.
+            if (!run.succeeded()
+                    && run.ending() == ProgramRun.Ending.EXITED
+                    && !leader.name().value().equals(local.config().memberName())) {
+                LOG.atWarn()
+                        .addKeyValue("error", run.summary())
+                        .log("the dump failed on this standby, so it is repeated from the leader");
+                run = dump(DumpServer.of(local.config(), leader), file.database(), partial);
+            }
+            DumpServer.require("the dump", run);
+            try (FileChannel written = FileChannel.open(partial, StandardOpenOption.WRITE)) {
+                written.force(true);
+            }
+            Files.move(
+                    partial,
+                    settings.directory().resolve(file.name()),
+                    StandardCopyOption.ATOMIC_MOVE);
+            AtomicFiles.syncDirectory(settings.directory());
+        } finally {
+            Files.deleteIfExists(partial);
+        }
+        for (DumpFile old : DumpPlan.expired(file, stored(), settings)) {
+            Files.deleteIfExists(settings.directory().resolve(old.name()));
+        }
+    }
+
+    private ProgramRun dump(DumpServer server, String database, Path partial) throws IOException {
+        Files.deleteIfExists(partial); // the program of a killed agent may still write to it
+        requireRoom();
+        Files.createFile(
+                partial,
+                PosixFilePermissions.asFileAttribute(PosixFilePermissions.fromString("rw-------")));
+        boolean roles = database.equals(DumpFile.ROLES);
+        String maintenance = server.target().database();
+        ProgramCall call =
+                roles
+                        ? server.call("pg_dumpall", "--roles-only", "--database=" + maintenance)
+                        : server.call("pg_dump", "--format=custom", "--lock-wait-timeout=5min");
+        Cancellation stop = new Cancellation();
+        cancellation.onCancel(stop::cancel);
+        try (Meanwhile watch = new Meanwhile(this::requireRoom, _ -> stop.cancel())) {
+            ProgramRun run =
+                    server.run(
+                            roles ? maintenance : database,
+                            call.plus(List.of("--no-sync", "--file=" + partial)).cancelledBy(stop));
+            Optional<Exception> full = watch.failure();
+            if (full.isPresent()) {
+                throw new IOException(full.get().getMessage(), full.get());
+            }
+            return run;
+        }
+    }
+
+    private void requireRoom() throws IOException {
+        File volume = settings.directory().toFile();
+        if (DumpPlan.nearlyFull(volume.getUsableSpace(), volume.getTotalSpace())) {
+            throw new IOException(
+                    "the volume of "
+                            + volume
+                            + " is nearly full; enlarge it, or delete dumps and lower dumps.keep_last");
+        }
+    }
+
+    private Path workFile(String kind) {
+        return settings.directory().resolve(".kumki-" + origin + "." + kind);
+    }
+
+    private List<DumpFile> stored() throws IOException {
+        return stored(settings.directory());
+    }
+
+    /** The dumps of all origins, the oldest first. */
+    static List<DumpFile> stored(Path directory) throws IOException {
+        if (Files.notExists(directory)) {
+            return List.of();
+        }
+        try (Stream<Path> files = Files.list(directory)) {
+            return files.flatMap(
+                            file -> DumpFile.parse(String.valueOf(file.getFileName())).stream())
+                    .sorted(Comparator.comparing(DumpFile::time).thenComparing(DumpFile::database))
+                    .toList();
+        }
+    }
+}

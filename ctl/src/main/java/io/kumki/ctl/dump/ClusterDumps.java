@@ -1,0 +1,222 @@
+package io.kumki.ctl.dump;
+
+import com.fasterxml.jackson.databind.JsonNode;
+import io.kumki.ctl.console.CtlException;
+import io.kumki.ctl.console.Progress;
+import io.kumki.ctl.members.Report;
+import io.kumki.ctl.output.Amounts;
+import io.kumki.ctl.output.Column;
+import io.kumki.ctl.output.OutputFormat;
+import io.kumki.ctl.output.Table;
+import io.kumki.ctl.output.Timestamps;
+import io.kumki.ctl.rest.ApiAnswer;
+import io.kumki.ctl.rest.ApiUnreachableException;
+import io.kumki.ctl.rest.MemberApi;
+import io.kumki.ctl.session.Session;
+import io.kumki.dcs.cluster.ClusterView;
+import io.kumki.dcs.cluster.Member;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.TreeMap;
+import java.util.stream.Collectors;
+import org.jspecify.annotations.Nullable;
+
+/** The dumps of all members. Failures are a {@link CtlException}. */
+public final class ClusterDumps {
+    private static final Duration INTERVAL = Duration.ofMillis(500);
+
+    /** A dump keeps its member busy, so a few questions in a row may fail. */
+    private static final int MAX_UNANSWERED = 10;
+
+    private final Session session;
+
+    /** Those with dumps. The leader is first, because it loads without the network. */
+    private final List<Report> members;
+
+    private boolean complete = true;
+
+    /**
+     * @param only the name of the one member to use
+     */
+    public ClusterDumps(Session session, ClusterView view, Optional<String> only) {
+        this.session = session;
+        List<Report> all =
+                Report.of(
+                        session,
+                        view.members().values().stream()
+                                .filter(member ->
+                                        only.map(member.name().value()::equals).orElse(true))
+                                .toList());
+        this.members =
+                all.stream()
+                        .filter(report -> report.status().has("dumps"))
+                        .sorted(Comparator.comparing(report -> !report.leads(view)))
+                        .toList();
+        for (Report report : all) {
+            report.failure().ifPresent(why -> missing(report.name() + " can't be asked: " + why));
+        }
+        if (members.isEmpty()) {
+            throw new CtlException(
+                    "no running member"
+                            + only.map(name -> " named " + name).orElse("")
+                            + " has dumps switched on; set dumps.directory, or BACKUPS=true in a container");
+        }
+    }
+
+    /** Whether every member has answered so far. */
+    public boolean complete() {
+        return complete;
+    }
+
+    private void missing(String why) {
+        complete = false;
+        session.console().printError("Warning: " + why);
+    }
+
+    /** One row for each file, also if the members share a directory. */
+    public Table list(OutputFormat format) {
+        boolean pretty = format == OutputFormat.pretty;
+        List<List<Object>> rows = new ArrayList<>();
+        files().forEach((file, holders) -> {
+            String time = file.path("time").asText();
+            long bytes = file.path("bytes").asLong();
+            rows.add(
+                    List.of(
+                            file.path("file").asText(),
+                            file.path("database").asText(),
+                            pretty
+                                    ? Timestamps.seconds(Instant.parse(time), session.clock())
+                                    : time,
+                            pretty ? Amounts.bytes(bytes) : bytes,
+                            holders.stream()
+                                    .map(member -> member.name().value())
+                                    .collect(Collectors.joining(", "))));
+        });
+        return new Table(
+                List.of(
+                        Column.left("File"),
+                        Column.left("Database"),
+                        Column.left("Time"),
+                        Column.right("Size"),
+                        Column.left("Members")),
+                rows);
+    }
+
+    private Map<JsonNode, List<Member>> files() {
+        Map<JsonNode, List<Member>> files =
+                new TreeMap<>(
+                        Comparator.comparing((JsonNode file) ->
+                                file.path("time").asText() + file.path("file").asText()));
+        for (Report report : members) {
+            try {
+                JsonNode answer = ask(report.member(), "GET", "dumps", null);
+                answer.path("files")
+                        .forEach(file ->
+                                files.computeIfAbsent(file, _ -> new ArrayList<>())
+                                        .add(report.member()));
+                if (answer.has("error")) {
+                    session.console()
+                            .printError(
+                                    "Warning: the last scheduled dump on "
+                                            + report.name()
+                                            + " failed: "
+                                            + answer.path("error").asText());
+                }
+            } catch (CtlException e) {
+                missing(String.valueOf(e.getMessage()));
+            }
+        }
+        return files;
+    }
+
+    /**
+     * A single member may also have a file that it doesn't list, because the operator put it there.
+     */
+    public Member holderOf(String file) {
+        if (members.size() == 1 && complete) {
+            return members.getFirst().member();
+        }
+        return files().entrySet().stream()
+                .filter(entry -> entry.getKey().path("file").asText().equals(file))
+                .map(entry -> entry.getValue().getFirst())
+                .findFirst()
+                .orElseThrow(() ->
+                        new CtlException(
+                                "no member lists "
+                                        + file
+                                        + "; see kumkictl dump list. For a file of your own, add --member"));
+    }
+
+    /** The streaming standby that takes the scheduled dumps, or else the leader. */
+    public Member responsible() {
+        return members.stream()
+                .filter(report ->
+                        report.streams(members)
+                                && report.status().at("/dumps/responsible").asBoolean()
+                                && !report.status().at("/dumps/failing").asBoolean())
+                .findFirst()
+                .orElse(members.getFirst())
+                .member();
+    }
+
+    /** Sends a request, and waits for its result. */
+    public String perform(Member member, String endpoint, Map<String, String> body) {
+        JsonNode id = ask(member, "POST", endpoint, body).path("id");
+        session.console()
+                .printError("Started on " + member.name() + ". It continues if this command ends.");
+        try (Progress _ = session.console().progress("Waiting for " + member.name())) {
+            while (true) {
+                JsonNode request = lastRequest(member);
+                if (!request.path("id").equals(id)) {
+                    throw unknownResult(member.name() + " restarted, or accepted another request");
+                }
+                if (request.has("error")) {
+                    throw new CtlException(member.name() + ": " + request.path("error").asText());
+                }
+                if (request.has("result")) {
+                    return request.path("result").asText();
+                }
+            }
+        }
+    }
+
+    private JsonNode lastRequest(Member member) {
+        for (int attempt = 1; ; attempt++) {
+            session.sleep(INTERVAL);
+            try {
+                return ask(member, "GET", "dump", null);
+            } catch (CtlException e) {
+                if (attempt == MAX_UNANSWERED) {
+                    throw unknownResult(String.valueOf(e.getMessage()));
+                }
+            }
+        }
+    }
+
+    private static CtlException unknownResult(String reason) {
+        return new CtlException(reason + ". The result is unknown; read that member's log");
+    }
+
+    private JsonNode ask(
+            Member member, String method, String endpoint, @Nullable Map<String, String> body) {
+        try {
+            ApiAnswer answer = session.api().send(member, method, endpoint, body, MemberApi.QUICK);
+            if (answer.status() >= 300) {
+                throw new CtlException(
+                        member.name()
+                                + ": "
+                                + (answer.body().startsWith("{")
+                                        ? answer.json().path("error").asText()
+                                        : answer.body() + " (status " + answer.status() + ")"));
+            }
+            return answer.json();
+        } catch (ApiUnreachableException e) {
+            throw new CtlException(String.valueOf(e.getMessage()), e);
+        }
+    }
+}
