@@ -62,6 +62,7 @@ final class Parameters {
     private final Container container;
     private final SortedMap<String, Sourced> base = new TreeMap<>();
     private final SortedMap<String, Sourced> ofCluster = new TreeMap<>();
+    private boolean portGiven;
 
     Parameters(Draft draft, Container container) {
         this.draft = draft;
@@ -92,7 +93,7 @@ final class Parameters {
         draft.get(Variable.EXTRA_CONF)
                 .ifPresent(given -> readLines(given.value().replace("\\n", "\n"), given.origin()));
         asked.forEach(this::set);
-        if (!asked.containsKey("port")) {
+        if (!portGiven) {
             applyPgport();
         }
     }
@@ -108,13 +109,32 @@ final class Parameters {
                             && draft.text("postgresql.connect_address")
                                     .filter(address -> !address.endsWith(":" + port))
                                     .isEmpty()) {
-                        set("port", new Sourced(port.toString(), "PGPORT"));
+                        set("port", keptPort(port.toString()));
                     } else if (!listen.endsWith(":" + port)) {
                         draft.ignore(
                                 "the server's port or its published address is already configured",
                                 Variable.PGPORT);
                     }
                 });
+    }
+
+    /** PGPORT may be meant for clients only, so it never moves an existing database. */
+    private Sourced keptPort(String wanted) {
+        String last =
+                draft.text("postgresql.config_dir")
+                        .or(() -> draft.text(Identity.DATA_DIR))
+                        .map(directory ->
+                                GeneratedConf.read(Path.of(directory, "postgresql.conf"))
+                                        .get("port"))
+                        .orElse(wanted);
+        if (last.equals(wanted)) {
+            return new Sourced(wanted, "PGPORT");
+        }
+        draft.ignore(
+                "the database keeps its port %s. To move it, set POSTGRESQL_PORT=%s"
+                        .formatted(last, wanted),
+                Variable.PGPORT);
+        return new Sourced(last, "postgresql.conf");
     }
 
     private void readDataDirectory() {
@@ -295,7 +315,10 @@ final class Parameters {
         String listen = draft.text(LISTEN).orElse("0.0.0.0");
         String hosts = listen.replaceFirst(":\\d+$", "");
         switch (name) {
-            case "port" -> listen(hosts + ":" + given.value(), given);
+            case "port" -> {
+                portGiven = true;
+                listen(hosts + ":" + given.value(), given);
+            }
             case "listen_addresses" ->
                     listen(
                             withLoopback(given.value())

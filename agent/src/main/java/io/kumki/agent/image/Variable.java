@@ -43,7 +43,9 @@ enum Variable {
     PGCONFIG(
             Family.PARAMETERS,
             "another such directory, which is read first; default `/usr/local/pgsql/config`"),
-    PGPORT(Family.PARAMETERS, "the port of the server and of the image's clients"),
+    PGPORT(
+            Family.PARAMETERS,
+            "the port of a new server and of the image's clients. `POSTGRESQL_PORT` moves an existing server"),
     WAL_SIZE(Family.PARAMETERS, "`max_wal_size`"),
     MIN_WAL_SIZE(Family.PARAMETERS, "`min_wal_size`"),
     WAL_LEVEL(Family.PARAMETERS, "`wal_level`"),
@@ -51,7 +53,7 @@ enum Variable {
     SHARED_PRELOAD_LIBRARIES(Family.PARAMETERS, "`shared_preload_libraries`"),
     ARCHIVE_MODE(
             Family.PARAMETERS,
-            "`archive_mode`. Without a command, WAL is copied to a volume at `/opt/archivedir`. Nothing reads or deletes it there"),
+            "`archive_mode`. Without a command, WAL is copied to a volume at `/opt/archivedir`, with a directory for each major version. Nothing reads or deletes it there"),
     ARCHIVE_COMMAND(Family.PARAMETERS, "`archive_command`"),
     ARCHIVE_CLEANUP_COMMAND(Family.PARAMETERS, "`archive_cleanup_command`"),
     RESTORE_COMMAND(Family.PARAMETERS, "`restore_command`"),

@@ -18,7 +18,7 @@ final class WalArchive {
 
     /** Never replaces a file, and accepts one that was archived just before a crash. */
     private static final String COPY =
-            "f=DIRECTORY/%f; if [ -e $f ]; then cmp %p $f; else t=$f.$(uname -n); cp %p $t && sync $t && mv $t $f; fi && sync DIRECTORY";
+            "d=DIRECTORY/$(cat PG_VERSION) && mkdir -p $d || exit 1; f=$d/%f; if [ -e $f ]; then cmp %p $f; else t=$f.$(uname -n); cp %p $t && sync $t && mv $t $f; fi && sync $d DIRECTORY";
 
     private WalArchive() {}
 

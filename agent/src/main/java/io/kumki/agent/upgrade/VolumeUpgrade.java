@@ -229,21 +229,25 @@ public final class VolumeUpgrade {
         Optional<String> former = ServerSettings.archiveCommand(programs, config);
         List<String> obstacles = new ArrayList<>();
         List<String> notes = new ArrayList<>();
-        for (String command :
-                Stream.concat(
-                                former.stream(),
-                                Stream.of(config.parameters().getOrDefault("archive_command", "")))
-                        .distinct()
-                        .toList()) {
+        String command = config.parameters().getOrDefault("archive_command", "");
+        String library = config.parameters().getOrDefault("archive_library", "");
+        ArchiveCheck.check(
+                new ArchiveCheck.Archiver(command, library), major, takesBackups, obstacles, notes);
+        refuse(obstacles);
+        if (former.isPresent() && !former.get().equals(command)) {
             ArchiveCheck.check(
-                    new ArchiveCheck.Archiver(
-                            command, config.parameters().getOrDefault("archive_library", "")),
+                    new ArchiveCheck.Archiver(former.get(), library),
                     major,
                     takesBackups,
                     obstacles,
                     notes);
+            refuse(
+                    obstacles.stream()
+                            .map(obstacle ->
+                                    obstacle
+                                            + ". This is about the archive_command that the volume last ran with. To replace it, start the old version once with the new command, and reset any value from ALTER SYSTEM")
+                            .toList());
         }
-        refuse(obstacles);
         notes.forEach(VolumeUpgrade::warn);
         ArchiveBacklog backlog = new ArchiveBacklog(live);
         if (backlog.exists()) {

@@ -75,13 +75,32 @@ class OtherImagesTest {
                         .getOrDefault("archive_command", "");
         ProcessBuilder archive =
                 new ProcessBuilder(
-                        "sh", "-c", command.replace("%p", segment.toString()).replace("%f", "1"));
+                                "sh",
+                                "-c",
+                                command.replace("%p", segment.toString()).replace("%f", "1"))
+                        .directory(container.root().toFile());
+        container.write("PG_VERSION", "17\n");
 
         assertThat(archive.start().waitFor()).isZero();
         assertThat(archive.start().waitFor()).isZero();
         container.write("segment", "other");
         assertThat(archive.start().waitFor()).isNotZero();
-        assertThat(container.root().resolve("opt/archivedir/1")).hasContent("first");
+        assertThat(container.root().resolve("opt/archivedir/17/1")).hasContent("first");
+        container.write("PG_VERSION", "18\n");
+        assertThat(archive.start().waitFor()).isZero();
+    }
+
+    @Test
+    void pgportOverridesNeitherAnExplicitPortNorThatOfAVolume() throws Exception {
+        assertThat(container.postgres("PGPORT=5544;EXTRA_CONF=port = 5432").listen().port())
+                .isEqualTo(5432);
+        container.write(DATA + "PG_VERSION", "17");
+        container.write(DATA + "postgresql.conf", "port = '5433'");
+        assertThat(container.postgres("PGPORT=5544").listen().port()).isEqualTo(5433);
+        assertThat(container.load("PGPORT=5544").warnings().toString())
+                .contains("POSTGRESQL_PORT=5544");
+        assertThat(container.postgres("PGPORT=5544;POSTGRESQL_PORT=5544").listen().port())
+                .isEqualTo(5544);
     }
 
     @ParameterizedTest
