@@ -56,19 +56,25 @@ record DumpLoad(DumpServer primary, Path file, String database, Cancellation can
             }
             dropUnfinished(connection);
             Optional<String> old = oid(connection, database);
-            try {
+            try (CronEntries cron = CronEntries.of(this)) {
                 create(old.isPresent());
-                run("pg_restore", UNFINISHED, "--exit-on-error", file.toString());
+                run(
+                        "pg_restore",
+                        UNFINISHED,
+                        "--exit-on-error",
+                        "--use-list=" + cron.listOthers(),
+                        file.toString());
                 run("psql", UNFINISHED, "--no-psqlrc", "--command=ANALYZE");
                 String loaded = "Loaded " + file.getFileName() + " into " + database + ".";
                 if (old.isEmpty()) {
                     commit(rename(UNFINISHED, database));
-                    return loaded;
+                    return loaded + cron.restore(connection);
                 }
                 return loaded
                         + " The previous database is now "
                         + exchange(connection, old.get(), now)
-                        + ". Drop it when you no longer need it.";
+                        + ". Drop it when you no longer need it."
+                        + cron.restore(connection);
             } finally {
                 cleanUp(connection);
             }
@@ -79,10 +85,7 @@ record DumpLoad(DumpServer primary, Path file, String database, Cancellation can
      * With the owner, grants, encoding and settings of the replaced database, or else of the dump.
      */
     private void create(boolean replaces) throws IOException {
-        Path work =
-                Files.createTempDirectory(
-                        primary.config().files().pgpass().toAbsolutePath().resolveSibling("."),
-                        ".kumki-load-");
+        Path work = workDirectory();
         Path model = work.resolve("model");
         Path script = work.resolve("create.sql");
         try {
@@ -242,9 +245,15 @@ record DumpLoad(DumpServer primary, Path file, String database, Cancellation can
         }
     }
 
-    private void run(String program, String in, String... arguments) throws IOException {
+    void run(String program, String in, String... arguments) throws IOException {
         DumpServer.require(
                 program,
                 primary.run(in, primary.call(program, arguments).cancelledBy(cancellation)));
+    }
+
+    Path workDirectory() throws IOException {
+        return Files.createTempDirectory(
+                primary.config().files().pgpass().toAbsolutePath().resolveSibling("."),
+                ".kumki-load-");
     }
 }

@@ -5,6 +5,7 @@ import io.kumki.agent.postgres.files.AtomicFiles;
 import io.kumki.agent.postgres.programs.Cancellation;
 import io.kumki.agent.postgres.programs.ProgramCall;
 import io.kumki.agent.postgres.programs.ProgramRun;
+import io.kumki.dcs.cluster.Lsn;
 import io.kumki.dcs.cluster.Member;
 import java.io.File;
 import java.io.IOException;
@@ -45,12 +46,14 @@ record DumpRun(
 
     /** Takes the dumps that the current interval lacks, and returns all of its dumps. */
     List<DumpFile> due(Instant now) throws IOException, SQLException {
-        return take(selected(Optional.empty()), now, stored());
+        DumpServer source = source();
+        return take(source, selected(source, Optional.empty()), now, stored());
     }
 
     List<DumpFile> requested(Optional<String> database, Instant now)
             throws IOException, SQLException {
-        List<String> names = selected(database);
+        DumpServer source = source();
+        List<String> names = selected(source, database);
         if (names.isEmpty()) {
             throw new IOException(
                     database.map(name ->
@@ -63,11 +66,31 @@ record DumpRun(
                                             + settings.filter()
                                             + " matches no database"));
         }
-        return take(names, now, List.of());
+        return take(source, names, now, List.of());
     }
 
-    private List<String> selected(Optional<String> only) throws SQLException {
+    /**
+     * A dump is named with the current time, so it must not hold the old data of a late standby.
+     */
+    private DumpServer source() throws IOException, SQLException {
         try (Connection connection = local.connect()) {
+            String late =
+                    """
+                    SELECT CASE WHEN pg_is_in_recovery() THEN
+                      current_setting('recovery_min_apply_delay') <> '0' OR pg_is_wal_replay_paused()
+                      OR pg_last_wal_replay_lsn() < '%s'
+                        AND coalesce(pg_last_xact_replay_timestamp(), '-infinity') < now() - interval '1 min'
+                    END
+                    """
+                            .formatted(leader.wal().location().orElse(Lsn.ZERO));
+            return DumpServer.column(connection, late).contains("t")
+                    ? DumpServer.of(local.config(), leader)
+                    : local;
+        }
+    }
+
+    private List<String> selected(DumpServer source, Optional<String> only) throws SQLException {
+        try (Connection connection = source.connect()) {
             return DumpServer.column(connection, DATABASES).stream()
                     .filter(name -> only.map(name::equals).orElseGet(() -> scheduled(name)))
                     .toList();
@@ -81,7 +104,8 @@ record DumpRun(
                 && !name.startsWith(DumpLoad.REPLACED);
     }
 
-    private List<DumpFile> take(List<String> databases, Instant now, List<DumpFile> reusable)
+    private List<DumpFile> take(
+            DumpServer source, List<String> databases, Instant now, List<DumpFile> reusable)
             throws IOException {
         createDirectory();
         List<DumpFile> complete = new ArrayList<>();
@@ -102,7 +126,7 @@ record DumpRun(
                         DumpPlan.alreadyTaken(wanted, reusable, settings.interval());
                 try {
                     if (taken.isEmpty()) {
-                        write(wanted);
+                        write(source, wanted);
                     }
                     complete.add(taken.orElse(wanted));
                 } catch (IOException e) {
@@ -137,13 +161,14 @@ record DumpRun(
         }
     }
 
-    private void write(DumpFile file) throws IOException {
+    private void write(DumpServer source, DumpFile file) throws IOException {
         Path partial = workFile("partial");
         try {
-            ProgramRun run = dump(local, file.database(), partial);
+            ProgramRun run = dump(source, file.database(), partial);
             // The server's messages may be translated, so any error may be a recovery conflict.
             if (!run.succeeded()
                     && run.ending() == ProgramRun.Ending.EXITED
+                    && source.equals(local)
                     && !leader.name().value().equals(local.config().memberName())) {
                 LOG.atWarn()
                         .addKeyValue("error", run.summary())

@@ -56,6 +56,17 @@ class DumpIT {
         aDumpThatTheStandbyCannotFinishIsRepeatedFromTheLeader();
         assertThat(path).as("expired").doesNotExist();
         assertThat(path.resolveSibling("cut.dump")).exists();
+        aLateStandbyDumpsFromTheLeader();
+    }
+
+    private void aLateStandbyDumpsFromTheLeader() throws Exception {
+        standby.query("SELECT pg_wal_replay_pause()");
+        inShop("UPDATE public.orders SET n = 3");
+        String file = dumpIn(ctl.exits(0, "dump run"));
+        assertThat(standby.dir.resolve("dumps").resolve(file)).exists();
+        standby.query("SELECT pg_wal_replay_resume()");
+        ctl.exits(0, "dump load --force", file, "fresh");
+        assertThat(order("fresh")).isEqualTo(3);
     }
 
     private void aBadDumpChangesNothing(Path good) throws Exception {

@@ -99,4 +99,17 @@ class DumpPlanTest {
         assertThat(DumpLoad.forUnfinished(script.formatted("\"a\"\"'b\"")))
                 .isEqualTo(script.formatted(DumpLoad.UNFINISHED));
     }
+
+    @Test
+    void onlyTheEntriesOfPgCronArePostponed() {
+        List<String> entries =
+                List.of(
+                        "2; 3079 16385 EXTENSION - pg_cron ",
+                        "3; 0 0 COMMENT - EXTENSION pg_cron ",
+                        "4; 0 0 ACL - SCHEMA cron postgres",
+                        "5; 0 16388 TABLE DATA cron job postgres",
+                        "6; 0 16400 TABLE DATA SHOP cron postgres");
+        assertThat(CronEntries.among(entries)).isEqualTo(entries.subList(0, 4));
+        assertThat(CronEntries.among(entries.subList(2, 5))).isEmpty();
+    }
 }
