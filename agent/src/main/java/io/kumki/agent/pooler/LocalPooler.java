@@ -1,7 +1,6 @@
 package io.kumki.agent.pooler;
 
 import io.kumki.agent.config.NodeConfig;
-import io.kumki.agent.config.PasswordPair;
 import io.kumki.agent.config.PoolerSettings;
 import io.kumki.agent.config.PostgresConfig;
 import io.kumki.agent.ha.model.Situation;
@@ -274,11 +273,12 @@ final class LocalPooler {
     private void updateFiles() {
         Optional<PoolerSettings> settings = parts.node().get().pooler();
         updateAgain = updating;
-        // the login role's password is derived from the one that is in force
-        boolean undecided =
-                parts.postgres().get().rotatingRoles().stream()
-                        .anyMatch(role -> role.has(PasswordPair.InForce.UNKNOWN));
-        if (updating || settings.isEmpty() || undecided) {
+        if (updating
+                || settings.isEmpty()
+                || SharedFiles.secretUndecided(
+                        settings.get().authPassword(),
+                        parts.postgres().get().replication(),
+                        parts.postgres().get().superuser())) {
             return;
         }
         updating = true;

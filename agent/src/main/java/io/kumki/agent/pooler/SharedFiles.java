@@ -1,5 +1,6 @@
 package io.kumki.agent.pooler;
 
+import io.kumki.agent.config.PasswordPair;
 import io.kumki.agent.config.PoolerSettings;
 import io.kumki.agent.config.PostgresConfig;
 import io.kumki.agent.postgres.files.AtomicFiles;
@@ -269,5 +270,18 @@ final class SharedFiles {
                             : 0;
             written.put(name, text);
         }
+    }
+
+    /**
+     * Whether {@link #secret} comes from a role with two passwords, of which either may be in
+     * force.
+     */
+    static boolean secretUndecided(
+            Optional<String> authPassword,
+            PostgresConfig.Credentials replication,
+            PostgresConfig.Credentials superuser) {
+        return authPassword.isEmpty()
+                && (replication.password().isPresent() ? replication : superuser)
+                        .has(PasswordPair.InForce.UNKNOWN);
     }
 }
