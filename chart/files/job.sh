@@ -37,11 +37,26 @@ setting() { # POD NAME DEFAULT: a number in the dynamic configuration
 has_etcd() { [ -n "${KUMKI_ETCD3_HOSTS:-}" ]; }
 await_health() { kumkictl wait --members "$JOB_REPLICAS" --timeout "$JOB_TIMEOUT" || refuse 'the cluster is unhealthy; see "kumkictl why"'; }
 
+wanted_major() { echo "${JOB_MAJOR:-$(basename "${KUMKI_IMAGE_BIN_DIR%/bin}")}"; }
+
 check_image() {
-    local major=${JOB_MAJOR:-$(basename "${KUMKI_IMAGE_BIN_DIR%/bin}")} extension
+    local major extension
+    major=$(wanted_major)
     [ -x "/usr/lib/postgresql/$major/bin/postgres" ] || refuse "database.version = $major: the image lacks this version; see docs/container.md"
     for extension in $SETUP_EXTENSIONS; do
         [ -e "/usr/share/postgresql/$major/extension/$extension.control" ] ||
             refuse "extensions.enabled: the image lacks $extension; remove it, or build the image with the argument EXTENSIONS"
     done
+}
+
+# A server that doesn't answer passes, because the new image may be its repair.
+check_data() { # POD
+    [[ $(get "$1" /patroni 2>/dev/null) =~ \"server_version\":\ *([0-9]+)[0-9]{4} ]] || return 0
+    local major=${BASH_REMATCH[1]} wanted
+    wanted=$(wanted_major)
+    [ -x "/usr/lib/postgresql/$major/bin/postgres" ] ||
+        refuse "$1 runs PostgreSQL $major, which the image lacks; build the image with OLD_MAJORS=$major"
+    if has_etcd || [ "$wanted" = "$major" ]; then return 0; fi
+    [[ $JOB_UPGRADE == true && $wanted -gt $major ]] ||
+        refuse "database.version = $wanted: $1 runs PostgreSQL $major; set that version, or a later one with database.autoUpgrade"
 }

@@ -1,6 +1,7 @@
 # Runs before Helm changes any object. A broken cluster passes unless it would lose members, because the upgrade may be its repair.
 check_image
 for pod in "${pods[@]}"; do
+    check_data "$pod"
     if shows "$pod" /patroni '"pause": true' 2>/dev/null; then
         refuse 'the cluster is in maintenance mode, so a replaced pod would stay stopped; run "kumkictl resume" first'
     fi
