@@ -1,8 +1,10 @@
 package io.kumki.agent.cluster;
 
 import java.io.File;
+import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.UUID;
 import java.util.stream.Stream;
@@ -49,6 +51,24 @@ final class AgentJvm {
             train();
         }
         return with("-XX:SharedArchiveFile=" + ARCHIVE);
+    }
+
+    /**
+     * The command with copies of the jars in {@code directory}. In a user namespace, the tests'
+     * user loses its right to read root's Maven repository.
+     */
+    static List<String> commandWithJarsIn(Path directory) throws IOException {
+        List<String> entries = new ArrayList<>();
+        for (String entry : CLASS_PATH) {
+            Path path = Path.of(entry);
+            if (Files.isRegularFile(path)) {
+                path = Files.copy(path, directory.resolve(entries.size() + ".jar"));
+            }
+            entries.add(path.toString());
+        }
+        List<String> command = new ArrayList<>(JAVA);
+        command.set(command.indexOf("-cp") + 1, String.join(File.pathSeparator, entries));
+        return command;
     }
 
     private static void train() {

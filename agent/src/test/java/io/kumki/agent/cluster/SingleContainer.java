@@ -48,6 +48,7 @@ final class SingleContainer implements AutoCloseable {
     final Path data;
     private final Path home;
     private final Mount mount;
+    private final List<String> jvm;
     private final int port = FreePort.next();
     private final int restPort = FreePort.next();
     private Path volume;
@@ -66,6 +67,7 @@ final class SingleContainer implements AutoCloseable {
                 "NOT TESTED: this user can't create namespaces");
         this.home = home;
         this.mount = mount;
+        this.jvm = AgentJvm.commandWithJarsIn(Files.createDirectory(home.resolve("jars")));
         this.volume = Files.createDirectory(home.resolve("volume"));
         this.data = Files.createDirectory(volume.resolve("data"));
     }
@@ -101,7 +103,7 @@ final class SingleContainer implements AutoCloseable {
                         "POSTGRES_PASSWORD=" + TestNode.PASSWORD,
                         "PG_TUNE=false"));
         command.addAll(List.of(variables.split(" ", -1)));
-        command.addAll(AgentJvm.command());
+        command.addAll(jvm);
         Path temporary = Files.createTempDirectory(home, "");
         command.addAll(
                 List.of(
