@@ -2,9 +2,9 @@
 # missing packages with tools/install-deps, so a bare Debian with a JDK 25 is enough.
 SHELL := /bin/bash
 .DEFAULT_GOAL := help
-.PHONY: help build packages package-check check digest rule-map test demo bench sim chaos containers kubernetes day backup-check pooler-check upgrade-check upgrade-bench citus-check watchdog-vm systemd-check lint format clean
+.PHONY: help build packages package-check check digest rule-map test long-tests demo bench sim chaos containers kubernetes day backup-check pooler-check upgrade-check upgrade-bench citus-check watchdog-vm systemd-check lint format clean
 
-ifneq ($(filter build packages package-check check digest rule-map test demo bench sim chaos containers kubernetes day backup-check pooler-check upgrade-check upgrade-bench citus-check watchdog-vm systemd-check lint format clean,$(MAKECMDGOALS)),)
+ifneq ($(filter build packages package-check check digest rule-map test long-tests demo bench sim chaos containers kubernetes day backup-check pooler-check upgrade-check upgrade-bench citus-check watchdog-vm systemd-check lint format clean,$(MAKECMDGOALS)),)
 export JAVA_HOME := $(shell . packaging/lib/find-java && find_java jdk)
 ifeq ($(JAVA_HOME),)
 $(error no JDK 25, see above)
@@ -59,6 +59,12 @@ test: ## all tests of all modules, with real etcd and PostgreSQL; what CI runs
 	tools/fetch-upgrade-programs 17 || echo "NO POSTGRESQL 17: the tests of the major upgrade are skipped" >&2
 	tools/fetch-kubernetes helm >/dev/null || echo "NO HELM: the chart's tests are skipped" >&2
 	tools/run-tests
+
+long-tests: ## the tests on real clusters that make test has no time for; tools/long-tests.txt lists them
+	tools/install-deps test
+	tools/fetch-upgrade-programs 17
+	$(MVN) -q -Dquick -pl agent -am verify -Dtest=None "-Dit.test=$$(paste -sd, tools/long-tests.txt)" \
+	    -Dsurefire.failIfNoSpecifiedTests=false -Dfailsafe.failIfNoSpecifiedTests=false
 
 demo: ## three nodes and an etcd on this machine until Ctrl-C; ARGS=--check kills the primary, checks the failover and exits
 	tools/install-deps demo
