@@ -49,7 +49,7 @@ digest: ## checksums of the simulation's decisions; a change that only moves cod
 rule-map: ## generate docs/dev/rule-map.md
 	$(MVN) -q -Dquick -pl agent -am test -Dtest=RuleMapTest -Dkumki.write-rules=true -Dsurefire.failIfNoSpecifiedTests=false
 
-test: ## all tests of all modules, with real etcd and PostgreSQL; what CI runs
+test: ## the main tests of all modules, with real etcd and PostgreSQL; what CI runs
 	tools/install-deps test
 	tools/install-deps browser || echo "NO CHROMIUM: the dashboard's test is skipped" >&2
 	tools/install-deps containers || echo "NO DOCKER: the tests of image and compose clusters are skipped" >&2
