@@ -62,7 +62,9 @@ final class AgentJvm {
         for (String entry : CLASS_PATH) {
             Path path = Path.of(entry);
             if (Files.isRegularFile(path)) {
-                path = Files.copy(path, directory.resolve(entries.size() + ".jar"));
+                // Files.copy calls access(2), which ignores that right
+                byte[] jar = Files.readAllBytes(path);
+                path = Files.write(directory.resolve(entries.size() + ".jar"), jar);
             }
             entries.add(path.toString());
         }
