@@ -195,6 +195,11 @@ final class AgentParts {
             public void beforePlannedStop(Duration limit) throws InterruptedException {
                 roles.beforePlannedStop(limit);
             }
+
+            @Override
+            public void beforePlannedRestart(Duration limit) throws InterruptedException {
+                roles.beforePlannedRestart(limit);
+            }
         };
     }
 

@@ -127,11 +127,7 @@ public final class Pooler implements Companion, RoleListener, ClientHold, Pooler
         for (Member member : local.get().others()) {
             drains.add(holdOther(member, settings.get().drainTimeout().plus(CALL_MARGIN)));
         }
-        drains.add(
-                local.get()
-                        .hold(Holds.FOR_PRIMARY, Holds.FOR_LOCAL_SERVER)
-                        .onSuccess(open ->
-                                reportOpen(new MemberName(parts.node().get().name()), open)));
+        drains.add(holdLocal(Holds.FOR_PRIMARY, Holds.FOR_LOCAL_SERVER));
         return Future.join(drains)
                 .onSuccess(_ ->
                         LOG.atInfo()
@@ -139,6 +135,19 @@ public final class Pooler implements Companion, RoleListener, ClientHold, Pooler
                                         "millis",
                                         Duration.ofNanos(clock.nanos() - beganNanos).toMillis())
                                 .log("the poolers hold their clients"))
+                .mapEmpty();
+    }
+
+    @Override
+    public Future<Void> beforeStandbyRestart() {
+        serving.stops();
+        return holdLocal(Holds.FOR_LOCAL_SERVER);
+    }
+
+    private Future<Void> holdLocal(String... holds) {
+        return local.map(pooler -> pooler.hold(holds))
+                .orElse(Future.succeededFuture(0))
+                .onSuccess(open -> reportOpen(new MemberName(parts.node().get().name()), open))
                 .mapEmpty();
     }
 

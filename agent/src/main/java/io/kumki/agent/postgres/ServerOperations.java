@@ -288,7 +288,7 @@ final class ServerOperations {
                                 dataDir, files.recoverySettings(), timeline);
         return options.isEmpty()
                 ? new OperationResult.Done("the standby stays on timeline " + timeline)
-                : restart(options, limit, cancellation);
+                : startAgain(stopToRestart(stopLimit(limit)), options, limit, cancellation);
     }
 
     private OperationResult startAsStandby(
@@ -339,13 +339,20 @@ final class ServerOperations {
 
     OperationResult restart(Duration limit, Cancellation cancellation)
             throws IOException, InterruptedException {
-        return restart(List.of(), limit, cancellation);
+        return startAgain(
+                stopper.stopForPlannedRestart(stopLimit(limit)), List.of(), limit, cancellation);
     }
 
-    private OperationResult restart(List<String> options, Duration limit, Cancellation cancellation)
+    private static Duration stopLimit(Duration startLimit) {
+        return startLimit.compareTo(RESTART_STOP) < 0 ? RESTART_STOP : startLimit;
+    }
+
+    private OperationResult startAgain(
+            OperationResult stopped,
+            List<String> options,
+            Duration limit,
+            Cancellation cancellation)
             throws IOException, InterruptedException {
-        Duration stopLimit = limit.compareTo(RESTART_STOP) < 0 ? RESTART_STOP : limit;
-        OperationResult stopped = stopToRestart(stopLimit);
         if (!stopped.done()) {
             return stopped;
         }
@@ -370,7 +377,7 @@ final class ServerOperations {
         if (cancellation.cancelled()) {
             return new OperationResult.Cancelled();
         }
-        OperationResult stopped = stopToRestart(limit);
+        OperationResult stopped = stopper.stopForPlannedRestart(limit);
         if (!stopped.done()) {
             return stopped;
         }

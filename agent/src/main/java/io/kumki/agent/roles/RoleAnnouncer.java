@@ -14,11 +14,15 @@ import java.util.Optional;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
+import java.util.function.Function;
 import java.util.function.Supplier;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Calls all {@link RoleListener}s side by side, and waits for each at most one {@code ttl}. */
+/**
+ * Calls all {@link RoleListener}s side by side, each with a time limit. A primary waits at most one
+ * {@code ttl}.
+ */
 public final class RoleAnnouncer implements Companion {
 
     private static final Logger LOG = LoggerFactory.getLogger(RoleAnnouncer.class);
@@ -67,16 +71,32 @@ public final class RoleAnnouncer implements Companion {
             return;
         }
         Duration wait = Durations.shorter(limit, ttl.get());
+        awaitAll(
+                wait,
+                one -> {
+                    one.told = Optional.empty();
+                    return one.listener.beforePlannedStop(wait);
+                });
+    }
+
+    /** Like {@link #beforePlannedStop}, and also announces the restart of a standby. */
+    public void beforePlannedRestart(Duration limit) throws InterruptedException {
+        if (leading.isPresent()) {
+            beforePlannedStop(limit);
+        } else {
+            awaitAll(limit, one -> one.listener.beforeStandbyRestart());
+        }
+    }
+
+    private void awaitAll(Duration limit, Function<Subscriber, Future<Void>> call)
+            throws InterruptedException {
         CountDownLatch ready = new CountDownLatch(subscribers.size());
         for (Subscriber one : subscribers) {
-            clock.execute(() -> {
-                one.told = Optional.empty();
-                limited(one, wait, () -> one.listener.beforePlannedStop(wait))
-                        .onComplete(_ -> ready.countDown());
-            });
+            clock.execute(() ->
+                    limited(one, limit, () -> call.apply(one)).onComplete(_ -> ready.countDown()));
         }
-        if (!ready.await(wait.toMillis(), TimeUnit.MILLISECONDS)) {
-            LOG.warn("queries weren't held back in time; stopping the primary anyway");
+        if (!ready.await(limit.toMillis(), TimeUnit.MILLISECONDS)) {
+            LOG.warn("queries weren't held back in time; stopping the server anyway");
         }
     }
 

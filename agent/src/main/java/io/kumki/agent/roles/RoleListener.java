@@ -16,6 +16,11 @@ public interface RoleListener {
      */
     Future<Void> beforePlannedStop(Duration limit);
 
+    /** The local standby is about to restart. It stops when the future completes. */
+    default Future<Void> beforeStandbyRestart() {
+        return Future.succeededFuture();
+    }
+
     /**
      * The server of {@code primary} is the primary now. The call is repeated until it succeeds. It
      * also follows a planned stop after which the same server continues.

@@ -13,8 +13,8 @@ import java.util.List;
 import java.util.Map;
 
 /**
- * pgbench through poolers, until it is told to finish. Each transaction adds a row to the table
- * {@code pooled}.
+ * pgbench through poolers, until {@link #finish}. Each transaction adds a row to the table {@code
+ * pooled}.
  */
 public final class Pgbench implements AutoCloseable {
 

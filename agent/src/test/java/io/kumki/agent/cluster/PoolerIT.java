@@ -14,6 +14,7 @@ import java.sql.Connection;
 import java.sql.SQLException;
 import java.time.Duration;
 import java.util.List;
+import java.util.concurrent.FutureTask;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
@@ -66,7 +67,9 @@ class PoolerIT {
         admitsOnlyWhatTheServerAdmits(leader());
         hidesPlannedStops();
         TestNode standby = cluster.others(leader()).getFirst();
-        appliesAReload(standby);
+        int readPort = FreePort.next();
+        hidesTheRestartOfAStandby(standby, readPort);
+        appliesAReload(standby, readPort);
         restartsAfterACrash(standby);
         resumesWithoutItsAgent(standby);
         adoptsTheHoldOfAProcedure(standby);
@@ -139,8 +142,40 @@ class PoolerIT {
         }
     }
 
-    private void appliesAReload(TestNode standby) throws Exception {
-        int port = FreePort.next();
+    private void hidesTheRestartOfAStandby(TestNode standby, int port) throws Exception {
+        poolers.enable(
+                standby,
+                PROGRAM,
+                "hold_timeout: 60",
+                "drain_timeout: 30",
+                "standby_listen: '127.0.0.1:" + port + "'");
+        standby.send("POST", "/reload", "");
+        awaitStandbyPort(standby, "running");
+        String startTime = "SELECT pg_postmaster_start_time()";
+        try (Connection client = TestPoolers.connect(port, "app", "app", "")) {
+            query(client, "BEGIN");
+            String before = query(client, startTime);
+            FutureTask<Integer> restart =
+                    new FutureTask<>(() ->
+                            standby.send("POST", "/restart", "{}").orElseThrow().statusCode());
+            Thread.ofVirtual().start(restart);
+            awaitStandbyPort(standby, "held");
+            assertThat(standby.json("/patroni").at("/pooler/primary/state").asText())
+                    .isEqualTo("running");
+            assertThat(query(client, startTime)).isEqualTo(before);
+            query(client, "COMMIT");
+            assertThat(query(client, startTime)).isNotEqualTo(before);
+            assertThat(restart.get()).isEqualTo(200);
+        }
+    }
+
+    private void awaitStandbyPort(TestNode node, String state) {
+        poolers.until(
+                "a standby port that is " + state,
+                () -> node.json("/patroni").at("/pooler/standby/state").asText().equals(state));
+    }
+
+    private void appliesAReload(TestNode standby, int port) throws Exception {
         poolers.enable(
                 standby,
                 PROGRAM,

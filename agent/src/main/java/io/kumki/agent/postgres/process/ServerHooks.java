@@ -22,4 +22,12 @@ public interface ServerHooks {
      * limit}.
      */
     default void beforePlannedStop(Duration limit) throws InterruptedException {}
+
+    /**
+     * Replaces {@link #beforePlannedStop} if the server starts again at once, and no failover waits
+     * for it.
+     */
+    default void beforePlannedRestart(Duration limit) throws InterruptedException {
+        beforePlannedStop(limit);
+    }
 }

@@ -85,6 +85,24 @@ public final class ServerStopper {
 
     public OperationResult stop(StopMode mode, Optional<Duration> limit, ShutdownListener shutDown)
             throws InterruptedException {
+        return stop(mode, limit, shutDown, hooks::beforePlannedStop);
+    }
+
+    public OperationResult stopForPlannedRestart(Duration limit) throws InterruptedException {
+        return stop(
+                StopMode.FAST,
+                Optional.of(limit),
+                ShutdownListener.NONE,
+                hooks::beforePlannedRestart);
+    }
+
+    private interface Hook {
+        void run(Duration limit) throws InterruptedException;
+    }
+
+    private OperationResult stop(
+            StopMode mode, Optional<Duration> limit, ShutdownListener shutDown, Hook beforeSignal)
+            throws InterruptedException {
         // the other modes are urgent, so their signal mustn't wait for a disk
         if (mode == StopMode.FAST) {
             covered.kill();
@@ -101,7 +119,7 @@ public final class ServerStopper {
         Deadline deadline = Deadline.in(limit.orElse(Duration.ofDays(365)));
         beforeStop(mode, deadline.left());
         if (mode == StopMode.FAST) {
-            hooks.beforePlannedStop(deadline.left().dividedBy(2));
+            beforeSignal.run(deadline.left().dividedBy(2));
         }
         Signal signal = mode == StopMode.IMMEDIATE ? Signal.QUIT : Signal.INT;
         if (!process.signal(server, signal) && server.alive()) {
