@@ -10,6 +10,7 @@ import io.kumki.dcs.cluster.LeaderChanges;
 import io.kumki.dcs.cluster.LeaderChanges.Phase;
 import io.kumki.dcs.cluster.Leadership;
 import io.kumki.dcs.cluster.Lsn;
+import io.kumki.dcs.cluster.MemberName;
 import io.vertx.core.Future;
 import java.util.List;
 import java.util.Optional;
@@ -35,6 +36,7 @@ public final class LeaderChangeRecorder {
     private Optional<Boolean> leaseRanOut = Optional.empty();
     private Optional<Takeover> takeover = Optional.empty();
     private Optional<String> stopReason = Optional.empty();
+    private long recordedGeneration;
 
     /** The term before the current one, until the current holder is seen as more than a standby. */
     private Optional<EndedTerm> previous = Optional.empty();
@@ -80,8 +82,24 @@ public final class LeaderChangeRecorder {
             }
         }
         if (s.iHoldKey() && (s.server().primary() || s.settings().standbyCluster().isPresent())) {
-            takeover.ifPresent(done -> append(done, s, TRIES));
+            Restoration.of(s)
+                    .ifPresentOrElse(
+                            done -> restored(done, s),
+                            () ->
+                                    takeover.ifPresent(done ->
+                                            append(stored -> done.entry(s, stored), TRIES)));
             takeover = Optional.empty();
+        }
+    }
+
+    private void restored(Restoration done, Situation leading) {
+        if (done.generation().number() != recordedGeneration) {
+            recordedGeneration = done.generation().number();
+            Optional<MemberName> from =
+                    takeover.isEmpty()
+                            ? Optional.of(leading.me())
+                            : takeover.flatMap(Takeover::former).map(Leadership.Held::holder);
+            append(_ -> done.entry(leading, from), TRIES);
         }
     }
 
@@ -166,10 +184,10 @@ public final class LeaderChangeRecorder {
                 .orElse(List.of());
     }
 
-    private void append(Takeover done, Situation leading, int triesLeft) {
+    private void append(Function<LeaderChanges, LeaderChanges.Entry> next, int triesLeft) {
         store.readLeaderChanges()
                 .compose(stored -> {
-                    LeaderChanges.Entry entry = done.entry(leading, stored);
+                    LeaderChanges.Entry entry = next.apply(stored);
                     // a try whose answer was lost may have been applied
                     return stored.entries().contains(entry)
                             ? Future.<Void>succeededFuture()
@@ -178,7 +196,7 @@ public final class LeaderChangeRecorder {
                 })
                 .onFailure(failure -> {
                     if (triesLeft > 1) {
-                        append(done, leading, triesLeft - 1);
+                        append(next, triesLeft - 1);
                     } else {
                         warn(failure);
                     }

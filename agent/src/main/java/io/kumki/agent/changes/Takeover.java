@@ -9,6 +9,8 @@ import io.kumki.dcs.cluster.LeaderChanges.Phase;
 import io.kumki.dcs.cluster.Leadership;
 import io.kumki.dcs.cluster.Lsn;
 import io.kumki.dcs.cluster.MemberName;
+import io.kumki.dcs.cluster.ProcedureKind;
+import io.kumki.dcs.cluster.ProcedureRun;
 import io.kumki.dcs.cluster.SyncState;
 import java.time.Instant;
 import java.time.OffsetDateTime;
@@ -112,6 +114,9 @@ record Takeover(Situation election, Optional<Leadership.Held> former, boolean le
     }
 
     private String reason(Optional<LeaderChanges.Resignation> resignation) {
+        if (undoesUpgrade()) {
+            return ProcedureKind.UPGRADE_UNDO.title();
+        }
         Optional<FailoverRequest> request = request();
         if (request.isPresent()) {
             return (request.get().scheduledAt().isPresent() ? "scheduled " : "")
@@ -137,7 +142,18 @@ record Takeover(Situation election, Optional<Leadership.Held> former, boolean le
                 : "the leader key of " + from + " was released or deleted";
     }
 
+    private boolean undoesUpgrade() {
+        return election.cluster()
+                .procedures()
+                .of(ProcedureKind.UPGRADE_UNDO)
+                .filter(run -> run.phase() == ProcedureRun.Phase.COMMITTED)
+                .isPresent();
+    }
+
     private String loss(Optional<Lsn> endOfWal) {
+        if (undoesUpgrade()) {
+            return "all commits since the upgrade were lost";
+        }
         if (election.settings().standbyCluster().isPresent()) {
             return "a standby cluster has no commits of its own to lose";
         }

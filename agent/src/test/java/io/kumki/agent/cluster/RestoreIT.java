@@ -31,6 +31,10 @@ class RestoreIT {
             shop.leader.execute("INSERT INTO public.orders VALUES (4)");
             shop.awaitRows("1,2,4");
             assertThat(shop.leader.json("/patroni").path("timeline").asInt()).isEqualTo(3);
+            assertThat(new InProcessCtl(shop.leader).exits(0, "why"))
+                    .containsOnlyOnce("; later commits were removed")
+                    .containsOnlyOnce("undo of the restore; commits since the restore were removed")
+                    .doesNotContain("no reason");
         }
     }
 }
