@@ -116,7 +116,10 @@ final class DecisionLog {
 
     private static String describe(Action action) {
         return switch (action) {
-            case Action.Start(var operation) -> "start " + operation.title();
+            case Action.Start(var operation) ->
+                    operation.title().startsWith("start ")
+                            ? operation.title()
+                            : "start " + operation.title();
             case Action.AskMembers(var members) -> "ask " + members.size() + " members";
             case Action.ReleaseLeadership(var lsn) ->
                     "release leadership" + lsn.map(position -> " at " + position).orElse("");

@@ -5,9 +5,12 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.kumki.agent.ha.model.Action;
 import io.kumki.agent.ha.model.Decision;
 import io.kumki.agent.ha.model.Memory;
+import io.kumki.agent.ha.model.Operation;
 import io.kumki.dcs.cluster.MemberName;
 import io.kumki.restapi.NodeSnapshot.Rejoin;
+import java.time.Duration;
 import java.time.Instant;
+import java.util.List;
 import org.junit.jupiter.api.Test;
 
 class DecisionLogTest {
@@ -42,5 +45,15 @@ class DecisionLogTest {
         decided(5, "follower.follows", "streams");
         decided(6, "operation.under-way", "restart has been running for 1 s");
         assertThat(log.rejoin()).isEmpty();
+    }
+
+    @Test
+    void anActionSaysStartOnce() {
+        assertThat(
+                        DecisionLog.describe(
+                                List.of(
+                                        new Action.Start(new Operation.StartPrimary(Duration.ZERO)),
+                                        new Action.Start(new Operation.Promote()))))
+                .containsExactly("start after crash", "start promote");
     }
 }

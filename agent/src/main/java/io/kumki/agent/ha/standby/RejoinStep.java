@@ -4,7 +4,7 @@ import java.time.Duration;
 
 /** The steps by which a member rejoins, cheapest first, each with its time limit. */
 public enum RejoinStep {
-    FOLLOW(1, "follow unchanged", "a start longer than 60 s continues in the background"),
+    FOLLOW(1, "follow unchanged", "however long the start takes"),
     RESTART(2, "restart once", "at most primary_start_timeout"),
     REWIND(
             3,
