@@ -1,13 +1,13 @@
 package io.kumki.agent.lease;
 
 import io.kumki.agent.ha.model.Situation;
-import io.kumki.agent.ha.model.SlotNames;
 import io.kumki.dcs.cluster.ClusterStatus;
 import io.kumki.dcs.cluster.ClusterView;
 import io.kumki.dcs.cluster.Leadership;
 import io.kumki.dcs.cluster.Lsn;
 import io.kumki.dcs.cluster.Member;
 import io.kumki.dcs.cluster.MemberName;
+import io.kumki.dcs.cluster.SlotNames;
 import io.kumki.dcs.cluster.Tags;
 import io.kumki.restapi.NodeControl.FailsafeAnswer;
 import io.kumki.restapi.NodeControl.FailsafeCall;

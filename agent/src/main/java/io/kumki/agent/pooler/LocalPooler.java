@@ -6,7 +6,6 @@ import io.kumki.agent.config.PostgresConfig;
 import io.kumki.agent.ha.model.Situation;
 import io.kumki.agent.ha.procedure.Runs;
 import io.kumki.agent.time.LoopClock;
-import io.kumki.dcs.cluster.MajorUpgrade;
 import io.kumki.dcs.cluster.Member;
 import io.kumki.dcs.cluster.MemberName;
 import io.kumki.dcs.cluster.ProcedureKind;
@@ -302,10 +301,7 @@ final class LocalPooler {
                                         || Runs.open(last, ProcedureKind.PASSWORD_ROTATION)
                                                 .filter(ProcedureRun::active)
                                                 .isPresent()),
-                        last.cluster()
-                                .upgrade()
-                                .flatMap(MajorUpgrade::waitingReserve)
-                                .equals(Optional.of(last.me())));
+                        last.cluster().reserve().equals(Optional.of(last.me())));
         Thread.ofVirtual()
                 .name("pooler-files")
                 .start(() -> {

@@ -33,6 +33,8 @@ class UpgradeIT {
                 it.awaitAllOn(17, rows);
                 it.awaitBackupOf(17);
                 assertThat(it.reserve.leads()).isTrue();
+                assertThat(it.ctl.exits(0, "why"))
+                        .contains("undo of the upgrade; all commits since the upgrade were lost");
             }
         }
     }
@@ -71,6 +73,11 @@ class UpgradeIT {
             assertThat(output).contains("s without writes").doesNotContain("failed");
             assertThat(it.ctl.exits(0, "list")).contains("n3 stays stopped");
             assertThat(it.reserve.postmaster()).isEmpty();
+            assertThat(it.ctl.exits(1, "doctor --skip leader,standbys,sync,archiver,disk,etcd"))
+                    .contains("the reserve n3 can't take over", "The upgrade's reserve needs it")
+                    .doesNotContain("n3 isn't running");
+            assertThat(it.ctl.exits(1, "wait --member n3 --timeout 0"))
+                    .contains("n3 is the upgrade's reserve");
             it.confirm();
             rows = before + load.finish().assertNoClientNoticed().transactions();
         }

@@ -81,8 +81,8 @@ public record Doctor(Session session, ClusterAccess cluster, Set<Check> skipped)
     private List<Finding> examineGroup(ClusterView view) {
         List<Report> reports = Report.of(session, view.members().values());
         List<Finding> findings = new ArrayList<>(GroupChecks.of(view, reports));
-        reports.forEach(
-                report -> findings.addAll(MemberChecks.of(report, session.clock().instant())));
+        reports.forEach(report ->
+                findings.addAll(MemberChecks.of(view, report, session.clock().instant())));
         Login login = Login.superuser(session, SQL_LIMIT);
         List<Member> running =
                 reports.stream().filter(Report::running).map(Report::member).toList();

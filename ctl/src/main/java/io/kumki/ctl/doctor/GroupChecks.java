@@ -11,10 +11,11 @@ import io.kumki.dcs.cluster.ClusterSettings.SynchronousMode;
 import io.kumki.dcs.cluster.ClusterView;
 import io.kumki.dcs.cluster.DynamicConfig;
 import io.kumki.dcs.cluster.DynamicKeys;
+import io.kumki.dcs.cluster.MajorUpgrade;
 import io.kumki.dcs.cluster.SettingsCheck;
+import io.kumki.dcs.cluster.SlotNames;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Locale;
 import java.util.Optional;
 
 /**
@@ -41,6 +42,7 @@ final class GroupChecks {
         checks.departed();
         checks.failover();
         checks.sync();
+        view.upgrade().filter(MajorUpgrade::unconfirmed).ifPresent(checks::unconfirmed);
         ApplicationNames.clashes(view.members().keySet())
                 .forEach(clash ->
                         checks.findings.add(Check.members.warning(clash, "Rename all but one.")));
@@ -88,10 +90,7 @@ final class GroupChecks {
     /** A dead member has no key, but the leader keeps its slot for member_slots_ttl. */
     private void departed() {
         List<String> kept = view.status().retainSlots();
-        List<String> present =
-                view.members().keySet().stream()
-                        .map(name -> name.value().toLowerCase(Locale.ROOT).replaceAll("[-.]", "_"))
-                        .toList();
+        List<String> present = view.members().keySet().stream().map(SlotNames::of).toList();
         if (kept.size() > present.size()) {
             kept.stream()
                     .filter(slot -> !present.contains(slot))
@@ -122,6 +121,19 @@ final class GroupChecks {
                             "no standby could take over",
                             "kumkictl rehearse shows the reason for each."));
         }
+    }
+
+    private void unconfirmed(MajorUpgrade upgrade) {
+        findings.add(
+                Check.maintenance.warning(
+                        "the upgrade to PostgreSQL "
+                                + upgrade.to()
+                                + " isn't confirmed, so no backup expires"
+                                + upgrade.reserve()
+                                        .map(name ->
+                                                ", and the reserve " + name + " can't take over")
+                                        .orElse(""),
+                        "Run kumkictl upgrade --confirm once your applications work."));
     }
 
     private void sync() {

@@ -4,6 +4,7 @@ import com.fasterxml.jackson.databind.JsonNode;
 import io.kumki.ctl.doctor.Finding.Check;
 import io.kumki.ctl.members.Report;
 import io.kumki.ctl.output.Amounts;
+import io.kumki.dcs.cluster.ClusterView;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
@@ -33,7 +34,7 @@ final class MemberChecks {
         this.name = report.name();
     }
 
-    static List<Finding> of(Report report, Instant now) {
+    static List<Finding> of(ClusterView view, Report report, Instant now) {
         if (report.failure().isPresent()) {
             return List.of(
                     Check.members.warning(
@@ -44,7 +45,9 @@ final class MemberChecks {
                             "Check that it runs, and that its REST port is reachable from here."));
         }
         MemberChecks checks = new MemberChecks(report);
-        checks.state();
+        if (!report.isReserve(view)) {
+            checks.state();
+        }
         checks.parameters();
         checks.replay();
         checks.volumes();

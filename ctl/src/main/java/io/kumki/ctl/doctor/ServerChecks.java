@@ -7,6 +7,7 @@ import io.kumki.dcs.cluster.ClusterSettings.SynchronousMode;
 import io.kumki.dcs.cluster.ClusterView;
 import io.kumki.dcs.cluster.Member;
 import io.kumki.dcs.cluster.MemberName;
+import io.kumki.dcs.cluster.SlotNames;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -74,7 +75,10 @@ final class ServerChecks {
     private static Optional<Finding> slot(
             ClusterView view, MemberName member, ServerFacts.Slot slot) {
         String subject = "the slot " + slot.name() + " on " + member;
-        String remedy = "Start the member or consumer that uses it, or drop the slot.";
+        String remedy =
+                view.reserve().map(SlotNames::of).equals(Optional.of(slot.name()))
+                        ? "The upgrade's reserve needs it until you run kumkictl upgrade --confirm."
+                        : "Start the member or consumer that uses it, or drop the slot.";
         if (slot.lost()) {
             return Optional.of(
                     Check.slots.warning(

@@ -50,6 +50,11 @@ public enum Readiness {
                     only.map(name -> name + " is the leader").orElse("there is no standby"));
         }
         for (Report standby : standbys) {
+            if (standby.isReserve(view)) {
+                return Optional.of(
+                        standby.name()
+                                + " is the upgrade's reserve, and stays stopped until kumkictl upgrade --confirm");
+            }
             if (standby.standstill().isPresent()) {
                 return standby.standstill();
             }

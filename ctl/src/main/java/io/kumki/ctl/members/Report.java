@@ -82,6 +82,10 @@ public record Report(
         return view.leadership().heldBy(member.name());
     }
 
+    public boolean isReserve(ClusterView view) {
+        return view.reserve().equals(Optional.of(member.name()));
+    }
+
     public Optional<String> text(String field) {
         return Optional.of(status.path(field).asText("")).filter(text -> !text.isEmpty());
     }

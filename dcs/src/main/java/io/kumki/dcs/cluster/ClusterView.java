@@ -163,6 +163,11 @@ public record ClusterView(
                 .filter(last -> initialize.equals(Optional.of(last.currentIdentifier())));
     }
 
+    /** The standby that stays stopped until the last major upgrade is confirmed. */
+    public Optional<MemberName> reserve() {
+        return upgrade().flatMap(MajorUpgrade::waitingReserve);
+    }
+
     /** Whether data with that system identifier was the cluster's before an upgrade or its undo. */
     public boolean hasReplaced(String identifier) {
         return upgrade().filter(last -> last.replacedIdentifier().equals(identifier)).isPresent();

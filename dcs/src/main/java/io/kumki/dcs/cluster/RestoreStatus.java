@@ -93,8 +93,7 @@ public record RestoreStatus(ClusterView view) {
     }
 
     private Optional<String> busy() {
-        if (view.procedures().active().isPresent()
-                || view.upgrade().flatMap(MajorUpgrade::waitingReserve).isPresent()) {
+        if (view.procedures().active().isPresent() || view.reserve().isPresent()) {
             return view.procedureNotice();
         }
         return when(

@@ -9,12 +9,12 @@ import io.kumki.agent.ha.keys.Requests;
 import io.kumki.agent.ha.model.Decision;
 import io.kumki.agent.ha.model.LocalServer.ControlData;
 import io.kumki.agent.ha.model.Situation;
-import io.kumki.agent.ha.model.SlotNames;
 import io.kumki.dcs.cluster.ClusterStatus;
 import io.kumki.dcs.cluster.ClusterStatus.Writer;
 import io.kumki.dcs.cluster.Lsn;
 import io.kumki.dcs.cluster.Member;
 import io.kumki.dcs.cluster.MemberName;
+import io.kumki.dcs.cluster.SlotNames;
 import java.util.List;
 import java.util.Optional;
 

@@ -6,9 +6,9 @@ import io.kumki.agent.ha.model.LocalServer.Answer;
 import io.kumki.agent.ha.model.LocalServer.ClusterState;
 import io.kumki.agent.ha.model.LocalServer.ControlData;
 import io.kumki.agent.ha.model.Situation;
-import io.kumki.agent.ha.model.SlotNames;
 import io.kumki.dcs.cluster.ClusterStatus;
 import io.kumki.dcs.cluster.Lsn;
+import io.kumki.dcs.cluster.SlotNames;
 import io.kumki.dcs.cluster.SyncState;
 import java.util.Optional;
 

@@ -6,7 +6,6 @@ import io.kumki.agent.ha.restore.RestoreFacts.Disk;
 import io.kumki.agent.ha.restore.RestoreFacts.Job;
 import io.kumki.agent.ha.restore.RestoreFacts.Result;
 import io.kumki.agent.ha.restore.RestoreFacts.Task;
-import io.kumki.dcs.cluster.MajorUpgrade;
 import io.kumki.dcs.cluster.MemberName;
 import io.kumki.dcs.cluster.RestoreState;
 import io.kumki.dcs.cluster.RestoreState.Generation;
@@ -251,8 +250,7 @@ public final class RestoreSteps {
     /** Why a request that was started must be dropped. */
     private static Optional<String> failure(Situation s, RestoreFacts facts, Request request) {
         MemberName member = request.member();
-        if (s.cluster().procedures().active().isPresent()
-                || s.cluster().upgrade().flatMap(MajorUpgrade::waitingReserve).isPresent()) {
+        if (s.cluster().procedures().active().isPresent() || s.cluster().reserve().isPresent()) {
             return s.cluster().procedureNotice();
         }
         if (s.paused() || s.settings().standbyCluster().isPresent()) {

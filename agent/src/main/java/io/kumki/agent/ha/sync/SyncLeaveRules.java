@@ -7,7 +7,6 @@ import io.kumki.agent.ha.model.Situation;
 import io.kumki.agent.ha.model.SyncLeave;
 import io.kumki.agent.ha.model.SyncMemory;
 import io.kumki.dcs.cluster.ClusterSettings.SynchronousMode;
-import io.kumki.dcs.cluster.MajorUpgrade;
 import io.kumki.dcs.cluster.MemberName;
 import io.kumki.dcs.cluster.ProcedureKind;
 import io.kumki.dcs.cluster.ProcedureRun;
@@ -135,11 +134,7 @@ public final class SyncLeaveRules {
                 .of(ProcedureKind.UPGRADE)
                 .filter(ProcedureRun::active)
                 .flatMap(run -> run.value(UpgradePlans.RESERVE))
-                .or(() ->
-                        s.cluster()
-                                .upgrade()
-                                .flatMap(MajorUpgrade::waitingReserve)
-                                .map(MemberName::value))
+                .or(() -> s.cluster().reserve().map(MemberName::value))
                 .filter(s.me().value()::equals)
                 .isPresent();
     }

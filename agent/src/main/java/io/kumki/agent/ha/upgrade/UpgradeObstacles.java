@@ -2,8 +2,8 @@ package io.kumki.agent.ha.upgrade;
 
 import io.kumki.agent.ha.model.LocalServer;
 import io.kumki.agent.ha.model.Situation;
-import io.kumki.agent.ha.model.SlotNames;
 import io.kumki.dcs.cluster.ProcedureRun;
+import io.kumki.dcs.cluster.SlotNames;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;

@@ -1,6 +1,5 @@
-package io.kumki.agent.ha.model;
+package io.kumki.dcs.cluster;
 
-import io.kumki.dcs.cluster.MemberName;
 import java.util.Locale;
 
 /** The replication slot of a member, named after it. */
