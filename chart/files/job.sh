@@ -42,7 +42,7 @@ wanted_major() { echo "${JOB_MAJOR:-$(basename "${KUMKI_IMAGE_BIN_DIR%/bin}")}";
 check_image() {
     local major extension
     major=$(wanted_major)
-    [ -x "/usr/lib/postgresql/$major/bin/postgres" ] || refuse "database.version = $major: the image lacks this version; see docs/container.md"
+    [ -x "/usr/lib/postgresql/$major/bin/postgres" ] || refuse "database.version = $major: the image lacks this version; see docs/container-variables.md"
     for extension in $SETUP_EXTENSIONS; do
         [ -e "/usr/share/postgresql/$major/extension/$extension.control" ] ||
             refuse "extensions.enabled: the image lacks $extension; remove it, or build the image with the argument EXTENSIONS"
@@ -56,7 +56,9 @@ check_data() { # POD
     wanted=$(wanted_major)
     [ -x "/usr/lib/postgresql/$major/bin/postgres" ] ||
         refuse "$1 runs PostgreSQL $major, which the image lacks; build the image with OLD_MAJORS=$major"
-    if has_etcd || [ "$wanted" = "$major" ]; then return 0; fi
+    [ "$wanted" != "$major" ] || return 0
+    # Without autoUpgrade, a member keeps the version of its data.
+    if has_etcd && [ "$JOB_UPGRADE" != true ]; then return 0; fi
     [[ $JOB_UPGRADE == true && $wanted -gt $major ]] ||
         refuse "database.version = $wanted: $1 runs PostgreSQL $major; set that version, or a later one with database.autoUpgrade"
 }

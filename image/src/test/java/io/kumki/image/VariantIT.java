@@ -6,9 +6,14 @@ import static io.kumki.image.Containers.until;
 import static io.kumki.image.Docker.docker;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.condition.EnabledIfEnvironmentVariable;
 import org.junit.jupiter.api.extension.RegisterExtension;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 /**
  * The image that tools/run-containers builds with {@code POSTGIS=yes} and {@code OLD_MAJORS=15}.
@@ -104,5 +109,39 @@ class VariantIT {
                                         + " -e PG_VERSION=15 -e PGDATA=/var/lib/postgresql/data/pgsql_tmp.kumki-upgrade/old"
                                         + IMAGE));
         assertThat(sql(back, "postgres", query)).isEqualTo("7|15|7MB");
+    }
+
+    @ParameterizedTest
+    @CsvSource({
+        "etcd:2379, 15, 17, true, 0",
+        "etcd:2379, 17, 15, true, 10",
+        "etcd:2379, 16, 17, true, 10",
+        "etcd:2379, 17, 15, false, 0",
+        "'', 15, 17, true, 0",
+        "'', 15, 17, false, 10"
+    })
+    void theChartRefusesAVersionThatCannotRunTheData(
+            String etcd, int running, int wanted, boolean upgrade, int exitCode)
+            throws IOException {
+        String script =
+                """
+                KUMKI_SCOPE=shop KUMKI_SUPERUSER_USERNAME=agent JOB_CONFIGURATION= JOB_REPLICAS=1
+                KUMKI_ETCD3_HOSTS=%s JOB_MAJOR=%d JOB_UPGRADE=%b
+                %s
+                get() { echo '{"server_version": %d0001}'; }
+                check_data shop-0
+                """
+                        .formatted(
+                                etcd,
+                                wanted,
+                                upgrade,
+                                Files.readString(Path.of("../chart/files/job.sh")),
+                                running);
+
+        var result =
+                Docker.tryDocker(
+                        "run", "--rm", "--network=none", IMAGE.strip(), "bash", "-c", script);
+
+        assertThat(result.exitCode()).as(result.output()).isEqualTo(exitCode);
     }
 }
