@@ -7,8 +7,6 @@ import static io.kumki.image.Containers.until;
 import static io.kumki.image.Docker.docker;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import java.io.IOException;
-import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
@@ -26,6 +24,7 @@ import org.junit.jupiter.api.io.TempDir;
 class HabitsIT {
 
     private static final String NAME = Docker.RUN + "-habits";
+    private static final String DUMPS = "/usr/local/openerp/backups";
 
     @RegisterExtension final Containers containers = new Containers(NAME);
     @TempDir Path files;
@@ -48,15 +47,15 @@ class HabitsIT {
     }
 
     @Test
-    void compressedScriptsDumpsAndSleep() throws IOException {
+    void compressedScriptsDumpsAndSleep() {
         bash(
                 "echo 'CREATE TABLE IF NOT EXISTS t (n int)' | gzip >1.sql.gz; echo 'INSERT INTO t VALUES (1)' | docker run --rm -i --network none "
                         + Docker.IMAGE
                         + " zstd >2.sql.zst");
         String mounts = mounts("/var/lib/postgresql");
         String variables =
-                "POSTGRES_DBNAME=prod1,test IGNORE_INIT_HOOK_LOCKFILE=true POSTGRES_MULTIPLE_EXTENSIONS=hstore:1.7 POSTGRES_TEMPLATE_EXTENSIONS=true WAL_SEGSIZE=32 POSTGRES_INITDB_WALDIR=/var/lib/postgresql/wal";
-        String node = healthy(containers.run("db", mounts, variables, ""));
+                "POSTGRES_DBNAME=prod1,test BACKUP_ONLY_FILTER=prod IGNORE_INIT_HOOK_LOCKFILE=true POSTGRES_MULTIPLE_EXTENSIONS=hstore:1.7 POSTGRES_TEMPLATE_EXTENSIONS=true WAL_SEGSIZE=32 POSTGRES_INITDB_WALDIR=/var/lib/postgresql/wal";
+        String node = healthy(containers.run("db", mounts + " -v " + DUMPS, variables, ""));
         assertThat(
                         sql(
                                 node,
@@ -70,7 +69,7 @@ class HabitsIT {
                 docker("logs", node).replaceFirst("(?s).*shown only once: (\\w+).*", "$1");
         assertThat(sql(node, "host=db dbname=prod1 password=" + password, "SELECT sum(n) FROM t"))
                 .isEqualTo("1");
-        theManualsRecipeDumps(node);
+        aDumpFillsAnotherDatabase(node);
         docker("stop", "-t", "60", node);
 
         sleepLeavesTheVolumeAlone(mounts);
@@ -96,19 +95,14 @@ class HabitsIT {
                 .contains("--dry-run");
     }
 
-    private void theManualsRecipeDumps(String node) throws IOException {
-        String recipe =
-                Files.readString(Path.of("../docs/container.md"))
-                        .replaceFirst("(?s).*For hourly dumps.*?```bash\n(.*?)```.*", "$1");
-        assertThat(recipe).startsWith("docker exec db");
-        assertThat(
-                        bash(
-                                "mkdir dumps\n"
-                                        + recipe.replace("exec db", "exec " + node)
-                                                .replace("/srv/", "")
-                                        + "ls dumps"))
-                .matches("prod1-\\d\\d\\.dump");
-        bash("docker exec -i " + node + " pg_restore -d test <dumps/*.dump");
+    private static void aDumpFillsAnotherDatabase(String node) {
+        until(
+                node,
+                "the first dump",
+                () -> docker("exec", node, "kumkictl", "dump", "list").contains("prod1."));
+        String dump = docker("exec", "-w", DUMPS, node, "sh", "-c", "ls *.dump");
+        assertThat(dump).startsWith("prod1.").hasLineCount(1);
+        docker("exec", node, "kumkictl", "dump", "load", "--force", dump, "test");
         assertThat(sql(node, "test", "SELECT sum(n) FROM t")).isEqualTo("1");
     }
 
