@@ -26,10 +26,21 @@ final class Await {
      */
     static void until(
             String what, Duration limit, Callable<Boolean> condition, Supplier<String> seen) {
+        // most conditions start Docker's client, which takes CPU time from the containers
+        until(what, limit, Duration.ofMillis(500), condition, seen);
+    }
+
+    static void until(
+            String what,
+            Duration limit,
+            Duration interval,
+            Callable<Boolean> condition,
+            Supplier<String> seen) {
         try {
             Awaitility.await(what)
                     .atMost(underLoad(limit))
-                    .pollInterval(Duration.ofMillis(100))
+                    .pollDelay(Duration.ZERO)
+                    .pollInterval(interval)
                     .pollInSameThread()
                     .ignoreExceptions()
                     .until(condition);

@@ -160,13 +160,15 @@ class HaClusterIT {
         String old = leader(NODES.getFirst());
         String witness = otherThan(old);
         String container = container(old);
+        int witnessPort = rest(witness);
         iptables(container, "-A", "INPUT", "!", "-i", "lo", "-j", "DROP");
         long begin = System.nanoTime();
         try {
             Await.until(
                     "another leader than " + old,
                     FAILOVER,
-                    () -> !old.equals(Members.seenFrom(rest(witness)).leader().orElse(old)),
+                    Duration.ofMillis(100),
+                    () -> !old.equals(Members.seenFrom(witnessPort).leader().orElse(old)),
                     () -> "leader of " + witness);
             // nothing but its own end of the lease keeps it from committing: the client wants no
             // standby's word
