@@ -54,8 +54,9 @@
         <configuration>
           <!-- as whoever calls: the engine's socket is root's, and nothing here starts PostgreSQL outside of a container -->
           <jvm>${java.home}/bin/java</jvm>
-          <!-- the cluster waits most of the time: the single containers run beside it -->
-          <forkCount>2</forkCount>
+          <!-- HaClusterIT takes longest and mostly waits. In this order it starts at once, and the others run beside it. -->
+          <runOrder>alphabetical</runOrder>
+          <forkCount>3</forkCount>
           <argLine>${test.jvm.args} -Dapi.version=${docker.api} -Djava.util.logging.config.file=${project.basedir}/src/test/resources/logging.properties</argLine>
           <environmentVariables>
             <!-- both would need images from a registry: the one that cleans up (tools/run-containers does), the one that finds the gateway -->
