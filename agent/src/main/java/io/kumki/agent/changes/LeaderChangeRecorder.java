@@ -12,6 +12,7 @@ import io.kumki.dcs.cluster.Leadership;
 import io.kumki.dcs.cluster.Lsn;
 import io.kumki.dcs.cluster.MemberName;
 import io.vertx.core.Future;
+import java.time.temporal.ChronoUnit;
 import java.util.List;
 import java.util.Optional;
 import java.util.function.Function;
@@ -37,6 +38,7 @@ public final class LeaderChangeRecorder {
     private Optional<Takeover> takeover = Optional.empty();
     private Optional<String> stopReason = Optional.empty();
     private long recordedGeneration;
+    private boolean ledStandbyCluster;
 
     /** The term before the current one, until the current holder is seen as more than a standby. */
     private Optional<EndedTerm> previous = Optional.empty();
@@ -58,6 +60,7 @@ public final class LeaderChangeRecorder {
 
     private void observe(Situation s, Decision decision) {
         followTerm(s);
+        followStandbyCluster(s);
         // the last step of a handover only says that a successor is ready; the first one says why
         if (s.memory().leader().stepDown().isEmpty()) {
             stopReason = decision.memory().leader().stepDown().map(_ -> decision.reason());
@@ -101,6 +104,29 @@ public final class LeaderChangeRecorder {
                             : takeover.flatMap(Takeover::former).map(Leadership.Held::holder);
             append(_ -> done.entry(leading, from), TRIES);
         }
+    }
+
+    /** A standby leader is promoted without an election. */
+    private void followStandbyCluster(Situation s) {
+        if (s.etcdSilent()) {
+            return;
+        }
+        if (ledStandbyCluster && s.iHoldKey() && s.server().primary() && !s.followsRemote()) {
+            LeaderChanges.Entry entry =
+                    new LeaderChanges.Entry(
+                            s.wallClock().truncatedTo(ChronoUnit.MILLIS),
+                            s.timeline(),
+                            Optional.empty(),
+                            s.me(),
+                            "the standby cluster was promoted",
+                            Optional.empty(),
+                            "");
+            append(_ -> entry, TRIES);
+        }
+        ledStandbyCluster =
+                s.iHoldKey()
+                        && !s.server().primary()
+                        && (ledStandbyCluster || s.followsRemote() && s.server().standby());
     }
 
     private void followTerm(Situation s) {

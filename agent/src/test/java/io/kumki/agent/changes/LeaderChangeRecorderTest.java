@@ -19,6 +19,7 @@ import io.kumki.dcs.json.LeaderChangesJson;
 import io.vertx.core.Future;
 import java.time.Duration;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -180,6 +181,19 @@ class LeaderChangeRecorderTest {
         decide(recorder, leader());
 
         assertThat(store.changes.entries()).isEmpty();
+    }
+
+    @Test
+    void thePromotionOfAStandbyClusterIsRecordedOnce() {
+        decide(recorder, standby().held("n2").set("standby_cluster", Map.of("host", "remote")));
+        decide(recorder, standby().held("n2"));
+        assertThat(store.changes.entries()).isEmpty();
+
+        decide(recorder, leader().named("n2").held("n2"));
+        decide(recorder, leader().named("n2").held("n2"));
+        assertThat(store.changes.entries())
+                .extracting(LeaderChanges.Entry::explanation)
+                .containsExactly("the standby cluster was promoted");
     }
 
     @Test
