@@ -17,6 +17,7 @@ import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestInstance;
+import org.junit.jupiter.api.condition.EnabledIfEnvironmentVariable;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.Arguments;
@@ -31,6 +32,10 @@ import org.testcontainers.utility.DockerImageName;
 /** What one container of the image says where it can't run as it was started. */
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
 class ImageIT {
+
+    private static final String COPY = "cp -r /opt/kumki /tmp/k; ";
+    private static final String START_COPY =
+            "/tmp/k/bin/kumki --version; /tmp/k/bin/kumkictl version";
 
     private static final String VOLUME = "/var/lib/postgresql";
     private static final String SECRET = "s3cret-%d";
@@ -208,17 +213,24 @@ class ImageIT {
     /** The class archives know their jars by size and time; the JVM tells of others with errors. */
     @Test
     void aCopyStartsWithoutErrorsAndTellsHowToGetItsArchiveBack() {
-        String copy = "cp -r /opt/kumki /tmp/k; ";
-        String start = "/tmp/k/bin/kumki --version; /tmp/k/bin/kumkictl version";
+
         assertThat(bash("kumki --version; kumkictl version").lines())
                 .hasSize(3)
                 .noneMatch(line -> line.contains("[cds") || line.contains("class-archives"));
-        assertThat(bash(copy + start).lines())
+        assertThat(bash(COPY + START_COPY).lines())
                 .hasSize(4)
                 .noneMatch(line -> line.contains("[cds"))
                 .filteredOn(line -> line.contains("run /tmp/k/lib/make-class-archives"))
                 .hasSize(1);
-        assertThat(bash(copy + "/tmp/k/lib/make-class-archives >/dev/null; " + start).lines())
+    }
+
+    @Test
+    @EnabledIfEnvironmentVariable(
+            named = "KUMKI_TEST_SLOW",
+            matches = "yes",
+            disabledReason = "slow: make containers runs it")
+    void aCopyGetsItsArchiveBack() {
+        assertThat(bash(COPY + "/tmp/k/lib/make-class-archives >/dev/null; " + START_COPY).lines())
                 .hasSize(3)
                 .noneMatch(line -> line.contains("[cds") || line.contains("class-archives"));
     }
