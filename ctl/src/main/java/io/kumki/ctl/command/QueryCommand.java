@@ -133,7 +133,7 @@ final class QueryCommand extends ClusterCommand {
             if (LOGIN_REFUSED.contains(String.valueOf(e.getSQLState()))) {
                 console()
                         .printError(
-                                "Note: query logs in as psql does. Use -U and --password, PGUSER and PGPASSWORD, or ~/.pgpass");
+                                "Note: query logs in over TCP, as psql -h does. Use -U and --password, PGUSER and PGPASSWORD, or ~/.pgpass");
             }
             fail("ERROR, SQLSTATE: " + Sql.message(e));
         }
