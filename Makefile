@@ -60,10 +60,10 @@ test: ## the main tests of all modules, with real etcd and PostgreSQL; what CI r
 	tools/fetch-kubernetes helm >/dev/null || echo "NO HELM: the chart's tests are skipped" >&2
 	tools/run-tests
 
-long-tests: ## the tests on real clusters that make test has no time for; tools/long-tests.txt lists them
+long-tests: ## what make test has no time for: the tests in tools/long-tests.txt, and all seeds of SimulationTest
 	tools/install-deps test
 	tools/fetch-upgrade-programs 17
-	$(MVN) -q -Dquick -pl agent -am verify -Dtest=None "-Dit.test=$$(paste -sd, tools/long-tests.txt)" \
+	$(MVN) -q -Dquick -pl agent -am verify -Dtest=SimulationTest "-Dit.test=$$(paste -sd, tools/long-tests.txt)" \
 	    -Dsurefire.failIfNoSpecifiedTests=false -Dfailsafe.failIfNoSpecifiedTests=false
 
 demo: ## three nodes and an etcd on this machine until Ctrl-C; ARGS=--check kills the primary, checks the failover and exits

@@ -25,6 +25,9 @@ class SimulationTest {
 
     private static final long SEEDS = 2_000;
 
+    /** {@code make test} has time for only a part of each mode's seeds. */
+    private static final int PERCENT = Integer.getInteger("kumki.sim.percent", 100);
+
     @ParameterizedTest
     @CsvSource({
         "PLAIN, 2000",
@@ -50,7 +53,8 @@ class SimulationTest {
     })
     @Timeout(value = 10, unit = TimeUnit.MINUTES)
     void invariantsHoldOverManySeeds(Mode mode, long seeds) throws Exception {
-        List<Simulation.Result> failed = SimulationMain.runAll(1, seeds, mode);
+        List<Simulation.Result> failed =
+                SimulationMain.runAll(1, Math.ceilDiv(seeds * PERCENT, 100), mode);
         assertThat(failed)
                 .as(() ->
                         failed.stream()
