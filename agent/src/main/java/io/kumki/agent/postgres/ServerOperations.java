@@ -3,6 +3,7 @@ package io.kumki.agent.postgres;
 import io.kumki.agent.config.BootstrapConfig;
 import io.kumki.agent.config.PostgresConfig;
 import io.kumki.agent.ha.model.ClonePurpose;
+import io.kumki.agent.ha.model.Durations;
 import io.kumki.agent.ha.model.LocalServer;
 import io.kumki.agent.ha.model.PermanentSlot;
 import io.kumki.agent.ha.model.StandbyTarget;
@@ -344,7 +345,7 @@ final class ServerOperations {
     }
 
     private static Duration stopLimit(Duration startLimit) {
-        return startLimit.compareTo(RESTART_STOP) < 0 ? RESTART_STOP : startLimit;
+        return Durations.longer(startLimit, RESTART_STOP);
     }
 
     private OperationResult startAgain(
