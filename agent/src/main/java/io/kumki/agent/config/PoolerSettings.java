@@ -32,6 +32,18 @@ public record PoolerSettings(
         return holdTimeout.isPositive();
     }
 
+    /** Whether a client's next transaction may run in another session of the server. */
+    public boolean sharesSessions() {
+        return !"session".equals(parameters.get("pool_mode"));
+    }
+
+    /** Whether the server's session is reset after each transaction. */
+    public boolean resetsSessions() {
+        return sharesSessions()
+                && !"0".equals(parameters.get("server_reset_query_always"))
+                && !"".equals(parameters.get("server_reset_query"));
+    }
+
     @Override
     public String toString() {
         return "PoolerSettings[listen=" + listen + "]";

@@ -3,6 +3,7 @@ package io.kumki.agent.pooler;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.kumki.agent.postgres.socket.UnixSocketFactory;
+import io.kumki.agent.time.Deadline;
 import io.kumki.restapi.PoolerStatus;
 import java.io.BufferedInputStream;
 import java.io.ByteArrayOutputStream;
@@ -11,6 +12,7 @@ import java.io.IOException;
 import java.net.Socket;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
@@ -29,6 +31,7 @@ final class AdminConsole implements AutoCloseable {
     /** A pooler that doesn't answer in this time counts as down. */
     private static final int LIMIT_MILLIS = 3000;
 
+    private static final Duration STEP = Duration.ofMillis(3);
     private static final int PROTOCOL_3 = 3 << 16;
 
     /** What follows a column's name in a row description. */
@@ -75,7 +78,7 @@ final class AdminConsole implements AutoCloseable {
                 continue;
             }
             long itsClients = sum(pool, "cl_active", "cl_waiting");
-            long itsServers = sum(pool, "sv_active", "sv_idle", "sv_used", "sv_tested");
+            long itsServers = servers(pool);
             pools +=
                     itsClients + itsServers > 0 && !LoginRole.NAME.equals(pool.get("user")) ? 1 : 0;
             clients += itsClients;
@@ -85,6 +88,22 @@ final class AdminConsole implements AutoCloseable {
                     Math.max(longest, sum(pool, "maxwait") * 1000 + sum(pool, "maxwait_us") / 1000);
         }
         return new PoolerStatus.Counts(pools, clients, waiting, servers, longest);
+    }
+
+    /** Of a row of {@code SHOW POOLS}, without those that are logging in. */
+    static long servers(Map<String, String> pool) {
+        return sum(pool, "sv_active", "sv_idle", "sv_used", "sv_tested");
+    }
+
+    /** Returns when no server connection is logging in, or after {@code limit}. */
+    void awaitLogins(Duration limit) throws IOException, InterruptedException {
+        // PgBouncer handles an earlier signal before the command after this one
+        run("SHOW VERSION");
+        Deadline end = Deadline.in(limit);
+        while (!end.passed()
+                && run("SHOW POOLS").stream().anyMatch(pool -> sum(pool, "sv_login") > 0)) {
+            end.pause(STEP);
+        }
     }
 
     @Override

@@ -38,10 +38,12 @@ final class LocalPooler {
     private final Port primaryPort;
     private final Port standbyPort;
     private final PrimarySearch search;
+    private final Routes routes;
     private final Map<String, Future<Integer>> drains = new HashMap<>();
     private Situation last;
     private Optional<MemberName> leader = Optional.empty();
     private Optional<Target> primary = Optional.empty();
+    private boolean confirmedInThisTurn;
     private boolean updating;
     private boolean updateAgain;
     private SharedFiles.Revision revision = new SharedFiles.Revision(0, false);
@@ -85,10 +87,13 @@ final class LocalPooler {
                                                     steer();
                                                 },
                                                 this::searchAgain));
+        this.routes = new Routes(serving, search, clock.nanos());
     }
 
     void afterTurn(Situation s) {
         last = s;
+        confirmedInThisTurn = false;
+        routes.observe(s);
         leader = s.cluster().leader();
         if (serving.admitsClients(s) && !holds.byProcedure()) {
             holds.remove(Holds.FOR_LOCAL_SERVER);
@@ -186,19 +191,30 @@ final class LocalPooler {
         boolean held = holds.has(Holds.FOR_PRIMARY);
         Optional<MemberName> newLeader =
                 leader.filter(_ -> !leader.equals(primary.map(Target::member)));
+        // without a leader key, only the members can tell whether the target still serves
+        boolean askAll = held || (leader.isEmpty() && !last.leads() && !confirmedInThisTurn);
+        Optional<MemberName> doubted = newLeader.or(() -> leader.filter(search::declined));
         search.among(
                 settings.isEmpty() || holds.byProcedure()
                         ? List.of()
                         : others().stream()
                                 .filter(member ->
-                                        held || newLeader.equals(Optional.of(member.name())))
+                                        askAll || doubted.equals(Optional.of(member.name())))
                                 .toList(),
-                leader,
+                leader.or(
+                        () -> primary.map(Target::member).filter(_ -> !held && last.etcdSilent())),
                 newLeader.filter(_ -> !held && last.cluster().hasRunningPrimary()));
+        Route toPrimary = routes.toPrimary(last, primary, clock.nanos());
+        Route toLocal = routes.toLocal(last, local());
+        problems.list(
+                "the pooler is closed, so that clients try another member",
+                toPrimary.state() == Route.State.CUT_OFF
+                        ? List.of("neither etcd nor a primary answers; check this member's network")
+                        : List.of());
         return Future.join(
                         primaryPort.reach(
                                 settings.map(now ->
-                                        goal(now, now.listen(), primary, Holds.FOR_PRIMARY))),
+                                        goal(now, now.listen(), toPrimary, Holds.FOR_PRIMARY))),
                         standbyPort.reach(
                                 settings.flatMap(now ->
                                         now.standbyListen()
@@ -206,7 +222,7 @@ final class LocalPooler {
                                                         goal(
                                                                 now,
                                                                 listen,
-                                                                Optional.of(local()),
+                                                                toLocal,
                                                                 Holds.FOR_LOCAL_SERVER)))))
                 .mapEmpty();
     }
@@ -238,19 +254,19 @@ final class LocalPooler {
                     .log("the pooler leads to the primary");
         }
         primary = Optional.of(target);
+        confirmedInThisTurn = true;
         holds.remove(Holds.FOR_PRIMARY);
         search.reset();
     }
 
-    private Port.Goal goal(
-            PoolerSettings settings, HostPort listen, Optional<Target> target, String hold) {
+    private Port.Goal goal(PoolerSettings settings, HostPort listen, Route route, String hold) {
         long heldUntil = holds.untilNanos(hold);
         // counted from the last turn, so that a loop that hangs is no better than a missing agent
         long end = Math.max(heldUntil, last.nowNanos()) + last.settings().timing().ttl().toNanos();
         return new Port.Goal(
-                settings.program(),
+                settings,
                 listen,
-                target,
+                route,
                 parts.postgres().get().listen().database(),
                 revision,
                 heldUntil,

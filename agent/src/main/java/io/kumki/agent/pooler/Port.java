@@ -1,5 +1,6 @@
 package io.kumki.agent.pooler;
 
+import io.kumki.agent.config.PoolerSettings;
 import io.kumki.agent.postgres.files.AtomicFiles;
 import io.kumki.agent.postgres.sql.RoleSql;
 import io.kumki.agent.time.Deadline;
@@ -40,23 +41,30 @@ final class Port {
     private static final Duration RESTART_PAUSE = Duration.ofSeconds(1);
     private static final Duration DRAIN_STEP = Duration.ofMillis(3);
 
+    /** As long as {@code server_connect_timeout}. */
+    private static final Duration LOGIN_LIMIT = Duration.ofSeconds(3);
+
     /** No signal lifts the pause that KILL leaves, so the timer ends a pooler that stays in it. */
     private static final Duration KILL_LIMIT = Duration.ofSeconds(5);
 
     /**
      * Instants are on the loop's clock, and zero means never.
      *
-     * @param target empty keeps the last one
      * @param endNanos when the timer ends the process, unless a later pass succeeds
      */
     record Goal(
-            String program,
+            PoolerSettings settings,
             HostPort listen,
-            Optional<Target> target,
+            Route route,
             String database,
             SharedFiles.Revision revision,
             long heldUntilNanos,
-            long endNanos) {}
+            long endNanos) {
+
+        Optional<Target> target() {
+            return route.target();
+        }
+    }
 
     /**
      * @param open the server connections that a hold still waits for
@@ -73,6 +81,7 @@ final class Port {
     private final LoopClock clock;
     private final Problems problems;
     private final PoolerProcess process;
+    private final DumpWatch dumps;
     private final Executor thread =
             Executors.newSingleThreadExecutor(
                     Thread.ofPlatform().name("pooler").daemon().factory());
@@ -85,6 +94,8 @@ final class Port {
     private @Nullable Promise<Seen> next;
 
     // on the thread
+    private final WaitLimits limits = new WaitLimits();
+    private String generation = "";
     private @Nullable AdminConsole console;
     private @Nullable Loaded loaded;
     private String started = "";
@@ -105,6 +116,7 @@ final class Port {
         this.topic = topic;
         this.clock = clock;
         this.problems = problems;
+        this.dumps = new DumpWatch(topic, problems);
         this.process = new PoolerProcess(directory, timerProgram, () -> clock.execute(this::pass));
     }
 
@@ -158,7 +170,7 @@ final class Port {
         }
         passing = true;
         Promise<Seen> done = Promise.promise();
-        Optional<Goal> wanted = goal;
+        Optional<Goal> wanted = goal.filter(now -> now.route().state() != Route.State.CUT_OFF);
         thread.execute(() -> {
             AtomicReference<Seen> result = new AtomicReference<>(Seen.DOWN);
             if (!problems.attempt(
@@ -199,15 +211,22 @@ final class Port {
         if (!ensureRunning(wanted)) {
             return Seen.DOWN;
         }
-        if (console == null) {
-            console = new AdminConsole(directory.resolve(".s.PGSQL." + wanted.listen().port()));
-        }
-        AdminConsole admin = console;
         Loaded files = new Loaded(wanted.target(), wanted.database(), wanted.revision());
-        if (!files.equals(loaded)) {
-            reload(admin, wanted);
+        boolean held = wanted.heldUntilNanos() != 0;
+        boolean renew = !held && !generation.equals(wanted.route().generation());
+        if (renew || !files.equals(loaded)) {
+            reload(wanted);
             loaded = files;
         }
+        AdminConsole admin = console(wanted);
+        if (renew) {
+            admin.run("RECONNECT");
+            generation = wanted.route().generation();
+        }
+        if (held || signalledNanos.orElse(0) != 0 || wanted.route().state() != Route.State.SERVES) {
+            limits.changeUnderWay();
+        }
+        limits.apply(admin, wanted.settings().parameters().keySet());
         Counts counts = admin.counts();
         // the timer keeps a deadline until the pooler has certainly resumed
         long resumeNanos =
@@ -234,9 +253,11 @@ final class Port {
             endOldTransactions(admin, wanted);
         }
         moved = false;
+        List<Map<String, String>> servers = admin.run("SHOW SERVERS");
+        dumps.check(admin, wanted.settings().resetsSessions() ? servers : List.of());
         return until == 0
                 ? new Seen(State.RUNNING, counts, 0)
-                : new Seen(State.HELD, counts, admin.run("SHOW SERVERS").size());
+                : new Seen(State.HELD, counts, servers.size());
     }
 
     /** False until there are settings and a target. */
@@ -255,7 +276,7 @@ final class Port {
                 %%include %4$s/target.ini
                 """
                         .formatted(
-                                wanted.program(),
+                                wanted.settings().program(),
                                 wanted.listen().host(),
                                 wanted.listen().port(),
                                 directory,
@@ -274,7 +295,7 @@ final class Port {
         Files.createDirectories(directory);
         AtomicFiles.replace(process.ini(), ini, AtomicFiles.Access.OWNER);
         writeTarget(wanted.target().get(), wanted.database());
-        process.start(wanted.program(), wanted.listen());
+        process.start(wanted.settings().program(), wanted.listen());
         mayStart = Deadline.in(RESTART_PAUSE);
         problems.attempt("timer", () -> process.setTimer(0, wanted.endNanos()));
         return true;
@@ -286,11 +307,44 @@ final class Port {
         AtomicFiles.replace(file, target.databases(database), AtomicFiles.Access.OWNER);
     }
 
-    private void reload(AdminConsole admin, Goal wanted) throws IOException {
+    private AdminConsole console(Goal wanted) throws IOException {
+        if (console == null) {
+            console = new AdminConsole(directory.resolve(".s.PGSQL." + wanted.listen().port()));
+        }
+        return console;
+    }
+
+    /**
+     * A reload can abort a server login, and that pool then refuses clients until its retry. The
+     * same pass ends this pause, which waits for no transaction.
+     */
+    private void pauseLogins(Goal wanted) throws IOException, InterruptedException {
+        // its answer shows that a new process handles signals
+        AdminConsole admin = console(wanted);
+        long resumeNanos = Math.max(wanted.heldUntilNanos(), clock.nanos() + KILL_LIMIT.toNanos());
+        if (signalledNanos.orElse(0) == 0
+                && problems.attempt(
+                        "timer", () -> process.setTimer(resumeNanos, wanted.endNanos()))) {
+            signalledNanos = OptionalLong.empty();
+            process.pause();
+        }
+        admin.awaitLogins(LOGIN_LIMIT);
+    }
+
+    private void reload(Goal wanted) throws IOException, InterruptedException {
         if (wanted.target().isPresent()) {
             writeTarget(wanted.target().get(), wanted.database());
         }
-        admin.run("RELOAD");
+        if (!moved
+                && (wanted.route().state() == Route.State.SERVES || wanted.heldUntilNanos() != 0)) {
+            pauseLogins(wanted);
+        }
+        // from 1.25, it fails for an unreadable certificate, although the rest is loaded
+        if (!problems.attempt("reload of " + topic, () -> console(wanted).run("RELOAD"))) {
+            console = null;
+        }
+        limits.reloaded();
+        AdminConsole admin = console(wanted);
         for (Map<String, String> database : admin.run("SHOW DATABASES")) {
             String name = database.getOrDefault("name", "");
             HostPort address =

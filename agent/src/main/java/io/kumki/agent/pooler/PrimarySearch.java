@@ -32,6 +32,7 @@ final class PrimarySearch {
     private final Consumer<Member> found;
     private final Set<MemberName> asked = new HashSet<>();
     private final Set<MemberName> silent = new HashSet<>();
+    private final Set<MemberName> declined = new HashSet<>();
     private List<Member> candidates = List.of();
     private Optional<MemberName> leader = Optional.empty();
     private Optional<MemberName> byKey = Optional.empty();
@@ -48,6 +49,7 @@ final class PrimarySearch {
         round++;
         asked.clear();
         silent.clear();
+        declined.clear();
     }
 
     /**
@@ -71,6 +73,16 @@ final class PrimarySearch {
     /** Whether there is no candidate whose agent answers. */
     boolean hopeless() {
         return candidates.stream().map(Member::name).allMatch(silent::contains);
+    }
+
+    /** Whether a member that may be the primary doesn't answer. */
+    boolean incomplete() {
+        return candidates.stream().map(Member::name).anyMatch(silent::contains);
+    }
+
+    /** Whether this member has answered that it doesn't serve. */
+    boolean declined(MemberName name) {
+        return declined.contains(name);
     }
 
     private void ask(MemberName name, long inRound, long sinceNanos) {
@@ -97,6 +109,9 @@ final class PrimarySearch {
                     }
                     if (serves.failed()) {
                         silent.add(name);
+                    } else if (!serves.result()) {
+                        silent.remove(name);
+                        declined.add(name);
                     }
                     boolean late = clock.nanos() - sinceNanos > KEY_DELAY.toNanos();
                     if (serves.succeeded()

@@ -42,15 +42,15 @@ final class SharedFiles {
     private static final Duration QUERY_LIMIT = Duration.ofSeconds(10);
 
     /**
-     * Both limits on waiting also run during a hold, which lasts minutes in a major upgrade. The
-     * default {@code server_login_retry} blocks a pool for 15 s, and 0 takes a whole core while the
-     * primary is down.
+     * Without the reset, a client would get the settings and named statements of the one before it.
+     * Idle connections count towards {@code max_connections}, and block {@code DROP DATABASE}.
      */
     private static final String DEFAULTS =
             """
-            query_wait_timeout = 300
+            server_reset_query = DISCARD ALL
+            server_reset_query_always = 1
+            server_idle_timeout = 20
             client_login_timeout = 300
-            server_login_retry = 0.05
             server_connect_timeout = 3
             tcp_user_timeout = 30000
             tcp_keepidle = 10
@@ -143,10 +143,9 @@ final class SharedFiles {
     private PgBouncerProgram program(PoolerSettings settings) throws IOException {
         if (program == null || !program.path().equals(settings.program())) {
             program = PgBouncerProgram.at(settings.program());
-            if (!program.hasPreparedStatements()
-                    && !"session".equals(settings.parameters().get("pool_mode"))) {
+            if (!program.hasPreparedStatements() && settings.sharesSessions()) {
                 LOG.warn(
-                        "this PgBouncer can't share named prepared statements; install 1.21 or newer, or turn them off in the clients");
+                        "with this PgBouncer, drivers that name their prepared statements get errors; install 1.21 or newer from Debian 13 or PostgreSQL's own package repository, or see docs/pooler.md");
             }
         }
         return program;
@@ -203,7 +202,7 @@ final class SharedFiles {
     }
 
     private String settings(Inputs in, PgBouncerProgram installed) {
-        Map<String, String> values = new TreeMap<>();
+        Map<String, String> values = new TreeMap<>(WaitLimits.AROUND_A_CHANGE);
         values.put("auth_type", "hba");
         values.put("auth_hba_file", directory.resolve("hba.conf").toString());
         values.put("auth_file", directory.resolve("users.txt").toString());
