@@ -133,7 +133,8 @@ public final class Agent {
                                         this::reload,
                                         parts.citus,
                                         Optional.of(parts.backups))
-                                .with(parts.procedures))
+                                .with(parts.procedures)
+                                .with(parts.transactions))
                 .onSuccess(opened -> {
                     if (ending) {
                         opened.close();

@@ -23,6 +23,7 @@ import io.kumki.restapi.CitusEvent;
 import io.kumki.restapi.Lease;
 import io.kumki.restapi.NodeControl;
 import io.kumki.restapi.ProcedureControl;
+import io.kumki.restapi.Transactions;
 import io.vertx.core.Future;
 import io.vertx.core.Promise;
 import java.time.Duration;
@@ -52,6 +53,7 @@ final class AgentControl implements NodeControl {
     private final Optional<CitusNode> citus;
     private final Optional<BackupControl> backups;
     private Optional<ProcedureControl> procedures = Optional.empty();
+    private Optional<Transactions> transactions = Optional.empty();
 
     /**
      * @param reload reads the local configuration again
@@ -77,6 +79,16 @@ final class AgentControl implements NodeControl {
     AgentControl with(ProcedureControl control) {
         procedures = Optional.of(control);
         return this;
+    }
+
+    AgentControl with(Transactions source) {
+        transactions = Optional.of(source);
+        return this;
+    }
+
+    @Override
+    public Optional<Transactions> transactions() {
+        return transactions;
     }
 
     @Override
@@ -123,15 +135,14 @@ final class AgentControl implements NodeControl {
                         .filter(leader -> answers.get(leader) instanceof PeerAnswer.Reached)
                         .isPresent();
         return names.stream()
-                .map(name ->
-                        new Candidacy(
-                                name,
-                                refusal(
-                                        leaderAnswers,
-                                        view,
-                                        answers.getOrDefault(
-                                                name,
-                                                new PeerAnswer.Unreachable("it isn't a member")))))
+                .map(name -> {
+                    PeerAnswer answer =
+                            answers.getOrDefault(
+                                    name, new PeerAnswer.Unreachable("it isn't a member"));
+                    Optional<String> refusal = refusal(leaderAnswers, view, answer);
+                    Optional<String> lag = Candidates.lagsTooMuch(answer, view, loop.settings());
+                    return new Candidacy(name, refusal, lag.isPresent() && lag.equals(refusal));
+                })
                 .toList();
     }
 

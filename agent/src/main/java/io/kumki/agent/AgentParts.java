@@ -31,6 +31,7 @@ import io.kumki.agent.postgres.files.VolumeLock;
 import io.kumki.agent.postgres.process.ServerHooks;
 import io.kumki.agent.restore.Restorer;
 import io.kumki.agent.roles.ClientHold;
+import io.kumki.agent.roles.OpenTransactions;
 import io.kumki.agent.roles.RoleAnnouncer;
 import io.kumki.agent.roles.RoleListener;
 import io.kumki.agent.time.LoopClock;
@@ -73,6 +74,7 @@ final class AgentParts {
     final AgentProcedures procedures;
     final ClientHold clients;
     final Pooler pooler;
+    final OpenTransactions transactions;
     final Optional<EndpointSlices> slices;
     final HaLoop loop;
     final LoopParts ofLoop;
@@ -125,6 +127,7 @@ final class AgentParts {
                                 .<RoleListener>flatMap(Optional::stream)
                                 .toList(),
                         clock);
+        this.transactions = new OpenTransactions(configuration::postgres, clock::nanos);
         this.server = new LocalPostgres(configuration.postgres(), hooks(roles));
         configuration.onPostgresChange(this::applyPostgres);
         this.watchdog = watchdog(node.watchdog());
@@ -193,12 +196,12 @@ final class AgentParts {
 
             @Override
             public void beforePlannedStop(Duration limit) throws InterruptedException {
-                roles.beforePlannedStop(limit);
+                transactions.recordAfter(() -> roles.beforePlannedStop(limit), limit);
             }
 
             @Override
             public void beforePlannedRestart(Duration limit) throws InterruptedException {
-                roles.beforePlannedRestart(limit);
+                transactions.recordAfter(() -> roles.beforePlannedRestart(limit), limit);
             }
         };
     }

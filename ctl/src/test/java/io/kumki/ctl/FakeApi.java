@@ -83,4 +83,9 @@ public final class FakeApi implements AutoCloseable {
     public void close() {
         server.stop(0);
     }
+
+    /** The requests that could change something. */
+    public List<String> changes() {
+        return requests().stream().filter(request -> !request.startsWith("GET ")).toList();
+    }
 }

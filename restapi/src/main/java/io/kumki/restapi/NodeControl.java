@@ -96,6 +96,11 @@ public interface NodeControl {
         return Optional.empty();
     }
 
+    /** Empty on a node that can't list transactions. */
+    default Optional<Transactions> transactions() {
+        return Optional.empty();
+    }
+
     /** The failsafe key as last read. */
     Optional<SortedMap<MemberName, String>> failsafeMembers();
 
@@ -105,8 +110,9 @@ public interface NodeControl {
     /**
      * @param refusal why this member can't take over, for people: {@code not reachable}, {@code
      *     nofailover tag}, …; empty if it can
+     * @param onlyLags whether its lag is the only reason
      */
-    record Candidacy(MemberName name, Optional<String> refusal) {}
+    record Candidacy(MemberName name, Optional<String> refusal, boolean onlyLags) {}
 
     /** How a restart ended. */
     sealed interface RestartResult {

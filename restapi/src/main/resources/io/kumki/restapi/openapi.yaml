@@ -967,6 +967,28 @@ paths:
             text/html:
               schema: {type: string}
         default: {$ref: '#/components/responses/Refused'}
+  /transactions:
+    get:
+      tags: [control]
+      summary: The long transactions on this member, and those that its planned stops ended
+      security: [{basic: []}, {}]
+      parameters:
+        - {$ref: '#/components/parameters/Within'}
+      responses:
+        '200':
+          description: one line for each session
+          content:
+            application/json:
+              schema:
+                type: object
+                required: [ended]
+                properties:
+                  open: {type: array, items: {type: string}}
+                  ended: {type: array, items: {type: string}}
+                  error: {type: string, description: why the open ones can't be listed}
+        '401': {$ref: '#/components/responses/Unauthorized'}
+        '403': {$ref: '#/components/responses/Forbidden'}
+        default: {$ref: '#/components/responses/Refused'}
   /backup:
     get:
       tags: [control]
@@ -1475,6 +1497,7 @@ components:
       in: query
       description: 503 unless the member has a tag KEY of that value; any number of them
       schema: {type: string}
+    Within: {name: within, in: query, description: how far back to list ended transactions, schema: {type: string, default: 1h}}
     Offset: {name: offset, in: query, schema: {type: integer, minimum: 0, default: 0}}
     MinLsn:
       name: min_lsn
@@ -1951,6 +1974,9 @@ components:
         candidate: {type: string, description: needed for a failover}
         member: {type: string, description: old name of candidate}
         scheduled_at: {type: string, description: ISO 8601 with a time zone; switchover only}
+        prepare_candidate: {type: boolean, description: "let the candidate catch up and become synchronous, instead of answering 412"}
+        max_wait: {type: [integer, string], default: 15, description: how long a switchover waits for long transactions and for the candidate}
+        give_up: {type: [boolean, string], default: false, description: "after that time, fail instead of going ahead"}
     Restart:
       type: object
       properties:
@@ -1959,6 +1985,8 @@ components:
         postgres_version: {type: string, description: only if the running version is lower}
         timeout: {type: [integer, string], description: "seconds, or with a unit"}
         restart_pending: {type: boolean}
+        max_wait: {type: [integer, string], default: 15, description: how long it waits for long transactions}
+        give_up: {type: [boolean, string], default: false, description: "after that time, fail instead of going ahead"}
     Reinitialize:
       type: object
       properties:

@@ -55,7 +55,7 @@ public final class FakeNode implements NodeView, NodeControl {
     public final EventJournal journal = new EventJournal("n1", Api.NOW);
     public volatile List<DecisionEntry> decisions = List.of();
     public volatile List<Candidacy> candidacies =
-            List.of(new Candidacy(new MemberName("n2"), Optional.empty()));
+            List.of(new Candidacy(new MemberName("n2"), Optional.empty(), false));
     public RemoteCheck remoteCheck = new RemoteCheck.Fine();
     public volatile WriteOutcome writeOutcome = new WriteOutcome.Applied(100);
 

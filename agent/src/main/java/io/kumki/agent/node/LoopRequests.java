@@ -1,11 +1,15 @@
 package io.kumki.agent.node;
 
+import io.kumki.agent.ha.model.Moment;
 import io.kumki.agent.ha.model.OperatorCommand;
+import io.kumki.agent.ha.model.Situation;
+import io.kumki.dcs.cluster.ProcedureRun;
 import io.kumki.dcs.cluster.ScheduledRestart;
 import io.kumki.restapi.NodeControl;
 import io.kumki.restapi.NodeControl.FailsafeAnswer;
 import io.kumki.restapi.NodeControl.FailsafeCall;
 import io.vertx.core.Future;
+import java.time.Duration;
 import java.time.Instant;
 import java.util.Optional;
 import org.slf4j.Logger;
@@ -20,18 +24,20 @@ public final class LoopRequests {
     private final Knowledge knowledge;
     private final NodePublisher publisher;
     private final Runnable wake;
+    private final RestartWait restartWait;
 
     LoopRequests(Commitments own, Knowledge knowledge, NodePublisher publisher, Runnable wake) {
         this.own = own;
         this.knowledge = knowledge;
         this.publisher = publisher;
         this.wake = wake;
+        this.restartWait = new RestartWait(own.commands());
     }
 
     /** An operator asks for a restart of the server; completes when it is over or refused. */
     public Future<NodeControl.RestartResult> restart(ScheduledRestart.Conditions conditions) {
         Future<NodeControl.RestartResult> result =
-                own.commands().restart(new OperatorCommand.RestartNow(conditions));
+                restartWait.add(conditions, knowledge.now().nowNanos());
         wake.run();
         return result;
     }
@@ -52,9 +58,9 @@ public final class LoopRequests {
         return taken;
     }
 
-    /** False if none was scheduled. */
+    /** False if none was scheduled, or waited for transactions. */
     public boolean unschedule() {
-        boolean was = own.restarts().remove();
+        boolean was = own.restarts().remove() || restartWait.cancel("an operator cancelled it");
         publisher.scheduledRestartChanged();
         wake.run();
         return was;
@@ -67,7 +73,33 @@ public final class LoopRequests {
         return Future.succeededFuture(answer);
     }
 
-    void scheduledRestartIfDue(Instant now) {
+    /** Passes a restart on to the rules once its time has come. */
+    void beforeRules(Instant now) {
+        scheduledRestartIfDue(now);
+        restartWait.beforeRules(knowledge::now);
+    }
+
+    /**
+     * The time until the next turn, if a restart or a step of a procedure may be waiting for a
+     * transaction.
+     */
+    Optional<Duration> again(Situation s) {
+        boolean stepWaits =
+                s.cluster()
+                                .procedures()
+                                .active()
+                                .filter(run ->
+                                        !run.reported(s.me())
+                                                && run.phase() == ProcedureRun.Phase.RUNNING)
+                                .isPresent()
+                        && s.server()
+                                .answer()
+                                .flatMap(answer -> answer.info().oldestTransaction())
+                                .isPresent();
+        return Optional.of(Moment.LOOK_AGAIN).filter(_ -> stepWaits || restartWait.waits());
+    }
+
+    private void scheduledRestartIfDue(Instant now) {
         if (knowledge.settings().pause()) {
             return;
         }
@@ -76,8 +108,8 @@ public final class LoopRequests {
         own.restarts()
                 .takeDue(started, now, knowledge.settings().timing().loopWait())
                 .ifPresent(due ->
-                        own.commands()
-                                .restart(new OperatorCommand.RestartNow(due.conditions()))
+                        restartWait
+                                .add(due.conditions(), knowledge.now().nowNanos())
                                 .onSuccess(result ->
                                         LOG.atInfo()
                                                 .addKeyValue("member", knowledge.now().me())

@@ -165,7 +165,7 @@ final class Turn {
     }
 
     private Future<Decision.Next> decideAndAct() {
-        requests.scheduledRestartIfDue(clock.wall());
+        requests.beforeRules(clock.wall());
         Situation s = knowledge.forRules();
         if (s.server().primary() && s.iHoldKey() && s.leadsByClock()) {
             meter.writable();
@@ -208,7 +208,9 @@ final class Turn {
                     }
                     boolean silent = outcome instanceof ActionPerformer.Outcome.StoreSilent;
                     Decision.Next next =
-                            complete ? decision.next() : new Decision.Next.After(TurnPace.BREATH);
+                            complete
+                                    ? sooner(decision.next(), requests.again(s))
+                                    : new Decision.Next.After(TurnPace.BREATH);
                     return silent
                             ? Future.succeededFuture(next)
                             : upkeep().map(again -> sooner(next, again));

@@ -20,6 +20,7 @@ import io.kumki.dcs.cluster.FailoverRequest;
 import io.kumki.dcs.cluster.ProcedureKind;
 import io.kumki.dcs.cluster.ProcedureRun;
 import io.kumki.dcs.cluster.ScheduledRestart;
+import io.kumki.dcs.cluster.WaitLimit;
 import io.kumki.restapi.NodeControl.RestartResult;
 import io.vertx.core.Future;
 import java.util.List;
@@ -96,7 +97,10 @@ public final class RollingRestarter implements Companion {
         polling.afterTurn(s, run, jobs.facts());
     }
 
-    /** After a refusal, the next look finds that the member is still due. */
+    /**
+     * After a refusal, the next look finds that the member is still due. The step has already
+     * waited for transactions.
+     */
     private Future<JobResult> restart(Situation s) {
         return loop.requests()
                 .restart(
@@ -104,7 +108,8 @@ public final class RollingRestarter implements Companion {
                                 Optional.of(Published.role(s)),
                                 Optional.empty(),
                                 OptionalInt.empty(),
-                                false))
+                                false,
+                                WaitLimit.NONE))
                 .map(result ->
                         result instanceof RestartResult.Failed(String reason)
                                 ? JobResult.failed("the restart failed: " + reason)

@@ -17,6 +17,7 @@ import io.kumki.agent.ha.history.EarlierCopyRows;
 import io.kumki.agent.ha.history.TimelineRows;
 import io.kumki.agent.ha.leader.DownLeaderRows;
 import io.kumki.agent.ha.leader.LeaderRows;
+import io.kumki.agent.ha.leader.SwitchoverWaitRows;
 import io.kumki.agent.ha.lifecycle.BootstrapRows;
 import io.kumki.agent.ha.lifecycle.OperatorRows;
 import io.kumki.agent.ha.lifecycle.OrdinaryDayRows;
@@ -154,6 +155,7 @@ public class RulesTest {
                         OperatorRows.all(),
                         RecoveryRows.all(),
                         LeaderRows.all(),
+                        SwitchoverWaitRows.all(),
                         DownLeaderRows.all(),
                         EarlierCopyRows.all(),
                         LastingRows.all(),

@@ -41,6 +41,7 @@ import io.kumki.dcs.cluster.SyncState;
 import io.kumki.dcs.cluster.Tags;
 import io.kumki.dcs.cluster.TimelineHistory;
 import io.kumki.dcs.cluster.Volumes;
+import io.kumki.dcs.cluster.WaitLimit;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
@@ -472,6 +473,28 @@ public final class Situations {
                         at.isEmpty() ? Optional.empty() : Optional.of(at),
                         REQUEST_REVISION);
         return this;
+    }
+
+    /** The request as kumkictl writes it, which has been waiting for that time. */
+    public Situations prepared(WaitLimit limit, Duration waited) {
+        failover =
+                new FailoverRequest(
+                        failover.leader(),
+                        failover.candidate(),
+                        failover.scheduledAt(),
+                        REQUEST_REVISION,
+                        Optional.empty(),
+                        limit,
+                        true);
+        return memory(m ->
+                m.inLeader(it ->
+                        it.withPreparation(
+                                Optional.of(
+                                        new LeaderMemory.Preparation(
+                                                REQUEST_REVISION,
+                                                NOW - waited.toNanos(),
+                                                ((Answer.Primary) answer.orElseThrow())
+                                                        .flushedLsn())))));
     }
 
     public Situations requestedAt(long revision) {

@@ -4,6 +4,7 @@ import io.kumki.agent.ha.model.OperatorCommand;
 import io.kumki.dcs.cluster.DynamicConfig;
 import io.kumki.dcs.cluster.FailoverRequest;
 import io.kumki.dcs.cluster.MemberName;
+import io.kumki.dcs.cluster.WaitLimit;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.EnumSet;
@@ -604,6 +605,7 @@ final class Faults {
                 !switchover || chance.happens(0.5)
                         ? Optional.of(new MemberName(otherThan(leader.get())))
                         : Optional.empty();
+        // half of the members are requested as kumkictl does it, and the others as patronictl does
         cluster.invariants().requested();
         cluster.etcd()
                 .put(
@@ -614,7 +616,13 @@ final class Faults {
                                         : Optional.empty(),
                                 candidate,
                                 Optional.empty(),
-                                0),
+                                0,
+                                Optional.empty(),
+                                WaitLimit.DEFAULT,
+                                switchover
+                                        && candidate
+                                                .filter(name -> name.value().hashCode() % 2 == 0)
+                                                .isPresent()),
                         0);
     }
 }

@@ -215,7 +215,13 @@ final class SimEtcd {
         }
         FailoverRequest request = (FailoverRequest) entry.value();
         return new FailoverRequest(
-                request.leader(), request.candidate(), request.scheduledAt(), entry.modRevision());
+                request.leader(),
+                request.candidate(),
+                request.scheduledAt(),
+                entry.modRevision(),
+                request.requestedBy(),
+                request.waitLimit(),
+                request.preparesCandidate());
     }
 
     private <T> Optional<T> value(String key, Class<T> type) {

@@ -70,7 +70,7 @@ final class FlushCommand extends MembersCommand {
         try (ClusterAccess cluster = open(name, chosenGroup())) {
             ClusterView view = cluster.read();
             FailoverRequest request = view.failover();
-            if (!request.present() || request.scheduledAt().isEmpty()) {
+            if (!request.cancellable()) {
                 print("No pending scheduled switchover");
                 if (cluster.allGroups()) {
                     console()

@@ -16,6 +16,7 @@ import io.kumki.dcs.cluster.FailoverRequest;
 import io.kumki.dcs.cluster.Leadership;
 import io.kumki.dcs.cluster.Member;
 import io.kumki.dcs.cluster.MemberName;
+import io.kumki.dcs.cluster.WaitLimit;
 import java.time.OffsetDateTime;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -58,13 +59,18 @@ abstract class LeaderChange extends ClusterCommand {
     record Wish(
             Optional<MemberName> leader,
             Optional<MemberName> candidate,
-            Optional<OffsetDateTime> time) {
+            Optional<OffsetDateTime> time,
+            WaitLimit waitLimit) {
 
         Map<String, @Nullable Object> body() {
             Map<String, @Nullable Object> body = new LinkedHashMap<>();
             body.put("candidate", candidate.map(MemberName::value).orElse(null));
             leader.ifPresent(member -> body.put("leader", member.value()));
             time.ifPresent(at -> body.put("scheduled_at", Timestamps.iso(at)));
+            if (leader.isPresent()) {
+                body.put(FailoverRequest.PREPARE_CANDIDATE, true);
+                body.putAll(waitLimit.fields());
+            }
             return body;
         }
 
@@ -74,7 +80,9 @@ abstract class LeaderChange extends ClusterCommand {
                     candidate,
                     time.map(Timestamps::iso),
                     0,
-                    Optional.of(System.getProperty("user.name") + " with kumkictl"));
+                    Optional.of(System.getProperty("user.name") + " with kumkictl"),
+                    waitLimit,
+                    leader.isPresent());
         }
     }
 
@@ -93,6 +101,10 @@ abstract class LeaderChange extends ClusterCommand {
     /** Further checks and questions about the candidate. */
     abstract void checkCandidate(ClusterView view, Optional<MemberName> chosen);
 
+    WaitLimit waitLimit() {
+        return WaitLimit.DEFAULT;
+    }
+
     @Override
     public Integer call() {
         String clusterName = clusterName(name);
@@ -109,11 +121,12 @@ abstract class LeaderChange extends ClusterCommand {
         }
     }
 
-    private int change(ClusterAccess cluster, ClusterView view) {
+    /** Asks for what is missing, sends the request, and returns the exit code. */
+    int change(ClusterAccess cluster, ClusterView view) {
         Optional<MemberName> leader = leader(view, cluster.name());
         Optional<MemberName> chosen = candidate(view, cluster.name());
         checkCandidate(view, chosen);
-        Wish wish = new Wish(leader, chosen, time(view));
+        Wish wish = new Wish(leader, chosen, time(view), waitLimit());
         if (!force) {
             confirm(view, cluster.name(), wish);
         }
@@ -124,6 +137,9 @@ abstract class LeaderChange extends ClusterCommand {
         try (Progress _ = console().progress("Waiting for the " + action())) {
             ApiAnswer answer = send(target, wish);
             report(cluster, answer);
+            if (answer.status() >= 300 && wish.waitLimit().givesUp()) {
+                return FAILED;
+            }
             if (answer.status() == 200
                     && leader.isPresent()
                     && view.leadership() instanceof Leadership.Held ended) {

@@ -21,6 +21,7 @@ import java.util.Optional;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
@@ -68,6 +69,10 @@ final class RestartCommand extends MembersCommand {
     @Option(names = "--cancel", description = "with --rolling: restart no further member")
     private boolean cancel;
 
+    @Mixin private final PlannedChange planned = new PlannedChange();
+
+    private boolean refused;
+
     @Override
     public Integer call() {
         if (!rolling && (dryRun || cancel)) {
@@ -98,13 +103,20 @@ final class RestartCommand extends MembersCommand {
             ProcedureClient client = new ProcedureClient(session(), cluster);
             if (cancel) {
                 client.cancel(Set.of(ProcedureKind.ROLLING_RESTART));
-            } else {
-                client.run(
-                        ProcedureKind.ROLLING_RESTART,
-                        Map.of(RoutinePlans.PENDING, Boolean.toString(pending)),
-                        ProcedureClient.Mode.of(dryRun, forced()));
+                return DONE;
             }
-            return DONE;
+            Map<String, String> arguments = planned.limit().fields();
+            arguments.put(RoutinePlans.PENDING, Boolean.toString(pending));
+            return planned.run(
+                    session(),
+                    cluster.read().members().values(),
+                    () -> {
+                        client.run(
+                                ProcedureKind.ROLLING_RESTART,
+                                arguments,
+                                ProcedureClient.Mode.of(dryRun, forced()));
+                        return DONE;
+                    });
         }
     }
 
@@ -122,9 +134,15 @@ final class RestartCommand extends MembersCommand {
         if (any) {
             chosen = List.of(chosen.get(session().surroundings().random().nextInt(chosen.size())));
         }
+        List<Member> due = chosen;
+        return planned.run(session(), due, () -> restartEach(groups, due, time));
+    }
+
+    private int restartEach(Groups groups, List<Member> chosen, Optional<OffsetDateTime> time) {
         confirmRestart(chosen, time);
         Map<String, Object> body = body(chosen.stream().map(groups::viewOf).toList(), time);
-        return sendToEach(chosen, "restart", member -> restart(member, body, time.isPresent()));
+        int code = sendToEach(chosen, "restart", member -> restart(member, body, time.isPresent()));
+        return refused && planned.limit().givesUp() ? FAILED : code;
     }
 
     private void confirmRestart(List<Member> chosen, Optional<OffsetDateTime> time) {
@@ -149,7 +167,7 @@ final class RestartCommand extends MembersCommand {
     }
 
     private Map<String, Object> body(List<ClusterView> views, Optional<OffsetDateTime> time) {
-        Map<String, Object> body = new LinkedHashMap<>();
+        Map<String, Object> body = new LinkedHashMap<>(planned.limit().fields());
         if (pending) {
             body.put("restart_pending", true);
         }
@@ -197,6 +215,7 @@ final class RestartCommand extends MembersCommand {
                 print(FlushCommand.deleted(member, deleted));
             }
             ApiAnswer answer = api.send(member, "POST", "restart", body, MemberApi.WORK);
+            refused |= answer.status() >= 300;
             print(
                     switch (answer.status()) {
                         case 200 -> "Success: restart on member " + member.name();
@@ -204,7 +223,9 @@ final class RestartCommand extends MembersCommand {
                         case 409 ->
                                 "Failed: another restart is already scheduled on member "
                                         + member.name();
-                        default -> failed("restart for member " + member.name(), answer);
+                        default ->
+                                failed("restart for member " + member.name(), answer)
+                                        + answer.reason().map(why -> ": " + why).orElse("");
                     });
         }
     }

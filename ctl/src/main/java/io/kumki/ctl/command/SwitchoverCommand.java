@@ -2,12 +2,15 @@ package io.kumki.ctl.command;
 
 import io.kumki.ctl.console.CtlException;
 import io.kumki.ctl.output.Timestamps;
+import io.kumki.ctl.session.ClusterAccess;
 import io.kumki.dcs.cluster.ClusterView;
 import io.kumki.dcs.cluster.MemberName;
+import io.kumki.dcs.cluster.WaitLimit;
 import java.time.OffsetDateTime;
 import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 
 /** Hands leadership from the healthy leader to another member. */
@@ -22,6 +25,21 @@ final class SwitchoverCommand extends LeaderChange {
 
     @Option(names = "--scheduled", paramLabel = "TIME", description = "when, or \"now\"")
     private @Nullable String scheduled;
+
+    @Mixin private final PlannedChange planned = new PlannedChange();
+
+    @Override
+    WaitLimit waitLimit() {
+        return planned.limit();
+    }
+
+    @Override
+    int change(ClusterAccess cluster, ClusterView view) {
+        return planned.run(
+                session(),
+                view.leaderMember().stream().toList(),
+                () -> super.change(cluster, view));
+    }
 
     @Override
     String action() {

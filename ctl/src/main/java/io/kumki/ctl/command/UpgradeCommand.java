@@ -14,6 +14,7 @@ import java.util.TreeMap;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
@@ -65,6 +66,8 @@ final class UpgradeCommand extends CtlCommand {
     @Option(names = "--force", description = "don't ask for confirmation")
     private boolean force;
 
+    @Mixin private final PlannedChange planned = new PlannedChange();
+
     @Override
     public Integer call() {
         checkOptions();
@@ -77,7 +80,14 @@ final class UpgradeCommand extends CtlCommand {
             ProcedureClient client = new ProcedureClient(session(), cluster);
             ProcedureClient.Mode mode = ProcedureClient.Mode.of(check, force);
             if (major != null) {
-                client.run(ProcedureKind.UPGRADE, arguments(major), mode);
+                Map<String, String> arguments = arguments(major);
+                planned.run(
+                        session(),
+                        cluster.read().members().values(),
+                        () -> {
+                            client.run(ProcedureKind.UPGRADE, arguments, mode);
+                            return DONE;
+                        });
             } else if (undo || confirm) {
                 client.run(
                         undo ? ProcedureKind.UPGRADE_UNDO : ProcedureKind.UPGRADE_CONFIRM,
@@ -112,6 +122,7 @@ final class UpgradeCommand extends CtlCommand {
         if (noReserve || reserve != null) {
             arguments.put(UpgradePlans.RESERVE, reserve == null ? "" : reserve);
         }
+        arguments.putAll(planned.limit().fields());
         return arguments;
     }
 
@@ -124,6 +135,9 @@ final class UpgradeCommand extends CtlCommand {
         }
         if ((noReserve || reserve != null) && major == null) {
             throw wrongUsage("--reserve and --no-reserve need --to.");
+        }
+        if (planned.given() && major == null) {
+            throw wrongUsage("--max-wait and --give-up need --to.");
         }
         if (reserve != null && (noReserve || reserve.isBlank())) {
             throw wrongUsage("Give either --reserve with a member's name, or --no-reserve.");

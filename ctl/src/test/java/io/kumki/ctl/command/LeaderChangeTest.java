@@ -12,6 +12,7 @@ import io.kumki.dcs.cluster.LeaderChanges;
 import io.kumki.dcs.cluster.LeaderChanges.Phase;
 import io.kumki.dcs.cluster.Leadership;
 import io.kumki.dcs.cluster.MemberName;
+import io.kumki.dcs.cluster.WaitLimit;
 import java.io.IOException;
 import java.time.Instant;
 import java.util.List;
@@ -60,11 +61,11 @@ class LeaderChangeTest {
                                 + DONE
                                 + "\n+ Cluster: batman");
         assertThat(result.exitCode()).isZero();
-        assertThat(api.requests())
+        assertThat(api.changes())
                 .containsExactly(
                         "POST /switchover {\"candidate\": \"postgresql1\", \"leader\":"
-                                + " \"postgresql0\"}");
-        assertThat(api.asked().getFirst().contentType()).isFalse();
+                                + " \"postgresql0\", \"prepare_candidate\": true}");
+        assertThat(api.asked().getLast().contentType()).isFalse();
     }
 
     @Test
@@ -108,9 +109,9 @@ class LeaderChangeTest {
     void force_asks_nothing_and_names_no_candidate() {
         api.answers("POST /switchover", 200, DONE);
         assertThat(kumkictl.run("switchover", "batman", "--force").exitCode()).isZero();
-        assertThat(api.requests())
+        assertThat(api.changes())
                 .containsExactly(
-                        "POST /switchover {\"candidate\": null, \"leader\": \"postgresql0\"}");
+                        "POST /switchover {\"candidate\": null, \"leader\": \"postgresql0\", \"prepare_candidate\": true}");
     }
 
     @Test
@@ -131,11 +132,11 @@ class LeaderChangeTest {
                         "Are you sure you want to schedule switchover of cluster batman at"
                                 + " 2030-01-01T10:00:00+00:00, demoting current leader postgresql0?"
                                 + " [y/N]: 2026-11-21 05:28:05.17345 Switchover scheduled\n");
-        assertThat(api.requests())
+        assertThat(api.changes())
                 .containsExactly(
                         "POST /switchover {\"candidate\": \"postgresql1\", \"leader\":"
                                 + " \"postgresql0\", \"scheduled_at\":"
-                                + " \"2030-01-01T10:00:00+00:00\"}");
+                                + " \"2030-01-01T10:00:00+00:00\", \"prepare_candidate\": true}");
     }
 
     @Test
@@ -151,10 +152,10 @@ class LeaderChangeTest {
         api.answers("POST /switchover", 501, "<p>Server does not support this operation</p>")
                 .answers("POST /failover", 200, DONE);
         assertThat(kumkictl.run("switchover", "--force").out()).contains(DONE);
-        assertThat(api.requests())
+        assertThat(api.changes())
                 .containsExactly(
-                        "POST /switchover {\"candidate\": null, \"leader\": \"postgresql0\"}",
-                        "POST /failover {\"candidate\": null, \"leader\": \"postgresql0\"}");
+                        "POST /switchover {\"candidate\": null, \"leader\": \"postgresql0\", \"prepare_candidate\": true}",
+                        "POST /failover {\"candidate\": null, \"leader\": \"postgresql0\", \"prepare_candidate\": true}");
     }
 
     @Test
@@ -173,7 +174,9 @@ class LeaderChangeTest {
                                 Optional.of(new MemberName("postgresql1")),
                                 Optional.empty(),
                                 0,
-                                Optional.of(System.getProperty("user.name") + " with kumkictl")));
+                                Optional.of(System.getProperty("user.name") + " with kumkictl"),
+                                WaitLimit.DEFAULT,
+                                true));
     }
 
     @Test
@@ -192,7 +195,7 @@ class LeaderChangeTest {
                         "Error: Unable to parse scheduled timestamp (blah). It should be in an"
                                 + " unambiguous format (e.g. ISO 8601)\n");
         assertThat(time.exitCode()).isEqualTo(1);
-        assertThat(api.requests()).isEmpty();
+        assertThat(api.changes()).isEmpty();
     }
 
     @Test
@@ -206,7 +209,7 @@ class LeaderChangeTest {
         Result end = kumkictl.typing("", "").run("switchover");
         assertThat(end.err()).isEqualTo("Aborted!\n");
         assertThat(end.exitCode()).isEqualTo(1);
-        assertThat(api.requests()).isEmpty();
+        assertThat(api.changes()).isEmpty();
     }
 
     @Test
@@ -243,7 +246,7 @@ class LeaderChangeTest {
         assertThat(result.out())
                 .contains("Are you sure you want to failover cluster batman? [y/N]: ")
                 .contains("Successfully failed over to \"postgresql1\"");
-        assertThat(api.requests())
+        assertThat(api.changes())
                 .containsExactly("POST /failover {\"candidate\": \"postgresql1\"}");
     }
 
@@ -274,5 +277,14 @@ class LeaderChangeTest {
         assertThat(kumkictl.typing("x", "1").run("switchover").out())
                 .contains(
                         "Citus group: Error: 'x' is not a valid integer.\nCitus group: Primary [");
+    }
+
+    @Test
+    void a_leader_that_would_ignore_give_up_gets_no_request() {
+        api.answers("GET /transactions", 200, "{\"role\": \"primary\"}");
+        Result result = kumkictl.run("switchover", "--force", "--give-up");
+        assertThat(result.exitCode()).isOne();
+        assertThat(result.err()).contains("it runs Patroni or an older agent");
+        assertThat(api.changes()).isEmpty();
     }
 }

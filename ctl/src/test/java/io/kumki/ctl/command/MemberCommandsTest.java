@@ -103,7 +103,7 @@ class MemberCommandsTest {
                 .isEqualTo("Error: Aborted reinitialize\n");
         assertThat(kumkictl.typing("n").run("flush", "batman", "restart").err())
                 .isEqualTo("Error: Aborted flush\n");
-        assertThat(api.requests()).isEmpty();
+        assertThat(api.changes()).isEmpty();
     }
 
     @Test
@@ -116,8 +116,7 @@ class MemberCommandsTest {
                                 + " you sure you want to restart members postgresql1? [y/N]:"
                                 + " Restart if the PostgreSQL version is less than provided (e.g."
                                 + " 9.5.2)  []: Success: restart on member postgresql1\n");
-        assertThat(api.requests())
-                .containsExactly("POST /restart {\"postgres_version\": \"15.9\"}");
+        assertThat(api.changes()).containsExactly("POST /restart {\"postgres_version\": \"15.9\"}");
     }
 
     @Test
@@ -171,7 +170,7 @@ class MemberCommandsTest {
                 .isEqualTo(
                         "Success: flush scheduled restart for member postgresql1\n"
                                 + "Success: restart scheduled on member postgresql1\n");
-        assertThat(api.requests())
+        assertThat(api.changes())
                 .containsExactly(
                         "DELETE /restart",
                         "POST /restart {\"restart_pending\": true, \"postgres_version\": \"15.9\","
@@ -198,7 +197,7 @@ class MemberCommandsTest {
     void restart_any_takes_one() {
         api.answers("POST /restart", 200, "");
         kumkictl.run("restart", "batman", "--any", "--force");
-        assertThat(api.requests()).hasSize(1);
+        assertThat(api.changes()).hasSize(1);
     }
 
     @Test
@@ -219,7 +218,7 @@ class MemberCommandsTest {
         Result forced = kumkictl.run("reinit", "batman", "--force");
         assertThat(tail(forced)).isEmpty();
         assertThat(forced.exitCode()).isZero();
-        assertThat(api.requests()).isEmpty();
+        assertThat(api.changes()).isEmpty();
         Result wrong = kumkictl.typing("").run("reinit", "batman");
         assertThat(tail(wrong))
                 .isEqualTo("Which member do you want to reinitialize [postgresql1]? []: ");
@@ -243,7 +242,7 @@ class MemberCommandsTest {
                         failed
                                 + "Do you want to cancel it and reinitialize anyway? [y/N]: "
                                 + failed);
-        assertThat(api.requests())
+        assertThat(api.changes())
                 .hasSize(2)
                 .last()
                 .asString()
@@ -263,7 +262,7 @@ class MemberCommandsTest {
                         "Success: reinitialize for member postgresql1\n"
                                 + "Waiting for reinitialize to complete on: postgresql1\n"
                                 + "Reinitialize is completed on: postgresql1\n");
-        assertThat(api.requests().getFirst())
+        assertThat(api.changes().getFirst())
                 .contains("\"force\": true")
                 .contains("\"from_leader\": true");
         assertThat(kumkictl.pauses()).hasSize(1);

@@ -11,13 +11,29 @@ import java.util.Optional;
  * @param scheduledAt ISO 8601 with offset, as entered; switchover only
  * @param modRevision the key's revision, 0 if it has none
  * @param requestedBy for people, such as {@code admin from 10.0.0.7}; Patroni ignores it
+ * @param preparesCandidate whether the leader lets a lagging candidate catch up, and makes it
+ *     synchronous, instead of refusing
  */
 public record FailoverRequest(
         Optional<MemberName> leader,
         Optional<MemberName> candidate,
         Optional<String> scheduledAt,
         long modRevision,
-        Optional<String> requestedBy) {
+        Optional<String> requestedBy,
+        WaitLimit waitLimit,
+        boolean preparesCandidate) {
+
+    public static final String PREPARE_CANDIDATE = "prepare_candidate";
+
+    /** A plain request, with the default wait. */
+    public FailoverRequest(
+            Optional<MemberName> leader,
+            Optional<MemberName> candidate,
+            Optional<String> scheduledAt,
+            long modRevision,
+            Optional<String> requestedBy) {
+        this(leader, candidate, scheduledAt, modRevision, requestedBy, WaitLimit.DEFAULT, false);
+    }
 
     /** A request of unknown origin. */
     public FailoverRequest(
@@ -41,5 +57,13 @@ public record FailoverRequest(
      */
     public String actionName() {
         return leader.isPresent() ? "switchover" : "manual failover";
+    }
+
+    /** Whether an operator may withdraw it, because it may wait for a long time. */
+    public boolean cancellable() {
+        return present()
+                && (scheduledAt.isPresent()
+                        || preparesCandidate
+                        || !waitLimit.equals(WaitLimit.DEFAULT));
     }
 }

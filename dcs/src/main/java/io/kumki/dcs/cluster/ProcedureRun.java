@@ -92,4 +92,9 @@ public record ProcedureRun(
     public ProcedureRun withBegun(MemberName member) {
         return at("BEGUN", detail).withReport(member, true, "").at(step, detail);
     }
+
+    /** How long each member waits for long transactions before its server stops. */
+    public WaitLimit waitLimit() {
+        return WaitLimit.stored(values);
+    }
 }

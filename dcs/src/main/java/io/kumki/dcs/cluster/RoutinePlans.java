@@ -16,7 +16,7 @@ public final class RoutinePlans {
     private RoutinePlans() {}
 
     static Plan rollingRestart(ClusterView view, Map<String, String> arguments) {
-        ProcedureRequests.allowOnly(arguments, PENDING);
+        ProcedureRequests.allowOnly(arguments, PENDING, WaitLimit.MAX_WAIT, WaitLimit.GIVE_UP);
         String pending = arguments.getOrDefault(PENDING, "false");
         refuseIf(
                 !pending.matches("true|false"),
@@ -25,8 +25,11 @@ public final class RoutinePlans {
         refuseIf(
                 view.failover().present(),
                 "a switchover is requested. Wait for it, or run kumkictl flush switchover");
+        Map<String, String> values =
+                WaitLimit.parse(arguments, ProcedureRefusedException::new).fields();
+        values.put(PENDING, pending);
         return new Plan(
-                Map.of(PENDING, pending),
+                values,
                 order(view)
                         + (pending.equals("true")
                                 ? "\nMembers without a pending restart are skipped."

@@ -22,12 +22,23 @@ public record ScheduledRestart(
      *     15.4}
      * @param timeoutSeconds how long the start may take before a leader gives up its key
      * @param restartPending only if a restart is pending
+     * @param waitLimit how long it waits for long transactions
      */
     public record Conditions(
             Optional<String> role,
             Optional<String> postgresVersion,
             OptionalInt timeoutSeconds,
-            boolean restartPending) {
+            boolean restartPending,
+            WaitLimit waitLimit) {
+
+        /** With the default wait. */
+        public Conditions(
+                Optional<String> role,
+                Optional<String> postgresVersion,
+                OptionalInt timeoutSeconds,
+                boolean restartPending) {
+            this(role, postgresVersion, timeoutSeconds, restartPending, WaitLimit.DEFAULT);
+        }
 
         public static final Conditions NONE =
                 new Conditions(Optional.empty(), Optional.empty(), OptionalInt.empty(), false);

@@ -28,7 +28,7 @@ public final class UpgradePlans {
     private UpgradePlans() {}
 
     static Plan upgrade(ClusterView view, Map<String, String> arguments) {
-        ProcedureRequests.allowOnly(arguments, TO, RESERVE);
+        ProcedureRequests.allowOnly(arguments, TO, RESERVE, WaitLimit.MAX_WAIT, WaitLimit.GIVE_UP);
         String to = arguments.getOrDefault(TO, "");
         refuseIf(
                 !to.matches("[0-9]{2}") || Integer.parseInt(to) < LOWEST_TARGET,
@@ -54,6 +54,7 @@ public final class UpgradePlans {
         Optional<MemberName> reserve = reserve(view, Optional.ofNullable(arguments.get(RESERVE)));
         Map<String, String> values = new TreeMap<>(Map.of(TO, to, LEADER, leader.value()));
         reserve.ifPresent(name -> values.put(RESERVE, name.value()));
+        values.putAll(WaitLimit.parse(arguments, ProcedureRefusedException::new).fields());
         return new Plan(
                 values,
                 "All servers stop, and the poolers hold their clients. "

@@ -2,6 +2,7 @@ package io.kumki.dcs.json;
 
 import io.kumki.dcs.cluster.FailoverRequest;
 import io.kumki.dcs.cluster.MemberName;
+import io.kumki.dcs.cluster.WaitLimit;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.Map;
@@ -14,12 +15,16 @@ public final class FailoverJson {
 
     /** The request as text; <code>{}</code> if it asks for nothing. */
     public static String write(FailoverRequest request) {
-        Map<String, String> fields = new LinkedHashMap<>();
+        Map<String, Object> fields = new LinkedHashMap<>();
         if (request.present()) {
             request.leader().ifPresent(name -> fields.put("leader", name.value()));
             request.candidate().ifPresent(name -> fields.put("member", name.value()));
             request.scheduledAt().ifPresent(time -> fields.put("scheduled_at", time));
             request.requestedBy().ifPresent(who -> fields.put("requested_by", who));
+            fields.putAll(request.waitLimit().fields());
+            if (request.preparesCandidate()) {
+                fields.put(FailoverRequest.PREPARE_CANDIDATE, true);
+            }
         }
         return JsonText.write(fields);
     }
@@ -40,7 +45,9 @@ public final class FailoverJson {
                             fields.memberName("member"),
                             fields.text("scheduled_at"),
                             modRevision,
-                            Optional.ofNullable(object.get("requested_by")).map(Object::toString));
+                            Optional.ofNullable(object.get("requested_by")).map(Object::toString),
+                            WaitLimit.stored(object),
+                            fields.isTrue(FailoverRequest.PREPARE_CANDIDATE));
             // a name that can't be read must not turn a request into a wider one
             return request.present() && fields.problems().isEmpty()
                     ? Parsed.fine(request)

@@ -10,6 +10,7 @@ import io.kumki.dcs.cluster.ScheduledRestart;
 import io.kumki.dcs.cluster.ScheduledRestart.Conditions;
 import io.kumki.dcs.cluster.Tags;
 import io.kumki.dcs.cluster.Volumes;
+import io.kumki.dcs.cluster.WaitLimit;
 import java.net.URLDecoder;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
@@ -230,7 +231,8 @@ public final class MemberJson {
                                                                 0,
                                                                 Integer.MAX_VALUE))
                                                 : OptionalInt.empty(),
-                                        isSet(fields.object().get("restart_pending")))));
+                                        isSet(fields.object().get("restart_pending")),
+                                        WaitLimit.stored(fields.object()))));
     }
 
     /** A restart condition as it was requested. {@code false} and null mean no condition. */
@@ -249,6 +251,7 @@ public final class MemberJson {
         if (conditions.restartPending()) {
             fields.put("restart_pending", true);
         }
+        fields.putAll(conditions.waitLimit().fields());
         return fields;
     }
 

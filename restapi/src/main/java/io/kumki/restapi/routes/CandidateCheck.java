@@ -5,6 +5,7 @@ import io.kumki.dcs.cluster.ClusterSettings.SynchronousMode;
 import io.kumki.dcs.cluster.ClusterView;
 import io.kumki.dcs.cluster.Member;
 import io.kumki.dcs.cluster.MemberName;
+import io.kumki.dcs.cluster.Tags;
 import io.kumki.restapi.NodeControl;
 import io.kumki.restapi.http.Answer;
 import io.kumki.restapi.http.LogText;
@@ -44,11 +45,14 @@ final class CandidateCheck {
         }
         List<MemberName> members =
                 change.candidateName()
-                        .map(candidate -> named(candidate, action, cluster, settings))
+                        .map(candidate -> named(candidate, change, cluster, settings))
                         .orElseGet(() -> allCandidates(action, cluster, settings));
         return control.askCandidates(members)
                 .map(answers -> {
-                    if (answers.stream().allMatch(one -> one.refusal().isPresent())) {
+                    if (answers.stream()
+                            .allMatch(one ->
+                                    one.refusal().isPresent()
+                                            && !(one.onlyLags() && change.preparesCandidate()))) {
                         throw new Refusal(noCandidate(action, answers, accept));
                     }
                     return null;
@@ -56,16 +60,43 @@ final class CandidateCheck {
     }
 
     private static List<MemberName> named(
-            MemberName candidate, String action, ClusterView cluster, ClusterSettings settings) {
-        if (action.equals("switchover")
+            MemberName candidate,
+            FailoverBody change,
+            ClusterView cluster,
+            ClusterSettings settings) {
+        if (change.leader().isPresent()
                 && settings.synchronousMode() == SynchronousMode.ON
                 && !cluster.sync().namesStandby(candidate)) {
-            throw Refusal.text(412, "candidate name does not match with sync_standby");
+            Optional<String> why =
+                    change.preparesCandidate()
+                            ? cluster.member(candidate)
+                                    .flatMap(member -> neverSynchronous(member, cluster))
+                            : Optional.of(
+                                    "add \"prepare_candidate\": true, or use kumkictl switchover, to make it synchronous first");
+            if (why.isPresent()) {
+                throw new Refusal(
+                        Answer.text(
+                                412, "candidate name does not match with sync_standby", why.get()));
+            }
         }
         if (cluster.member(candidate).isEmpty()) {
             throw Refusal.text(412, NO_SUCH_CANDIDATE);
         }
         return List.of(candidate);
+    }
+
+    private static Optional<String> neverSynchronous(Member member, ClusterView cluster) {
+        Tags tags = member.tags();
+        boolean cascades =
+                tags.replicatefrom()
+                        .filter(from -> !cluster.leadership().heldBy(from))
+                        .flatMap(cluster::member)
+                        .isPresent();
+        return tags.nosync() || tags.nostream() || cascades
+                ? Optional.of(
+                        member.name()
+                                + " can't become synchronous while it has the tag nosync, nostream or replicatefrom")
+                : Optional.empty();
     }
 
     private static List<MemberName> allCandidates(

@@ -62,6 +62,9 @@ public final class Endpoints {
         RestartHandler restart = new RestartHandler(view, control, clock);
         table.put("POST restart", Endpoint.unsafe(Body.OPTIONAL, restart::post));
         table.put("DELETE restart", Endpoint.unsafe(Body.NONE, restart::delete));
+        table.put(
+                "GET transactions",
+                Endpoint.unsafe(Body.NONE, new TransactionsHandler(control)::get));
 
         BackupHandler backup = new BackupHandler(control);
         table.put("GET backup", Endpoint.unsafe(Body.NONE, backup::overview).uncounted());

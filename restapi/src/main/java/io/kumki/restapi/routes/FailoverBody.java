@@ -1,7 +1,11 @@
 package io.kumki.restapi.routes;
 
+import io.kumki.dcs.cluster.FailoverRequest;
+import io.kumki.dcs.cluster.LenientValues;
 import io.kumki.dcs.cluster.MemberName;
+import io.kumki.dcs.cluster.WaitLimit;
 import io.kumki.restapi.documents.WireTime;
+import io.kumki.restapi.http.Answer;
 import io.kumki.restapi.http.Refusal;
 import java.time.Instant;
 import java.util.Map;
@@ -15,7 +19,11 @@ import org.jspecify.annotations.Nullable;
  * @param scheduledAt as given; null or an empty text means now
  */
 record FailoverBody(
-        Optional<String> leader, Optional<String> candidate, @Nullable Object scheduledAt) {
+        Optional<String> leader,
+        Optional<String> candidate,
+        @Nullable Object scheduledAt,
+        WaitLimit waitLimit,
+        boolean preparesCandidate) {
 
     /** The two kinds of leader change, with the words that Patroni's answers use. */
     enum Kind {
@@ -41,7 +49,26 @@ record FailoverBody(
                 FailoverHandler.string(body, "leader"),
                 FailoverHandler.string(body, "candidate")
                         .or(() -> FailoverHandler.string(body, "member")),
-                body.get("scheduled_at"));
+                body.get("scheduled_at"),
+                waitLimit(body),
+                preparesCandidate(body));
+    }
+
+    static WaitLimit waitLimit(Map<String, @Nullable Object> body) {
+        return WaitLimit.parse(body, why -> Refusal.text(400, Answer.shown(why)));
+    }
+
+    private static boolean preparesCandidate(Map<String, @Nullable Object> body) {
+        Object given = body.get(FailoverRequest.PREPARE_CANDIDATE);
+        return given != null
+                && LenientValues.bool(given)
+                        .orElseThrow(() ->
+                                Refusal.text(
+                                        400,
+                                        "prepare_candidate is \""
+                                                + Answer.shown(given.toString())
+                                                + "\", but must be true or false"))
+                && FailoverHandler.string(body, "leader").isPresent();
     }
 
     /**

@@ -17,6 +17,7 @@ import io.vertx.core.Future;
 import io.vertx.core.Promise;
 import io.vertx.core.Vertx;
 import java.time.Duration;
+import java.time.Instant;
 import java.time.InstantSource;
 import java.util.Locale;
 import java.util.Map;
@@ -83,7 +84,9 @@ final class FailoverHandler {
                                     change.candidateName(),
                                     at,
                                     0,
-                                    Optional.of(call.client()));
+                                    Optional.of(call.client()),
+                                    change.waitLimit(),
+                                    change.preparesCandidate());
                     if (at.isPresent()) {
                         return schedule(request);
                     }
@@ -148,10 +151,37 @@ final class FailoverHandler {
                         before.failover(),
                         written,
                         view.nowNanos(),
-                        Duration.ofSeconds(seconds).toNanos(),
+                        Duration.ofSeconds(seconds)
+                                .plus(
+                                        change.kind() == Kind.SWITCHOVER
+                                                ? change.waitLimit().time()
+                                                : Duration.ZERO)
+                                .toNanos(),
                         Promise.promise());
+        Instant began = clock.instant();
         poll(watch, false);
-        return watch.answer().future();
+        return watch.answer().future().map(answer -> explained(answer, watch, began));
+    }
+
+    /**
+     * If this member was the leader, it adds the transactions that it ended, or why it dropped the
+     * request.
+     */
+    private Answer explained(Answer answer, Watch watch, Instant began) {
+        if (!(answer instanceof Answer.Document plain) || !plain.headers().isEmpty()) {
+            return answer;
+        }
+        String text = plain.body().toString();
+        if (plain.status() == 200) {
+            return TransactionsHandler.done(
+                    control, text, Duration.ofNanos(view.nowNanos() - watch.startedNanos()));
+        }
+        return view.decisions().stream()
+                .filter(one -> one.rule().startsWith("switchover.") && !one.time().isBefore(began))
+                .findFirst()
+                .filter(one -> !one.actions().isEmpty())
+                .map(one -> Answer.text(plain.status(), text, one.reason()))
+                .orElse(answer);
     }
 
     private record Watch(
@@ -251,7 +281,7 @@ final class FailoverHandler {
         return control.readCluster()
                 .compose(cluster -> {
                     FailoverRequest request = cluster.failover();
-                    if (!request.present() || request.scheduledAt().isEmpty()) {
+                    if (!request.cancellable()) {
                         return Future.succeededFuture(
                                 Answer.text(404, "no switchover is scheduled"));
                     }

@@ -3,6 +3,7 @@ package io.kumki.restapi.routes;
 import io.kumki.dcs.cluster.ClusterSettings;
 import io.kumki.dcs.cluster.LenientValues;
 import io.kumki.dcs.cluster.ScheduledRestart;
+import io.kumki.dcs.cluster.WaitLimit;
 import io.kumki.restapi.NodeControl;
 import io.kumki.restapi.NodeControl.RestartResult;
 import io.kumki.restapi.NodeView;
@@ -11,6 +12,7 @@ import io.kumki.restapi.http.Answer;
 import io.kumki.restapi.http.Endpoint;
 import io.kumki.restapi.http.Refusal;
 import io.vertx.core.Future;
+import java.time.Duration;
 import java.time.InstantSource;
 import java.util.List;
 import java.util.Map;
@@ -54,8 +56,9 @@ final class RestartHandler {
 
     private Future<Answer> restart(Map<String, @Nullable Object> body) {
         ScheduledRestart restart = parse(body);
+        long began = view.nowNanos();
         return control.restart(restart.conditions())
-                .map(RestartHandler::answer)
+                .map(result -> answer(result, began))
                 .otherwise(failure -> {
                     LOG.atError().addKeyValue("error", failure).log("restart failed");
                     return Answer.text(400, "restart failed");
@@ -73,16 +76,20 @@ final class RestartHandler {
                                 : Answer.text(409, "Another restart is already scheduled"));
     }
 
-    private static Answer answer(RestartResult result) {
+    private Answer answer(RestartResult result, long beganNanos) {
         return switch (result) {
-            case RestartResult.Restarted _ -> Answer.text(200, "restarted successfully");
+            case RestartResult.Restarted _ ->
+                    TransactionsHandler.done(
+                            control,
+                            "restarted successfully",
+                            Duration.ofNanos(view.nowNanos() - beganNanos));
             case RestartResult.ConditionsNotMet _ ->
                     Answer.text(503, "restart conditions are not satisfied");
             case RestartResult.Busy(String what) -> Answer.text(503, what + " already in progress");
             case RestartResult.StillStarting _ -> Answer.text(503, "postgres is still starting");
             case RestartResult.Failed(String reason) -> {
                 LOG.atWarn().addKeyValue("reason", reason).log("restart failed");
-                yield Answer.text(503, "restart failed");
+                yield Answer.text(503, "restart failed", reason);
             }
         };
     }
@@ -102,6 +109,7 @@ final class RestartHandler {
         Optional<String> version = Optional.empty();
         OptionalInt timeout = OptionalInt.empty();
         boolean pending = false;
+        WaitLimit wait = WaitLimit.DEFAULT;
         for (Map.Entry<String, @Nullable Object> entry : body.entrySet()) {
             Object value = entry.getValue();
             switch (entry.getKey()) {
@@ -111,6 +119,7 @@ final class RestartHandler {
                 case "postgres_version" -> version = Optional.of(version(value));
                 case "timeout" -> timeout = OptionalInt.of(timeout(value));
                 case "restart_pending" -> pending = LenientValues.bool(value).orElse(true);
+                case WaitLimit.MAX_WAIT, WaitLimit.GIVE_UP -> wait = FailoverBody.waitLimit(body);
                 default ->
                         throw Refusal.text(
                                 400,
@@ -124,7 +133,7 @@ final class RestartHandler {
                         .server()
                         .answer()
                         .map(answer -> WireTime.withBlank(answer.postmasterStartTime())),
-                new ScheduledRestart.Conditions(role, version, timeout, pending));
+                new ScheduledRestart.Conditions(role, version, timeout, pending, wait));
     }
 
     private static String role(@Nullable Object value) {

@@ -68,7 +68,8 @@ async function send(request, progress) {
       return { ok: false, status: 0, text: "No answer. The request may still have succeeded, so check before you try again." };
     }
     if (answer.status !== 401) {
-      return { ok: answer.ok, status: answer.status, text: readable(said, request) };
+      const reason = answer.headers.get("Kumki-Reason");
+      return { ok: answer.ok, status: answer.status, text: readable(said, request) + (reason ? ` (${reason})` : "") };
     }
     const refused = credentials !== null;
     credentials = await login(refused ? "That name and password were not right." : "The API asks for them before it changes anything.");

@@ -479,14 +479,14 @@ $("switchover").onclick = () => {
     title: leader ? `Switch over from ${leader.name}` : "Fail over: there is no leader",
     go: leader ? "Switch over" : "Fail over",
     says: leader
-      ? [`${leader.name} stops taking writes and becomes a standby.`,
+      ? [`${leader.name} waits up to 15 s for long transactions. Then it stops taking writes and becomes a standby.`,
         "The new leader takes over when it has received everything: nothing that was committed is lost.",
         node?.pooler ? "Direct connections to the old leader end. Clients of a pooler in transaction mode only wait."
           : "Connections to the old leader end; clients connect again."]
       : ["The member that you choose is promoted.", "Commits that it hasn't received are lost if no other member brings them."],
     fields,
     request: () => {
-      const body = leader ? { leader: leader.name } : {};
+      const body = leader ? { leader: leader.name, prepare_candidate: true } : {};
       if (select.value) body.candidate = select.value;
       if (leader && at.iso()) body.scheduled_at = at.iso();
       return { method: "POST", path: leader ? "switchover" : "failover", body };

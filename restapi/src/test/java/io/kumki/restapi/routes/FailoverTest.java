@@ -121,8 +121,8 @@ class FailoverTest {
     void aRefusalNamesEachMemberAndWhy() {
         api.node.candidacies =
                 List.of(
-                        new Candidacy(Nodes.N2, Optional.of("nofailover tag")),
-                        new Candidacy(Nodes.N3, Optional.of("not reachable")));
+                        new Candidacy(Nodes.N2, Optional.of("nofailover tag"), false),
+                        new Candidacy(Nodes.N3, Optional.of("not reachable"), false));
         Reply switchover = post("/switchover", "{'leader': 'n1'}");
         assertAnswer(
                 switchover, 412, "switchover is not possible: no good candidates have been found");

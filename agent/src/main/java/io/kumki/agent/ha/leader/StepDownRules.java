@@ -6,7 +6,6 @@ import io.kumki.agent.ha.keys.OtherMembers;
 import io.kumki.agent.ha.keys.Requests;
 import io.kumki.agent.ha.model.Action;
 import io.kumki.agent.ha.model.Decision;
-import io.kumki.agent.ha.model.ElectionMemory;
 import io.kumki.agent.ha.model.LeaderMemory.StepDown;
 import io.kumki.agent.ha.model.Operation;
 import io.kumki.agent.ha.model.PeerAnswer;
@@ -27,12 +26,6 @@ import java.util.SortedMap;
  * its server cleanly. {@link HandOverRules} continue from there.
  */
 final class StepDownRules {
-
-    /**
-     * How long a request waits for its candidate to stream; a WAL receiver tries again after {@code
-     * wal_retrieve_retry_interval}, 5 s by default.
-     */
-    private static final Duration STREAM_BUDGET = Duration.ofSeconds(10);
 
     private StepDownRules() {}
 
@@ -79,6 +72,11 @@ final class StepDownRules {
                             s.memory(),
                             new Action.AskMembers(asked)));
         }
+        return Optional.of(withAnswers(s, request, asked));
+    }
+
+    private static Decision withAnswers(Situation s, FailoverRequest request, List<Member> asked) {
+        SwitchoverWait wait = new SwitchoverWait(s, request);
         SortedMap<MemberName, String> refusals =
                 HandOverRules.refusals(
                         s,
@@ -88,43 +86,44 @@ final class StepDownRules {
                         request.leader().isPresent());
         // while the primary stops it waits until the candidate has received everything
         for (Member member : asked) {
-            PeerAnswer answer = s.peers().get().get(member.name());
+            PeerAnswer answer = OtherMembers.answers(s).get(member.name());
             if (answer != null) {
                 Candidates.lagsTooMuch(answer, s.cluster(), s.settings())
                         .ifPresent(why -> refusals.putIfAbsent(member.name(), why));
             }
         }
         if (refusals.size() == asked.size()) {
-            return clear(s, "switchover.refused", OtherMembers.describe(refusals));
+            return wait.forCandidate(asked, OtherMembers.describe(refusals));
         }
         if (s.server().standby()) {
-            return Optional.of(standbyHandsOver(s, request, asked));
+            return standbyHandsOver(s, request, asked);
         }
-        boolean streams =
+        List<Member> ready =
                 asked.stream()
                         .filter(member -> !refusals.containsKey(member.name()))
-                        .anyMatch(member -> streamsFromHere(s, member));
-        if (!streams) {
-            return Optional.of(waitsForStream(s));
-        }
-        return Optional.of(
-                Decision.of(
-                        "switchover.stops-primary",
-                        "a "
-                                + request.actionName()
-                                + request.candidate().map(name -> " to " + name).orElse("")
-                                + " is requested and possible",
-                        s.memory()
-                                .inLeader(it ->
-                                        it.withStepDown(
-                                                Optional.of(
-                                                        new StepDown(
-                                                                request.modRevision(),
-                                                                request.candidate(),
-                                                                s.nowNanos(),
-                                                                Optional.empty(),
-                                                                Optional.empty())))),
-                        new Action.Start(new Operation.StepDown(s.stopLimit()))));
+                        .filter(member -> streamsFromHere(s, member))
+                        .toList();
+        return ready.isEmpty()
+                ? wait.forStream("no member that could take over streams from this server")
+                : wait.forMoment(ready).orElseGet(() -> stopsPrimary(s, request));
+    }
+
+    private static Decision stopsPrimary(Situation s, FailoverRequest request) {
+        StepDown stepDown =
+                new StepDown(
+                        request.modRevision(),
+                        request.candidate(),
+                        s.nowNanos(),
+                        Optional.empty(),
+                        Optional.empty());
+        return Decision.of(
+                "switchover.stops-primary",
+                "a "
+                        + request.actionName()
+                        + request.candidate().map(name -> " to " + name).orElse("")
+                        + " is requested and possible",
+                s.memory().inLeader(it -> it.withStepDown(Optional.of(stepDown))),
+                new Action.Start(new Operation.StepDown(s.stopLimit())));
     }
 
     /**
@@ -136,7 +135,7 @@ final class StepDownRules {
         SortedMap<MemberName, String> lacking =
                 Candidates.refusals(s, asked, Optional.of(s.position()), true);
         return lacking.size() == asked.size()
-                ? waits(s, OtherMembers.describe(lacking))
+                ? new SwitchoverWait(s, request).forStream(OtherMembers.describe(lacking))
                 : StandbyLeaderRules.handsOver(
                         s, "a " + request.actionName() + " is requested and possible");
     }
@@ -156,23 +155,6 @@ final class StepDownRules {
                         .anyMatch(sender -> sender.state().equals("streaming"));
     }
 
-    private static Decision waitsForStream(Situation s) {
-        return waits(s, "no member that could take over streams from this server");
-    }
-
-    private static Decision waits(Situation s, String why) {
-        ElectionMemory.RequestSeen request = s.memory().election().request().orElseThrow();
-        Duration waited = s.since(request.sinceNanos());
-        return waited.compareTo(STREAM_BUDGET) > 0
-                ? Decision.of(
-                        "switchover.refused",
-                        why + " for " + waited.toSeconds() + " s",
-                        s.memory(),
-                        new Action.ClearRequest(OptionalLong.of(request.modRevision())))
-                : Decision.of("switchover.waits-for-stream", why + " yet", s.memory())
-                        .after(Duration.ofMillis(200));
-    }
-
     /** A request whose time passed unnoticed, or isn't readable, is removed. */
     private static Optional<Decision> schedule(Situation s, FailoverRequest request) {
         if (request.scheduledAt().isEmpty()) {
@@ -187,7 +169,9 @@ final class StepDownRules {
             return Optional.empty();
         }
         Duration late = Duration.between(at.get().toInstant(), s.wallClock());
-        long tolerated = s.settings().timing().loopWait().toSeconds() * 3 / 2;
+        long tolerated =
+                s.settings().timing().loopWait().toSeconds() * 3 / 2
+                        + new SwitchoverWait(s, request).granted().toSeconds();
         return late.toSeconds() > tolerated
                 ? clear(s, "switchover.stale-time", "it was due " + late.toSeconds() + " s ago")
                 : Optional.empty();

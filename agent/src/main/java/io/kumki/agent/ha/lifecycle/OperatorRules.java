@@ -9,6 +9,7 @@ import io.kumki.agent.ha.model.CommandRefusal;
 import io.kumki.agent.ha.model.Decision;
 import io.kumki.agent.ha.model.Durations;
 import io.kumki.agent.ha.model.LocalServer;
+import io.kumki.agent.ha.model.Moment;
 import io.kumki.agent.ha.model.Operation;
 import io.kumki.agent.ha.model.OperatorCommand;
 import io.kumki.agent.ha.model.Situation;
@@ -39,6 +40,17 @@ public final class OperatorRules {
                     Optional.of(ReinitializeRules.decide(s, reinitialize));
             case OperatorCommand.Shutdown() -> ShutdownRules.decide(s);
         };
+    }
+
+    /**
+     * When the rules should get a request for a restart. It waits outside of them, so that it can't
+     * delay an election.
+     */
+    public static Moment momentOfRestart(
+            Situation s, ScheduledRestart.Conditions conditions, long sinceNanos) {
+        return unmet(s, conditions).isPresent()
+                ? new Moment.Now()
+                : Moment.of(s, conditions.waitLimit(), sinceNanos);
     }
 
     private static Decision restart(Situation s, ScheduledRestart.Conditions conditions) {

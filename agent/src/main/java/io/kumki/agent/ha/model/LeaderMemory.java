@@ -1,5 +1,6 @@
 package io.kumki.agent.ha.model;
 
+import io.kumki.dcs.cluster.Lsn;
 import io.kumki.dcs.cluster.MemberName;
 import io.soabase.recordbuilder.core.RecordBuilder;
 import java.time.Duration;
@@ -21,6 +22,7 @@ import java.util.OptionalLong;
  * @param leaseGap whether this leader couldn't reach etcd until after its lease ended
  * @param promotions what came of the last tries
  * @param archiveChecked whether this leader has kept its standby off later timelines in the archive
+ * @param preparation the last switchover that had to wait
  */
 @RecordBuilder
 public record LeaderMemory(
@@ -32,7 +34,8 @@ public record LeaderMemory(
         boolean leadLapsed,
         LeaseGap leaseGap,
         PromotionTries promotions,
-        boolean archiveChecked)
+        boolean archiveChecked,
+        Optional<Preparation> preparation)
         implements LeaderMemoryBuilder.With {
 
     static final LeaderMemory FRESH =
@@ -45,7 +48,15 @@ public record LeaderMemory(
                     true,
                     LeaseGap.NONE,
                     PromotionTries.NONE,
-                    false);
+                    false,
+                    Optional.empty());
+
+    /**
+     * The wait before a switchover.
+     *
+     * @param flushedLsn the primary's position when the wait began
+     */
+    public record Preparation(long requestRevision, long sinceNanos, Lsn flushedLsn) {}
 
     /**
      * A planned hand-over.

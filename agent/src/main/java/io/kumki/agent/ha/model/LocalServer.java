@@ -3,6 +3,7 @@ package io.kumki.agent.ha.model;
 import io.kumki.dcs.cluster.Lsn;
 import io.kumki.dcs.cluster.ParameterChange;
 import io.soabase.recordbuilder.core.RecordBuilder;
+import java.time.Duration;
 import java.util.Collections;
 import java.util.List;
 import java.util.Optional;
@@ -304,15 +305,28 @@ public record LocalServer(
      * @param sync what it demands of them
      * @param memoryStart when its processes began, which is later than the postmaster if a
      *     backend's crash made it start them again; empty if unknown
+     * @param oldestTransaction the age of the oldest open transaction of a client
      */
     public record ServerInfo(
             String postmasterStartTime,
             int version,
             List<Sender> senders,
             SyncSetting sync,
-            String memoryStart) {
+            String memoryStart,
+            Optional<Duration> oldestTransaction) {
+
         public ServerInfo {
             senders = List.copyOf(senders);
+        }
+
+        /** Without open transactions. */
+        public ServerInfo(
+                String postmasterStartTime,
+                int version,
+                List<Sender> senders,
+                SyncSetting sync,
+                String memoryStart) {
+            this(postmasterStartTime, version, senders, sync, memoryStart, Optional.empty());
         }
 
         /** Without the start time of its processes. */

@@ -86,7 +86,7 @@ final class RollingOrder {
 
     private static ProcedureRun switchover(Situation s, ProcedureRun run) {
         long tries = Runs.number(run, SWITCHOVERS);
-        if (tries >= SWITCHOVER_TRIES) {
+        if (tries >= (run.waitLimit().givesUp() ? 1 : SWITCHOVER_TRIES)) {
             return run.in(
                     Phase.FAILED,
                     "no standby took over, so "

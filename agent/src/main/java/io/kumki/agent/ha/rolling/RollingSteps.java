@@ -1,6 +1,7 @@
 package io.kumki.agent.ha.rolling;
 
 import io.kumki.agent.ha.model.LocalServer;
+import io.kumki.agent.ha.model.Moment;
 import io.kumki.agent.ha.model.Situation;
 import io.kumki.agent.ha.procedure.JobFacts;
 import io.kumki.agent.ha.procedure.JobResult;
@@ -52,7 +53,19 @@ public record RollingSteps(Situation s, ProcedureRun run, JobFacts<String> jobs)
         }
         return run.phase() == Phase.CHECKING
                 || RollingStep.LOOK.isStepOf(run)
-                || restartsHere() && !own().restartedSinceLook(s) && mayStopServer();
+                || restartIsDue() && mayStopServer() && moment() instanceof Moment.Now;
+    }
+
+    private boolean restartIsDue() {
+        return restartsHere()
+                && !run.reported(s.me())
+                && result().isEmpty()
+                && jobs.running().isEmpty()
+                && !own().restartedSinceLook(s);
+    }
+
+    private Moment moment() {
+        return Moment.of(s, run.waitLimit(), jobs.stepSinceNanos());
     }
 
     /** The request to write, with the revision that its key must still have. */
@@ -67,7 +80,9 @@ public record RollingSteps(Situation s, ProcedureRun run, JobFacts<String> jobs)
                                 Optional.empty(),
                                 Optional.empty(),
                                 s.cluster().failover().modRevision(),
-                                Optional.of("a rolling restart")))
+                                Optional.of("a rolling restart"),
+                                run.waitLimit(),
+                                false))
                 : Optional.empty();
     }
 
@@ -102,7 +117,10 @@ public record RollingSteps(Situation s, ProcedureRun run, JobFacts<String> jobs)
         if (s.atRest() && s.memory().rejoin().failedStarts() > 0) {
             return Optional.of("the server of " + s.me() + " doesn't start. See its log");
         }
-        if (jobs.stepTook(s, STEP_LIMIT)) {
+        if (restartIsDue() && moment() instanceof Moment.Never(String why)) {
+            return Optional.of("the restart " + why);
+        }
+        if (jobs.stepTook(s, STEP_LIMIT.plus(run.waitLimit().time()))) {
             List<MemberName> missing =
                     Stream.concat(
                                     down(),

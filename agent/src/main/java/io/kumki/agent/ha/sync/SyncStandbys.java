@@ -1,11 +1,13 @@
 package io.kumki.agent.ha.sync;
 
+import io.kumki.agent.ha.keys.Requests;
 import io.kumki.agent.ha.model.LocalServer.Answer;
 import io.kumki.agent.ha.model.LocalServer.Sender;
 import io.kumki.agent.ha.model.Situation;
 import io.kumki.agent.ha.model.SyncSilence;
 import io.kumki.dcs.cluster.ApplicationNames;
 import io.kumki.dcs.cluster.ClusterSettings.SynchronousMode;
+import io.kumki.dcs.cluster.FailoverRequest;
 import io.kumki.dcs.cluster.Lsn;
 import io.kumki.dcs.cluster.Member;
 import io.kumki.dcs.cluster.MemberName;
@@ -38,6 +40,19 @@ public final class SyncStandbys {
         int count = s.settings().synchronousNodeCount();
         List<Candidate> eligible = count > 0 ? eligible(s, primary) : List.of();
         List<String> names = new ArrayList<>();
+        Optional<Candidate> successor = votes ? Optional.empty() : successor(s, primary, eligible);
+        if (successor.isPresent()) {
+            // It joins the others, because an exchange would leave no standby to fail over to
+            // meanwhile.
+            String name = successor.get().member().name().value();
+            long others =
+                    inForce(s, primary).names().stream()
+                            .filter(other -> !other.equalsIgnoreCase(name))
+                            .count();
+            count += others >= count ? 1 : 0;
+            names.add(name);
+            eligible = eligible.stream().filter(one -> !one.equals(successor.get())).toList();
+        }
         for (Candidate candidate : eligible) {
             boolean enough = names.size() >= count;
             if (votes ? !enough || !candidate.member().tags().nofailover() : !enough) {
@@ -50,6 +65,23 @@ public final class SyncStandbys {
         return s.settings().synchronousModeStrict()
                 ? SyncDemand.anyStandby(kind)
                 : SyncDemand.NOBODY;
+    }
+
+    /** The candidate of a switchover, once it is so close that commits won't wait long for it. */
+    private static Optional<Candidate> successor(
+            Situation s, Answer.Primary primary, List<Candidate> eligible) {
+        return Requests.dueRequest(s)
+                .filter(FailoverRequest::preparesCandidate)
+                .flatMap(FailoverRequest::candidate)
+                .flatMap(name ->
+                        eligible.stream()
+                                .filter(one -> one.member().name().equals(name))
+                                .findFirst())
+                .filter(one -> !isSilent(s, one, eligible))
+                .filter(one ->
+                        one.sender().syncPriority() > 0
+                                || primary.flushedLsn().bytesBeyond(one.confirmed())
+                                        <= s.settings().maximumLagOnFailover());
     }
 
     /** The value of {@code synchronous_standby_names} for a demand. */

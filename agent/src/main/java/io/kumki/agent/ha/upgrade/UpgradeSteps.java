@@ -106,7 +106,10 @@ public final class UpgradeSteps {
         Duration limit =
                 UpgradeJob.HOLD.isStepOf(run) || UpgradeJob.CONVERT.isStepOf(run)
                         ? PATIENCE
-                        : WORK_LIMIT;
+                        : WORK_LIMIT.plus(
+                                UpgradeJob.PREPARE.isStepOf(run)
+                                        ? run.waitLimit().time()
+                                        : Duration.ZERO);
         return !converting && took(s, facts, limit)
                 ? Optional.of(
                         "the step \""
@@ -158,7 +161,10 @@ public final class UpgradeSteps {
             case PREPARE ->
                     UpgradeObstacles.of(s, facts, run)
                             .map(JobResult::failed)
-                            .or(() -> job.filter(_ -> isReady(s, run)));
+                            .or(() ->
+                                    job.filter(_ -> isReady(s, run))
+                                            .flatMap(done ->
+                                                    UpgradeMoment.report(s, facts, run, done)));
             case STOP ->
                     converts
                             ? job.filter(_ -> s.atRest()).map(_ -> stoppedPrimary(s))

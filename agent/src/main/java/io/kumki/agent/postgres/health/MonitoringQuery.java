@@ -57,6 +57,10 @@ public final class MonitoringQuery {
               WHEN failover THEN 'FAILOVER' ELSE 'NONE' END
             """;
 
+    /** The clients' sessions that are in a transaction, without the agents' own. */
+    public static final String OPEN_TRANSACTIONS =
+            "FROM pg_stat_activity WHERE xact_start IS NOT NULL AND backend_type = 'client backend' AND application_name NOT LIKE 'Kumki %'";
+
     private final String sql;
 
     /**
@@ -93,6 +97,7 @@ public final class MonitoringQuery {
                     (%5$s) END AS sync_commit,
                   CASE WHEN NOT r.recovery AND current_setting('synchronous_standby_names') <> '' THEN
                     EXISTS (SELECT FROM pg_stat_activity WHERE wait_event = 'SyncRep') END AS commits_wait,
+                  (SELECT (extract(epoch FROM clock_timestamp() - min(xact_start)) * 1000)::bigint %6$s) AS oldest_transaction,
                   w.status AS receiver_status,
                   CASE WHEN w.latest_end_lsn IS NOT NULL THEN w.received_tli END AS receiver_timeline,
                   pg_wal_lsn_diff(w.%2$s, '0/0') AS receiver_written,
@@ -113,7 +118,8 @@ public final class MonitoringQuery {
                 FROM (SELECT pg_is_in_recovery() AS recovery) r
                   LEFT JOIN pg_stat_get_wal_receiver() w ON w.pid IS NOT NULL
                 """
-                        .formatted(TIME, written, wal + sync, synced, SYNC_COMMIT);
+                        .formatted(
+                                TIME, written, wal + sync, synced, SYNC_COMMIT, OPEN_TRANSACTIONS);
     }
 
     /**
@@ -161,7 +167,9 @@ public final class MonitoringQuery {
                                 row.getBoolean("checkpointer_idle"),
                                 Confirmation.of(text(row, "sync_commit")),
                                 row.getBoolean("commits_wait")),
-                        text(row, "memory_start"));
+                        text(row, "memory_start"),
+                        Optional.ofNullable(row.getObject("oldest_transaction", Long.class))
+                                .map(Duration::ofMillis));
         List<Slot> slots = slots(row.getString("slots"));
         if (!row.getBoolean("recovery")) {
             return new Reading(
