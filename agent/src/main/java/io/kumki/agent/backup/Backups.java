@@ -40,6 +40,7 @@ public final class Backups implements BackupControl {
     private final Supplier<PostgresConfig> postgres;
     private final LoopClock clock;
     private final Semaphore queries = new Semaphore(MAX_QUERIES);
+    private final Warnings warnings = new Warnings();
     private volatile Optional<BackupStatus> published = Optional.empty();
 
     // the loop's context only
@@ -248,7 +249,7 @@ public final class Backups implements BackupControl {
     }
 
     private PgBackRest tool(BackupSettings present) {
-        return new PgBackRest(present, postgres.get(), new Cancellation());
+        return new PgBackRest(present, postgres.get(), new Cancellation(), warnings);
     }
 
     private <T> Future<T> onLoop(Function<BackupSettings, T> step) {

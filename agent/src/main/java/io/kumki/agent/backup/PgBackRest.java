@@ -31,12 +31,16 @@ import java.util.stream.Stream;
 
 /** Calls pgBackRest for the local server. Calls block; a failure has pgBackRest's own message. */
 public record PgBackRest(
-        BackupSettings settings, PostgresConfig postgres, Cancellation cancellation) {
+        BackupSettings settings,
+        PostgresConfig postgres,
+        Cancellation cancellation,
+        Warnings warnings) {
 
     private static final Duration QUERY_LIMIT = Duration.ofMinutes(5);
     private static final Duration BACKUP_LIMIT = Duration.ofDays(3);
     private static final Pattern CURRENT =
             Pattern.compile("(?m)^current:(.*(?:\\n +repo\\d+:.*)*)");
+    private static final Pattern JSON_START = Pattern.compile("(?m)^\\[\\s*[{\\]]");
     private static final Pattern PERCENT = Pattern.compile("running - (\\d{1,3})\\.\\d+% complete");
 
     /**
@@ -74,9 +78,7 @@ public record PgBackRest(
     /** Each repository lists its systems, with the current one last. */
     private boolean describes(String identifier) throws IOException {
         Map<Integer, String> current = new HashMap<>();
-        new ObjectMapper()
-                .readTree(info("json"))
-                .at("/0/db")
+        stanza().path("db")
                 .forEach(db ->
                         current.put(db.path("repo-key").asInt(), db.path("system-id").asText()));
         return current.containsValue(identifier);
@@ -95,9 +97,20 @@ public record PgBackRest(
 
     /** The stanza's part of {@code pgbackrest info}. Fails if the repository can't be read. */
     public JsonNode info() throws IOException {
-        JsonNode stanza = new ObjectMapper().readTree(info("json")).path(0);
+        JsonNode stanza = stanza();
         requireReadable(stanza);
         return stanza;
+    }
+
+    /** Newer versions print warnings about options before the JSON, whatever the log level is. */
+    private JsonNode stanza() throws IOException {
+        String output = info("json");
+        Matcher start = JSON_START.matcher(output);
+        if (!start.find()) {
+            throw new IOException("pgbackrest info printed no JSON: " + output.strip());
+        }
+        warnings.logFrom(output.substring(0, start.start()));
+        return new ObjectMapper().readTree(output.substring(start.start())).path(0);
     }
 
     private static void requireReadable(JsonNode part) throws IOException {
@@ -113,7 +126,8 @@ public record PgBackRest(
         // a cancellation keeps every call's hook, and this call is repeated for hours
         Matcher found =
                 PERCENT.matcher(
-                        new PgBackRest(settings, postgres, new Cancellation()).info("text"));
+                        new PgBackRest(settings, postgres, new Cancellation(), warnings)
+                                .info("text"));
         return found.find()
                 ? OptionalInt.of(Integer.parseInt(found.group(1)))
                 : OptionalInt.empty();
@@ -221,7 +235,7 @@ public record PgBackRest(
     List<String> expiryOptions() throws IOException {
 
         Retention own = retention("backup").and(retention("expire"));
-        return own.with(settings, !own.isSet()).options();
+        return own.with(settings, !own.isSet()).raisedFor(CountedBackups.of(info())).options();
     }
 
     /** pgBackRest resolves its options for each command separately. */
@@ -277,6 +291,7 @@ public record PgBackRest(
 
     private String run(String command, ProgramCall call) throws IOException {
         ProgramRun run = Programs.run(call.cancelledBy(cancellation));
+        warnings.logFrom(run.output());
         if (!run.succeeded()) {
             String message = "pgbackrest " + command + " failed: " + run.summary();
             if (run.output().contains("unable to find primary cluster")

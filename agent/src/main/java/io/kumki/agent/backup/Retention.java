@@ -18,6 +18,9 @@ record Retention(SortedMap<String, String> values) {
     static final List<String> NAMES =
             List.of("full", "full-type", "diff", "archive", "archive-type", "history");
 
+    /** pgBackRest refuses a higher number. */
+    private static final long HIGHEST = 9_999_999;
+
     private static final int KEEP_FULL = BackupKey.KEEP_FULL.defaultInteger();
     private static final int KEEP_DIFFERENTIAL = BackupKey.KEEP_DIFFERENTIAL.defaultInteger();
 
@@ -77,6 +80,21 @@ record Retention(SortedMap<String, String> values) {
             all.put(
                     "diff",
                     Long.toString(settings.differential().keep().orElse(KEEP_DIFFERENTIAL)));
+        }
+        return new Retention(all);
+    }
+
+    /** Raises each number by the backups that don't count. A number of days stays. */
+    Retention raisedFor(CountedBackups backups) {
+        SortedMap<String, String> all = new TreeMap<>(values);
+        for (String name : List.of("full", "diff", "archive")) {
+            String value = values.get(name);
+            if (value != null && !type(name).equals("time")) {
+                long raised =
+                        backups.toKeep(
+                                Long.parseLong(value), name.equals("archive") ? type(name) : name);
+                all.put(name, Long.toString(Math.min(raised, HIGHEST)));
+            }
         }
         return new Retention(all);
     }

@@ -1,6 +1,7 @@
 package io.kumki.agent.restore;
 
 import io.kumki.agent.backup.PgBackRest;
+import io.kumki.agent.backup.Warnings;
 import io.kumki.agent.citus.RestorePoints;
 import io.kumki.agent.config.BackupSettings;
 import io.kumki.agent.config.CitusSettings;
@@ -86,7 +87,10 @@ record RestoreWork(
     private RestoreCheck check(DataShelf shelf) throws IOException {
 
         return new RestoreCheck(
-                s, postgres, shelf, new PgBackRest(settings(), postgres, cancellation));
+                s,
+                postgres,
+                shelf,
+                new PgBackRest(settings(), postgres, cancellation, new Warnings()));
     }
 
     private String checkRestore(DataShelf shelf)
@@ -167,6 +171,7 @@ record RestoreWork(
                                 .with(StrayCopies.VARIABLE, data.toString())
                                 .within(RESTORE_LIMIT)
                                 .cancelledBy(cancellation));
+        new Warnings().logFrom(run.output());
         if (!run.succeeded()) {
             throw new IOException("pgbackrest restore failed: " + run.summary());
         }

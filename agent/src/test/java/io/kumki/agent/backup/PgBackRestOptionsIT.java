@@ -128,6 +128,7 @@ class PgBackRestOptionsIT {
         return new PgBackRest(
                 new BackupSettings("shop", Optional.of(file), 1, daily, daily, Optional.empty()),
                 pg.config,
-                new Cancellation());
+                new Cancellation(),
+                new Warnings());
     }
 }

@@ -47,7 +47,11 @@ interface Surroundings {
                 List<String> command = new ArrayList<>(List.of(arguments));
                 command.addFirst(program.toString());
                 try {
-                    Process process = new ProcessBuilder(command).redirectErrorStream(true).start();
+                    // a warning of the loader or of a wrapper script must not be parsed
+                    Process process =
+                            new ProcessBuilder(command)
+                                    .redirectError(ProcessBuilder.Redirect.DISCARD)
+                                    .start();
                     process.getOutputStream().close();
                     if (!process.waitFor(RUN.toMillis(), TimeUnit.MILLISECONDS)) {
                         process.destroyForcibly();
