@@ -7,7 +7,9 @@ import java.sql.Statement;
 import java.util.ArrayList;
 import java.util.List;
 
-/** Updates extensions and statistics on the new primary, while it serves clients. Blocks. */
+/**
+ * Updates extensions, indexes and statistics on the new primary, while it serves clients. Blocks.
+ */
 public final class AfterUpgrade {
     /** From this version on, pg_upgrade keeps most statistics. */
     private static final int KEEPS_STATISTICS = 18;
@@ -15,9 +17,10 @@ public final class AfterUpgrade {
     private AfterUpgrade() {}
 
     /**
-     * @return what the operator must repeat, one line each
+     * @return what the operator must still do, one line each
      */
-    public static List<String> run(Queries server, int major) throws SQLException {
+    public static List<String> run(Queries server, int from, int major) throws SQLException {
+        TextIndexes indexes = new TextIndexes(from, major);
         List<String> left = new ArrayList<>();
         List<Queries> databases = server.databases().stream().map(server::in).toList();
         if (major < KEEPS_STATISTICS) {
@@ -34,8 +37,12 @@ public final class AfterUpgrade {
                         "ALTER EXTENSION " + RoleSql.identifier(name) + " UPDATE",
                         left);
             }
-            attempt(database, "SET lock_timeout = 0", "ANALYZE", left);
+            for (String rebuild : indexes.rebuilds(database)) {
+                attempt(database, "SET lock_timeout = '1min'", rebuild, left);
+            }
+            left.addAll(indexes.remainingWork(database));
         }
+        databases.forEach(database -> attempt(database, "SET lock_timeout = 0", "ANALYZE", left));
         return left;
     }
 

@@ -63,6 +63,11 @@ final class ArchiveCheck {
                 || !STORES_NOTHING.matcher(command).matches() && !command.contains("PG_VERSION")) {
             obstacles.add(
                     "the new version's WAL would mix with the old in the archive. Use pgBackRest, or an archive_command and restore_command with $(cat PG_VERSION) in their location");
+        } else if (command.contains("PG_VERSION")) {
+            notes.add(
+                    "the archive's location for PostgreSQL "
+                            + major
+                            + " must exist and be empty. Move the WAL of an undone upgrade away, because the new WAL gets the same names");
         }
     }
 
@@ -76,7 +81,7 @@ final class ArchiveCheck {
         Matcher found = VERSION.matcher(run.stdout());
         return found.find() && Integer.parseInt(found.group(1)) < needed
                 ? Optional.of(
-                        run.stdout().strip()
+                        found.group()
                                 + " doesn't know PostgreSQL "
                                 + major
                                 + ". Install 2."

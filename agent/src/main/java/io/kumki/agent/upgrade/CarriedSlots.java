@@ -136,7 +136,7 @@ record CarriedSlots(int major, List<Slot> slots) {
         if (major < CARRIES_LOGICAL && slots.stream().anyMatch(Slot::logical)) {
             sandbox.visit(
                     old,
-                    "-b",
+                    List.of("-b"),
                     server -> {
                         Optional<String> behind = unconsumed(server, _ -> true);
                         if (behind.isPresent()) {
@@ -153,7 +153,7 @@ record CarriedSlots(int major, List<Slot> slots) {
         }
         sandbox.visit(
                 upgraded,
-                "-b",
+                List.of("-b"),
                 server -> {
                     for (Slot slot : slots) {
                         String name = RoleSql.literal(slot.name);

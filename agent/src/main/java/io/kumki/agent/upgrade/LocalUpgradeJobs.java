@@ -122,9 +122,7 @@ public final class LocalUpgradeJobs implements JobRunner.Port<UpgradeJob> {
             case STOP -> work.awaitConsumers(order);
             case CONVERT -> work.convert(order);
             case LINK -> work.link(order);
-            case FINISH ->
-                    JobResult.done(
-                            String.join("\n", AfterUpgrade.run(order.server(), order.major())));
+            case FINISH -> UpgradeWork.finish(order);
             case INSTALL -> {
                 order.shelf().install();
                 yield JobResult.done("the data directory has the new version");

@@ -1,7 +1,9 @@
 package io.kumki.agent.upgrade;
 
 import io.kumki.agent.postgres.sql.RoleSql;
+import java.sql.Connection;
 import java.sql.SQLException;
+import java.sql.Statement;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
@@ -14,9 +16,11 @@ import java.util.TreeSet;
 record Requirements(
         SortedSet<String> extensions,
         SortedSet<String> libraries,
+        SortedSet<String> functions,
         SortedSet<String> icuVersions,
         long catalogBytes,
-        long largeObjects) {
+        long largeObjects,
+        long subscriptions) {
     private static final String ICU_VERSION =
             "SELECT pg_collation_actual_version(oid) FROM pg_collation WHERE collname = 'und-x-icu'";
     private static final String QUERY =
@@ -24,6 +28,7 @@ record Requirements(
             SELECT 'extension', extname::text FROM pg_extension
             UNION SELECT 'library', probin FROM pg_proc WHERE probin IS NOT NULL AND oid >= 16384
             UNION SELECT 'library', plugin::text FROM pg_replication_slots WHERE plugin IS NOT NULL
+            UNION SELECT 'function', quote_literal(probin) || ', ' || quote_literal(prosrc) FROM pg_proc WHERE probin IS NOT NULL AND oid >= 16384
             UNION SELECT 'bytes', sum(pg_relation_size(oid))::text FROM pg_class WHERE oid < 16384 AND relname !~ '^pg_largeobject(_loid|$)'
             UNION SELECT 'large', count(*)::text FROM pg_largeobject_metadata
             UNION SELECT 'icu', (%s)
@@ -50,9 +55,11 @@ record Requirements(
         return new Requirements(
                 found.getOrDefault("extension", new TreeSet<>()),
                 found.getOrDefault("library", new TreeSet<>()),
+                found.getOrDefault("function", new TreeSet<>()),
                 found.getOrDefault("icu", new TreeSet<>()),
                 bytes,
-                largeObjects);
+                largeObjects,
+                Long.parseLong(server.column("SELECT count(*) FROM pg_subscription").getFirst()));
     }
 
     /** What an empty server of the new version lacks, one sentence each. */
@@ -64,7 +71,7 @@ record Requirements(
         return unmet;
     }
 
-    /** The extensions and libraries that it lacks. */
+    /** The extensions, libraries and replication origins that it lacks. */
     List<String> missingIn(Queries server, int major) throws SQLException {
         List<String> unmet = new ArrayList<>();
         List<String> available = server.column("SELECT name FROM pg_available_extensions");
@@ -84,7 +91,38 @@ record Requirements(
                 unmet.add("PostgreSQL " + major + " can't load " + library + ": " + e.getMessage());
             }
         }
+        if (unmet.isEmpty()) {
+            missingFunction(server, major).ifPresent(unmet::add);
+        }
+        unmet.addAll(
+                server.column(
+                        "SELECT name || ' is ' || setting || ', but each subscription needs one. Raise it to %1$d' FROM pg_settings WHERE name = 'max_active_replication_origins' AND current_setting('max_active_replication_origins', true)::int < %1$d"
+                                .formatted(subscriptions)));
         return unmet;
+    }
+
+    /** pg_upgrade keeps an extension's old version, whose C functions the new library may lack. */
+    private Optional<String> missingFunction(Queries server, int major) throws SQLException {
+        try (Connection connection = server.connect();
+                Statement statement = connection.createStatement()) {
+            // nothing is committed, because the cluster must stay empty
+            connection.setAutoCommit(false);
+            for (String function : functions) {
+                try {
+                    statement.execute(
+                            "CREATE OR REPLACE FUNCTION pg_temp.trial() RETURNS void LANGUAGE c AS "
+                                    + function);
+                } catch (SQLException e) {
+                    return Optional.of(
+                            "PostgreSQL "
+                                    + major
+                                    + " lacks a function that a database uses: "
+                                    + e.getMessage()
+                                    + ". Run ALTER EXTENSION UPDATE first, or drop the function");
+                }
+            }
+        }
+        return Optional.empty();
     }
 
     Optional<String> otherIcu(Queries server, int major) throws SQLException {

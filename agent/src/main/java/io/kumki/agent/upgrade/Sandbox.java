@@ -1,6 +1,7 @@
 package io.kumki.agent.upgrade;
 
 import io.kumki.agent.config.PostgresConfig;
+import io.kumki.agent.config.ShellQuotes;
 import io.kumki.agent.postgres.files.DataDirectories;
 import io.kumki.agent.postgres.files.ForeignText;
 import io.kumki.agent.postgres.files.GeneratedConf;
@@ -118,7 +119,8 @@ public final class Sandbox implements AutoCloseable {
     }
 
     /** Starts a server with these further options, and stops it cleanly after the visit. */
-    public void visit(Path data, String more, Visitor visitor) throws IOException, SQLException {
+    public void visit(Path data, List<String> more, Visitor visitor)
+            throws IOException, SQLException {
         int major = DataDirectories.major(data);
         Path log = home.resolve("log");
         Files.deleteIfExists(log);
@@ -137,7 +139,9 @@ public final class Sandbox implements AutoCloseable {
                                                 + " -k "
                                                 + home
                                                 + " "
-                                                + more)));
+                                                + more.stream()
+                                                        .map(ShellQuotes::added)
+                                                        .collect(Collectors.joining(" ")))));
         if (!start.succeeded()) {
             throw new IOException(
                     "PostgreSQL "
@@ -166,11 +170,24 @@ public final class Sandbox implements AutoCloseable {
         }
     }
 
-    /**
-     * The options of a server on that directory, for a shell. The command line overrides {@code
-     * ALTER SYSTEM}.
-     */
-    String options(Path data) throws IOException {
+    /** The value that a stopped cluster would start with outside the sandbox. */
+    String configured(Path data, String name) throws IOException {
+        int major = DataDirectories.major(data);
+        return run(
+                        "postgres -C " + name,
+                        call(
+                                major,
+                                "postgres",
+                                "-C",
+                                name,
+                                "-D",
+                                data.toString(),
+                                "--config_file=" + configFile(data)))
+                .stdout()
+                .strip();
+    }
+
+    private Path configFile(Path data) throws IOException {
         int major = DataDirectories.major(data);
         SortedMap<String, String> parameters = of(major).parameters();
         parameters.keySet().removeAll(List.of("listen_addresses", "port", "cluster_name"));
@@ -185,10 +202,20 @@ public final class Sandbox implements AutoCloseable {
                                 .orElse(foreign ? include(original) : "")
                         + GeneratedConf.lines(parameters)
                         + include(shelf.live().resolve("postgresql.auto.conf"));
+        return Files.writeString(home.resolve(major + ".conf"), text);
+    }
+
+    /**
+     * The options of a server on that directory, for a shell. They override {@code ALTER SYSTEM}.
+     */
+    String options(Path data) throws IOException {
+        int major = DataDirectories.major(data);
+        SortedMap<String, String> parameters = of(major).parameters();
+        parameters.keySet().removeAll(List.of("listen_addresses", "port", "cluster_name"));
         List<String> settings = new ArrayList<>(ISOLATION);
         settings.addAll(
                 List.of(
-                        "config_file=" + Files.writeString(home.resolve(major + ".conf"), text),
+                        "config_file=" + configFile(data),
                         "hba_file=" + home.resolve("hba"),
                         "ident_file=/dev/null",
                         "external_pid_file=" + home.resolve("pid"),

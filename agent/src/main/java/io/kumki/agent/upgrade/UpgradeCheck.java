@@ -2,7 +2,7 @@ package io.kumki.agent.upgrade;
 
 import io.kumki.agent.config.PostgresConfig;
 import io.kumki.agent.ha.procedure.JobResult;
-import io.kumki.agent.postgres.programs.Cancellation;
+import io.kumki.agent.ha.upgrade.UpgradeValues;
 import io.kumki.agent.postgres.programs.PgPrograms;
 import io.kumki.agent.postgres.rejoin.data.ClusterLinks;
 import io.kumki.agent.postgres.rejoin.data.MountPoints;
@@ -11,6 +11,9 @@ import io.kumki.agent.postgres.sql.ConnInfo;
 import io.kumki.agent.postgres.sql.PgConnections;
 import io.kumki.agent.postgres.sql.PgPass;
 import io.kumki.agent.time.Deadline;
+import io.kumki.dcs.cluster.ClusterSettings;
+import io.kumki.dcs.cluster.MemberName;
+import io.kumki.dcs.cluster.UpgradePlans;
 import java.io.IOException;
 import java.nio.file.FileSystemException;
 import java.nio.file.Files;
@@ -19,6 +22,8 @@ import java.sql.SQLException;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
+import java.util.Optional;
 
 /**
  * Finds the obstacles to an upgrade while the server runs. The leader also upgrades a copy of the
@@ -40,21 +45,10 @@ final class UpgradeCheck {
     /** Half of the poolers' default limits on waiting. */
     private static final Duration LONG_HOLD = Duration.ofSeconds(150);
 
-    /** What a copy of the schema doesn't show. */
-    static final String OF_PRIMARY =
-            """
-            SELECT 'the transaction ' || quote_literal(gid) || ' is prepared. Commit it or roll it back' FROM pg_prepared_xacts
-            UNION ALL SELECT 'the database ' || datname || ' allows no connections. Allow them, or drop it'
-              FROM pg_database WHERE (NOT datallowconn OR datconnlimit = -2) AND datname <> 'template0'
-            UNION ALL SELECT 'template0 allows connections. Forbid them' FROM pg_database WHERE datallowconn AND datname = 'template0'
-            UNION ALL SELECT 'the subscription ' || subname || ' would lose its position. Drop it, and create it again afterwards'
-              FROM pg_subscription WHERE current_setting('server_version_num')::int < 170000
-            UNION ALL SELECT 'the logical slot ' || slot_name || ' has lost its WAL. Drop it'
-              FROM pg_replication_slots s WHERE plugin IS NOT NULL AND to_jsonb(s)->>'wal_status' = 'lost'
-            UNION ALL SELECT 'the check of logical slots needs a free slot. Raise max_replication_slots'
-              FROM pg_replication_slots HAVING count(plugin) > 0 AND count(*) >= current_setting('max_replication_slots')::int
-            """;
+    /** From this version on, there is {@code synchronized_standby_slots}. */
+    private static final int SYNCHRONIZES_SLOTS = 17;
 
+    private final UpgradeWork.Order order;
     private final PostgresConfig config;
     private final UpgradeShelf shelf;
     private final int major;
@@ -62,15 +56,15 @@ final class UpgradeCheck {
     private final List<String> obstacles = new ArrayList<>();
     private final List<String> notes = new ArrayList<>();
 
-    UpgradeCheck(PostgresConfig config, UpgradeShelf shelf, int major) {
-        this.config = config;
-        this.shelf = shelf;
-        this.major = major;
-        this.server = new Queries(PgConnections.Target.local(config, "upgrade"));
+    UpgradeCheck(UpgradeWork.Order order) {
+        this.order = order;
+        this.config = order.config();
+        this.shelf = order.shelf();
+        this.major = order.major();
+        this.server = order.server();
     }
 
-    JobResult run(boolean leads, boolean takesBackups, Cancellation cancellation)
-            throws IOException, SQLException, InterruptedException {
+    JobResult run(boolean takesBackups) throws IOException, SQLException, InterruptedException {
         OldCluster old = OldCluster.read(server);
         requirePrograms(old);
         Requirements needed = Requirements.read(server);
@@ -80,16 +74,24 @@ final class UpgradeCheck {
         }
         requireVolumes(SPARE_BYTES + CATALOG_COPIES * needed.catalogBytes());
         ArchiveCheck.run(server, major, takesBackups, obstacles, notes);
-        if (leads) {
+        if (order.leads()) {
             checkPrimary(old);
         }
         shelf.open();
-        try (Sandbox sandbox = new Sandbox(config, shelf, old.superuser(), cancellation)) {
+        try (Sandbox sandbox = new Sandbox(config, shelf, old.superuser(), order.cancellation())) {
             sandbox.initdb(old, major, shelf.next());
+            DataFormat.mustMatch(config, shelf.live(), shelf.next());
             sandbox.visit(
-                    shelf.next(), "", empty -> obstacles.addAll(needed.unmetBy(empty, major)));
+                    shelf.next(),
+                    List.of(),
+                    empty -> obstacles.addAll(needed.unmetBy(empty, major)));
             notes.addAll(sandbox.of(major).parameterProblems());
-            if (leads && obstacles.isEmpty()) {
+            obstacles.addAll(new StartTrial(sandbox, shelf).run(StartTrial.AccessFiles.of(server)));
+            if (order.leads()) {
+                checkReserve(sandbox);
+            }
+            if (order.leads() && obstacles.isEmpty()) {
+                notes.addAll(PgUpgrade.checkRunning(sandbox, config, shelf));
                 rehearse(sandbox, old, needed.largeObjects());
             }
         } catch (IOException e) {
@@ -97,9 +99,10 @@ final class UpgradeCheck {
         } finally {
             shelf.discard();
         }
-        return obstacles.isEmpty()
-                ? JobResult.done(String.join("\n", notes))
-                : JobResult.failed(String.join("\n", obstacles));
+        return new JobResult(
+                obstacles.isEmpty(),
+                String.join("\n", obstacles.isEmpty() ? notes : obstacles),
+                Map.of(UpgradeValues.CHECKSUMS + order.s().me(), old.checksums() ? "on" : "off"));
     }
 
     private void requirePrograms(OldCluster old) throws IOException {
@@ -190,11 +193,27 @@ final class UpgradeCheck {
     }
 
     private void checkPrimary(OldCluster old) throws SQLException {
-        List<String> found = server.column(OF_PRIMARY);
+        notes.addAll(new TextIndexes(old.major(), major).announce(server));
+        List<String> found = CatalogObstacles.of(server);
         obstacles.addAll(found);
         if (found.isEmpty()) {
             CarriedSlots.read(server, old.major())
                     .unconsumed(server, slot -> !slot.active())
+                    .ifPresent(obstacles::add);
+        }
+    }
+
+    private void checkReserve(Sandbox sandbox) throws IOException, SQLException {
+        Optional<MemberName> reserve = order.run().value(UpgradePlans.RESERVE).map(MemberName::new);
+        if (reserve.isEmpty()) {
+            return;
+        }
+        ReserveCheck check = new ReserveCheck(server, reserve.get());
+        if (order.s().settings().synchronousMode() == ClusterSettings.SynchronousMode.OFF) {
+            check.blockedCommits().ifPresent(obstacles::add);
+        }
+        if (major >= SYNCHRONIZES_SLOTS) {
+            check.blockedConsumers(sandbox.configured(shelf.next(), "synchronized_standby_slots"))
                     .ifPresent(obstacles::add);
         }
     }
@@ -231,7 +250,7 @@ final class UpgradeCheck {
         sandbox.initdb(old, old.major(), copy);
         sandbox.visit(
                 copy,
-                "",
+                List.of(),
                 _ ->
                         Sandbox.run(
                                         "psql",
@@ -251,7 +270,10 @@ final class UpgradeCheck {
                                         notes.add(
                                                 "the trial lacks a part of the schema: " + line)));
         Deadline watch = Deadline.in(Duration.ZERO);
-        PgUpgrade.run(sandbox, copy, shelf.next(), "--link");
+        List<String> warnings = PgUpgrade.run(sandbox, copy, shelf.next(), "--link");
+        if (!notes.containsAll(warnings)) {
+            notes.addAll(warnings);
+        }
         // the transfer and the links take about half as long as pg_upgrade
         Duration estimate =
                 watch.elapsed()

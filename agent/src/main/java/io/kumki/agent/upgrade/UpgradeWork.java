@@ -23,6 +23,7 @@ import java.nio.file.Path;
 import java.security.GeneralSecurityException;
 import java.security.KeyPair;
 import java.sql.SQLException;
+import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.TreeMap;
@@ -35,6 +36,7 @@ import javax.crypto.SecretKey;
  */
 final class UpgradeWork {
     private static final String DIGEST = "digest";
+    private static final String WARNINGS = "warnings";
     private static final String PUBLIC_KEY = "public_key/";
     private static final String WRAPPED_KEY = "wrapped_key/";
     private final LocalUpgradeJobs.Download download;
@@ -74,8 +76,7 @@ final class UpgradeWork {
         if (!order.leads()) {
             part(order, 0); // shows that the leader's REST API admits this member
         }
-        return new UpgradeCheck(order.config, order.shelf, order.major())
-                .run(order.leads(), takesBackups, order.cancellation);
+        return new UpgradeCheck(order).run(takesBackups);
     }
 
     JobResult prepare(Order order)
@@ -119,9 +120,10 @@ final class UpgradeWork {
         mustEndAtCheckpoint(order);
         mustBeArchived(order);
         shelf.touch(order.major());
+        List<String> warnings;
         try (Sandbox sandbox = sandbox(order)) {
             slots.orElseThrow().verifyDrained(sandbox, shelf.live());
-            PgUpgrade.run(sandbox, shelf.live(), shelf.next(), "--link");
+            warnings = PgUpgrade.run(sandbox, shelf.live(), shelf.next(), "--link");
             slots.orElseThrow().create(sandbox, shelf.next());
         }
         ControlFile control = control(order, shelf.next());
@@ -140,6 +142,7 @@ final class UpgradeWork {
                                                 control.checkpointLsn().bytes()
                                                         + Math.min(spareWal, keptWalBytes))
                                         .toString()));
+        values.put(WARNINGS, String.join("\n", warnings));
         if (order.run().reports().size() > 1) {
             pack(order, values);
         }
@@ -176,6 +179,18 @@ final class UpgradeWork {
         return JobResult.done(text);
     }
 
+    /** Runs on any leader, also after a restart of its agent. */
+    static JobResult finish(Order order) throws SQLException {
+        List<String> left =
+                AfterUpgrade.run(
+                        order.server(),
+                        UpgradeValues.number(order.run(), UpgradeValues.FROM),
+                        order.major());
+        return JobResult.done(
+                (UpgradeValues.text(order.run(), WARNINGS) + "\n" + String.join("\n", left))
+                        .strip());
+    }
+
     private String linkStandby(Order order)
             throws IOException, InterruptedException, GeneralSecurityException {
         long size = 0;
@@ -196,6 +211,7 @@ final class UpgradeWork {
                         TransferKeys.unwrap(
                                 UpgradeValues.text(order.run(), WRAPPED_KEY + order.s.me()),
                                 keys.orElseThrow()));
+        DataFormat.mustMatch(order.config, order.shelf.live(), order.shelf.next());
         return "received " + (size >> 10) + " KiB, and linked " + relations + " relations";
     }
 

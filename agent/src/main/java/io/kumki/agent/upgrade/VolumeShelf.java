@@ -62,8 +62,13 @@ public record VolumeShelf(UpgradeShelf files) {
 
     /** The finished upgrade, until it is confirmed. */
     public Optional<MajorUpgrade> unconfirmed() throws IOException {
-        return at(Step.CONFIRM)
-                ? ProcedureJson.read(Files.readString(marker(Step.CONFIRM)), 0).value().upgrade()
+        return recordedAt(Step.CONFIRM);
+    }
+
+    /** The upgrade, if that is its next step. */
+    Optional<MajorUpgrade> recordedAt(Step step) throws IOException {
+        return at(step)
+                ? ProcedureJson.read(Files.readString(marker(step)), 0).value().upgrade()
                 : Optional.empty();
     }
 

@@ -151,7 +151,7 @@ public final class VolumeUpgrade {
             sandbox.initdb(survey.old, major, next);
             sandbox.visit(
                     next,
-                    "",
+                    List.of(),
                     empty -> {
                         refuse(survey.needed.missingIn(empty, major));
                         survey.needed
@@ -161,15 +161,16 @@ public final class VolumeUpgrade {
                                                 change
                                                         + ". Run REINDEX on them before clients write"));
                     });
+            refuse(new StartTrial(sandbox, shelf.files()).runAsConfigured(config));
             PgUpgrade.run(sandbox, live, next, "--check");
             shelf.files().touch(major);
             if (hasRoomForCopy(live)) {
                 LOG.info("pg_upgrade is copying the data");
-                PgUpgrade.run(sandbox, live, next);
+                PgUpgrade.run(sandbox, live, next).forEach(VolumeUpgrade::warn);
             } else {
                 LOG.warn(
                         "pg_upgrade is linking the data, because there is no room for a copy. Afterwards only a backup leads back");
-                PgUpgrade.run(sandbox, live, next, "--link");
+                PgUpgrade.run(sandbox, live, next, "--link").forEach(VolumeUpgrade::warn);
             }
             survey.slots.create(sandbox, next);
             sandbox.sync(next);
@@ -194,7 +195,7 @@ public final class VolumeUpgrade {
             if (survey.needed.extensions().contains("citus")) {
                 throw new IOException("it has Citus, which needs upgrade steps of its own");
             }
-            refuse(server.column(UpgradeCheck.OF_PRIMARY));
+            refuse(CatalogObstacles.of(server));
             refuse(survey.slots.unconsumed(server, _ -> true).stream().toList());
             warnOfCollations(server, old.major());
             found.add(survey);
@@ -268,10 +269,11 @@ public final class VolumeUpgrade {
 
     private void complete() throws IOException, InterruptedException {
         shelf.exchange();
+        int from = shelf.recordedAt(VolumeShelf.Step.FINISH).map(MajorUpgrade::from).orElse(0);
         int major = DataDirectories.major(live);
         LOG.info("updating extensions and statistics");
         try {
-            visit(server -> AfterUpgrade.run(server, major).forEach(VolumeUpgrade::warn));
+            visit(server -> AfterUpgrade.run(server, from, major).forEach(VolumeUpgrade::warn));
         } catch (IOException | SQLException e) {
             Leftovers.end(shelf.files());
             if (cancellation.cancelled()) {
@@ -279,7 +281,7 @@ public final class VolumeUpgrade {
                         "the container was stopped. Its next start completes the upgrade", e);
             }
             warn(
-                    "Run ALTER EXTENSION UPDATE and ANALYZE in each database, because this failed: "
+                    "Run ALTER EXTENSION UPDATE and ANALYZE in each database, and any REINDEX that the release notes advise, because this failed: "
                             + e.getMessage());
         }
         shelf.advance(VolumeShelf.Step.FINISH, VolumeShelf.Step.CONFIRM);
@@ -325,7 +327,7 @@ public final class VolumeUpgrade {
                         shelf.files(),
                         config.superuser().username().orElse("postgres"),
                         cancellation)) {
-            sandbox.visit(live, "", visitor);
+            sandbox.visit(live, List.of(), visitor);
         }
     }
 

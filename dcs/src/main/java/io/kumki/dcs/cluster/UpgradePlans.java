@@ -127,7 +127,9 @@ public final class UpgradePlans {
                         + reserve
                         + " starts on PostgreSQL "
                         + upgrade.from()
-                        + ". The other members then delete their data, and copy it.\nYou lose every commit since the upgrade, and all rows of unlogged tables.");
+                        + ". The other members then delete their data, and copy it.\nYou lose every commit since the upgrade, and all rows of unlogged tables.\nIf you have your own archive_command, move the WAL of PostgreSQL "
+                        + upgrade.to()
+                        + " out of the archive before you upgrade again.");
     }
 
     static Plan confirm(ClusterView view, Map<String, String> arguments) {

@@ -2,6 +2,7 @@ package io.kumki.agent.ha.upgrade;
 
 import io.kumki.agent.ha.model.LocalServer;
 import io.kumki.agent.ha.model.Situation;
+import io.kumki.agent.ha.procedure.JobResult;
 import io.kumki.dcs.cluster.ProcedureRun;
 import io.kumki.dcs.cluster.SlotNames;
 import java.util.ArrayList;
@@ -41,6 +42,36 @@ final class UpgradeObstacles {
                 ? Optional.of(
                         "its replay is delayed or paused. Remove recovery_min_apply_delay for the upgrade")
                 : Optional.empty();
+    }
+
+    /**
+     * Each standby gets the leader's control file over its own pages. The member that reports last
+     * sees the values of all.
+     */
+    static JobResult withChecksumsCompared(ProcedureRun run, JobResult check) {
+        ProcedureRun known = run.with(check.values());
+        List<String> on = withChecksums(known, "on");
+        List<String> off = withChecksums(known, "off");
+        return on.isEmpty() || off.isEmpty()
+                ? check
+                : new JobResult(
+                        false,
+                        (check.ok() ? "" : check.text() + "\n")
+                                + "data checksums are enabled on "
+                                + on
+                                + ", but not on "
+                                + off
+                                + ". Stop each member without them, and run pg_checksums --enable there",
+                        check.values());
+    }
+
+    private static List<String> withChecksums(ProcedureRun run, String state) {
+        return run.values().entrySet().stream()
+                .filter(value ->
+                        value.getKey().startsWith(UpgradeValues.CHECKSUMS)
+                                && value.getValue().equals(state))
+                .map(value -> value.getKey().substring(UpgradeValues.CHECKSUMS.length()))
+                .toList();
     }
 
     private static Optional<String> absentMembers(Situation s) {

@@ -71,6 +71,7 @@ public final class UpgradeSteps {
         return UpgradeObstacles.of(s, facts, run)
                 .map(JobResult::failed)
                 .or(() -> facts.jobs().result(UpgradeJob.CHECK, run.number()))
+                .map(result -> UpgradeObstacles.withChecksumsCompared(run, result))
                 .map(result -> Runs.report(s, run, result))
                 .or(() -> Optional.of(run.withBegun(s.me())).filter(begun -> !begun.equals(run)));
     }
@@ -310,7 +311,7 @@ public final class UpgradeSteps {
                                     Phase.FAILED,
                                     "no primary is running. "
                                             + version
-                                            + ". See kumkictl why, and run ANALYZE once there is a primary"))
+                                            + ". See kumkictl why, and once there is a primary, run ANALYZE and any REINDEX that the check named"))
                     .filter(_ -> stuck);
         }
         if (UpgradeJob.FINISH.isStepOf(run)) {
@@ -323,7 +324,7 @@ public final class UpgradeSteps {
                                                     + ".\n"
                                                     + (result.ok()
                                                             ? ""
-                                                            : "Run ALTER EXTENSION UPDATE and ANALYZE in each database, because this failed: ")
+                                                            : "Run ALTER EXTENSION UPDATE and ANALYZE in each database, and any REINDEX that the check named, because this failed: ")
                                                     + result.text())
                                             .strip()));
         }

@@ -9,6 +9,9 @@ import java.util.Optional;
 
 /** The values that the steps of an upgrade add to their run. */
 public final class UpgradeValues {
+    /** By each member's check, with its name appended: {@code on} or {@code off}. */
+    public static final String CHECKSUMS = "checksums/";
+
     /** By the leader, after its server has stopped. */
     public static final String OLD_IDENTIFIER = "old_identifier";
 

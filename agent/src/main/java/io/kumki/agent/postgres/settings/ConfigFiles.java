@@ -279,7 +279,7 @@ public final class ConfigFiles {
      * The file's location. It is in the data directory if a separate configuration directory has
      * none.
      */
-    private Path accessFile(String name) {
+    public Path accessFile(String name) {
         Path configured = installation.inConfigDir(name);
         Path original = installation.dataDir().resolve(name);
         return Files.exists(configured) || !Files.exists(original) ? configured : original;
