@@ -56,6 +56,7 @@ test: ## the main tests of all modules, with real etcd and PostgreSQL; what CI r
 	tools/fetch-patroni4 >/dev/null || echo "NO PATRONI 4: the mixed cluster's test is skipped" >&2
 	tools/fetch-postgres-majors >/dev/null || echo "NOT ALL POSTGRESQL MAJORS: the tests of the missing ones are skipped" >&2
 	tools/fetch-etcd-new >/dev/null || true
+	tools/fetch-clients
 	tools/fetch-upgrade-programs 17 || echo "NO POSTGRESQL 17: the tests of the major upgrade are skipped" >&2
 	tools/fetch-kubernetes helm >/dev/null || echo "NO HELM: the chart's tests are skipped" >&2
 	tools/run-tests
