@@ -41,7 +41,7 @@ COPY . /src
 RUN rm -r /src/packaging/image
 
 FROM base AS build
-# Whose images these are: tools/run-containers clears away old ones of its own.
+# Whose images these are: tools/test/run-containers clears away old ones of its own.
 ARG STAGE=build
 LABEL io.kumki.stage=$STAGE
 # The packages' alternatives want the manuals' directories, which a slim base lacks.
@@ -61,7 +61,7 @@ RUN set -eux; \
     rm -f /opt/java-25/lib/server/classes_nocoops*.jsa; \
     ln -s "$jdk" /opt/jdk
 ENV JAVA_HOME=/opt/jdk
-# A distribution that was made before (tools/make-distribution), its place in the context: for CI, which has just tested its jars.
+# A distribution that was made before (tools/build/make-distribution), its place in the context: for CI, which has just tested its jars.
 # Without one, Maven makes it here.
 ARG DISTRIBUTION=
 RUN set -eux; \
@@ -86,7 +86,7 @@ COPY --from=sources /src .
 # The class archives name path, size and time of each jar: they are made where the jars will be, with the Java that will
 # run them, and all jars get one time, so that a layer taken from the cache still fits.
 RUN set -eux; \
-    [ -n "$DISTRIBUTION" ] || MVN_ARGS=-Dquick KUMKI_CLASS_ARCHIVES=no tools/make-distribution; \
+    [ -n "$DISTRIBUTION" ] || MVN_ARGS=-Dquick KUMKI_CLASS_ARCHIVES=no tools/build/make-distribution; \
     cp -r "${DISTRIBUTION:-target/kumki}" /opt/kumki; \
     find /opt/kumki -exec touch -d 2026-01-01T00:00:00Z {} +; \
     JAVA_HOME=/opt/java-25 /opt/kumki/lib/make-class-archives; \
@@ -147,6 +147,7 @@ ENV PATH=/usr/local/bin:/usr/lib/postgresql/${PG_MAJOR}/bin:/usr/sbin:/usr/bin:/
     KUMKI_IMAGE_BIN_DIR=/usr/lib/postgresql/${PG_MAJOR}/bin
 LABEL org.opencontainers.image.title="Kumki" \
       org.opencontainers.image.description="PostgreSQL with a high-availability agent" \
+      org.opencontainers.image.version="0.4.0" \
       org.opencontainers.image.licenses="Apache-2.0"
 USER postgres
 VOLUME /var/lib/postgresql

@@ -5,7 +5,7 @@
 
   <groupId>io.kumki</groupId>
   <artifactId>kumki</artifactId>
-  <version>0.1.0-SNAPSHOT</version>
+  <version>0.4.0</version>
   <packaging>pom</packaging>
   <name>Kumki</name>
   <description>High availability for PostgreSQL</description>
@@ -22,6 +22,7 @@
     <module>agent</module>
     <module>ctl</module>
     <module>image</module>
+    <module>tools</module>
   </modules>
 
   <properties>
@@ -64,7 +65,7 @@
     <nullaway.version>0.14.3</nullaway.version>
     <google-java-format.version>2.0.0</google-java-format.version>
 
-    <!-- tools/lint compiles into a directory of its own, so that it can run beside the tests -->
+    <!-- tools/test/lint compiles into a directory of its own, so that it can run beside the tests -->
     <build.output>target</build.output>
 
     <!-- JVM of the tests: as small as the product's, so that memory mistakes show here -->
@@ -73,6 +74,10 @@
     <test.timeout>5 m</test.timeout>
     <it.timeout>20 m</it.timeout>
     <it.forks>3</it.forks>
+    <!-- JUnit's tag expressions; CONTRIBUTING.md explains the tags -->
+    <unit.tags>!manual</unit.tags>
+    <it.tags>!manual</it.tags>
+    <errorprone.options/>
   </properties>
 
   <dependencyManagement>
@@ -359,6 +364,7 @@
             <includes>
               <include>**/*Test.java</include>
             </includes>
+            <groups>${unit.tags}</groups>
             <systemPropertyVariables>
               <junit.jupiter.execution.timeout.testable.method.default>${test.timeout}</junit.jupiter.execution.timeout.testable.method.default>
             </systemPropertyVariables>
@@ -369,7 +375,7 @@
           <version>3.6.1</version>
           <configuration>
             <!-- PostgreSQL refuses root: as root this runs the tests as the user postgres -->
-            <jvm>${maven.multiModuleProjectDirectory}/tools/test-jvm/bin/java-as-postgres</jvm>
+            <jvm>${maven.multiModuleProjectDirectory}/tools/test/jvm/bin/java-as-postgres</jvm>
             <!-- they wait most of the time: two classes at once take 0.8 of a core -->
             <forkCount>${it.forks}</forkCount>
             <environmentVariables>
@@ -380,6 +386,7 @@
             <includes>
               <include>**/*IT.java</include>
             </includes>
+            <groups>${it.tags}</groups>
             <systemPropertyVariables>
               <junit.jupiter.execution.timeout.testable.method.default>${it.timeout}</junit.jupiter.execution.timeout.testable.method.default>
             </systemPropertyVariables>
@@ -392,6 +399,18 @@
               </goals>
             </execution>
           </executions>
+        </plugin>
+        <plugin>
+          <groupId>org.codehaus.mojo</groupId>
+          <artifactId>license-maven-plugin</artifactId>
+          <!-- the last one for Debian 12's Maven -->
+          <version>2.7.1</version>
+          <configuration>
+            <includedScopes>compile,runtime</includedScopes>
+            <excludedGroups>io.kumki</excludedGroups>
+            <outputDirectory>target/licenses</outputDirectory>
+            <force>true</force>
+          </configuration>
         </plugin>
         <plugin>
           <artifactId>maven-enforcer-plugin</artifactId>
@@ -422,7 +441,7 @@
   </build>
 
   <profiles>
-    <!-- tools/make-distribution: the jars an agent and kumkictl need, in the directory distribution.lib -->
+    <!-- tools/build/make-distribution: the jars an agent and kumkictl need, in the directory distribution.lib -->
     <profile>
       <id>distribution</id>
       <build>
@@ -447,7 +466,7 @@
       </build>
     </profile>
     <!-- Everything that fails a build for style or safety. -Dquick leaves it out;
-         `make test` runs it once, through tools/lint. -->
+         CI runs it once, through tools/test/lint. -->
     <profile>
       <id>strict</id>
       <activation>
@@ -468,7 +487,7 @@
                 <arg>-XDcompilePolicy=simple</arg>
                 <arg>-XDaddTypeAnnotationsToSymbol=true</arg>
                 <arg>--should-stop=ifError=FLOW</arg>
-                <arg>-Xplugin:ErrorProne -XepExcludedPaths:.*/generated-sources/.* -Xep:MissingSummary:OFF -Xep:OperatorPrecedence:OFF -Xep:CanonicalDuration:OFF -Xep:NullAway:ERROR -XepOpt:NullAway:OnlyNullMarked=true -XepOpt:NullAway:JSpecifyMode=true</arg>
+                <arg>-Xplugin:ErrorProne -XepExcludedPaths:.*/generated-sources/.* -Xep:MissingSummary:OFF -Xep:OperatorPrecedence:OFF -Xep:CanonicalDuration:OFF -Xep:NullAway:ERROR -XepOpt:NullAway:OnlyNullMarked=true -XepOpt:NullAway:JSpecifyMode=true ${errorprone.options}</arg>
               </compilerArgs>
               <annotationProcessorPaths combine.children="append">
                 <path>

@@ -6,12 +6,12 @@
   <parent>
     <groupId>io.kumki</groupId>
     <artifactId>kumki</artifactId>
-    <version>0.1.0-SNAPSHOT</version>
+    <version>0.4.0</version>
   </parent>
 
   <artifactId>kumki-image</artifactId>
   <name>Kumki image</name>
-  <description>Tests of the container image and the compose clusters; tools/run-containers runs them</description>
+  <description>Tests of the container image and the compose clusters; tools/test/run-containers runs them</description>
 
   <properties>
     <!-- what the engine speaks; the client's own default is older than new engines take, and newer than old ones have -->
@@ -59,7 +59,7 @@
           <forkCount>3</forkCount>
           <argLine>${test.jvm.args} -Dapi.version=${docker.api} -Djava.util.logging.config.file=${project.basedir}/src/test/resources/logging.properties</argLine>
           <environmentVariables>
-            <!-- both would need images from a registry: the one that cleans up (tools/run-containers does), the one that finds the gateway -->
+            <!-- both would need images from a registry: the one that cleans up (tools/test/run-containers does), the one that finds the gateway -->
             <TESTCONTAINERS_RYUK_DISABLED>true</TESTCONTAINERS_RYUK_DISABLED>
             <TESTCONTAINERS_HOST_OVERRIDE>127.0.0.1</TESTCONTAINERS_HOST_OVERRIDE>
           </environmentVariables>

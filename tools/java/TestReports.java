@@ -4,7 +4,8 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
-import java.util.regex.Pattern;
+import java.util.Map;
+import java.util.TreeMap;
 import java.util.stream.Stream;
 import javax.xml.parsers.DocumentBuilder;
 import javax.xml.parsers.DocumentBuilderFactory;
@@ -14,102 +15,103 @@ import org.w3c.dom.NodeList;
 import org.xml.sax.SAXException;
 
 /**
- * Reads the reports of Surefire and Failsafe below the modules of this checkout and names each test
- * that failed.
- *
- * <p>Exits with 0 if none failed, with 3 if every failed test only missed a time limit, else with
- * 1. With 3 the last line has the classes to run again, separated by commas.
+ * {@code TestReports DIRECTORY ALLOWED-SKIPS}: sums up Maven's test reports. It exits with 1 if a
+ * test failed, or if none passed. With {@code CI=true}, a skipped test counts as failed, unless the
+ * file names its class.
  */
 final class TestReports {
 
-    /** An agent gives this answer if etcd or the new leader doesn't confirm in time. */
-    private static final Pattern AGENT_TIMED_OUT =
-            Pattern.compile("but was: \"(Switchover|Failover) status unknown\"");
+    private static final int SLOWEST_SHOWN = 20;
 
-    /** Matches an exception's type, or the message of an exception that wraps it. */
-    private static final Pattern HTTP_TIMED_OUT =
-            Pattern.compile("java\\.net\\.http\\.Http(Connect)?TimeoutException");
+    private final List<String> allowedSkips;
+    private final Map<String, Double> secondsByClass = new TreeMap<>();
+    private final List<String> failed = new ArrayList<>();
+    private final List<String> skipped = new ArrayList<>();
+    private int passed;
 
-    private record Failure(String className, String test, boolean late, String message) {}
+    private TestReports(List<String> allowedSkips) {
+        this.allowedSkips = allowedSkips;
+    }
 
     public static void main(String[] args)
             throws IOException, ParserConfigurationException, SAXException {
+        TestReports summary = new TestReports(Files.readAllLines(Path.of(args[1])));
         DocumentBuilder parser = DocumentBuilderFactory.newInstance().newDocumentBuilder();
-        List<Path> reports = reports();
-        if (reports.isEmpty()) {
-            System.out.println("test reports: there are none, so no test has run");
-            System.exit(1);
-        }
-        List<Failure> failures = new ArrayList<>();
-        int tests = 0;
-        for (Path report : reports) {
-            NodeList cases = parser.parse(report.toFile()).getElementsByTagName("testcase");
-            tests += cases.getLength();
-            for (int i = 0; i < cases.getLength(); i++) {
-                failures(cases.item(i) instanceof Element test ? test : null, failures);
+        try (Stream<Path> files = Files.walk(Path.of(args[0]))) {
+            for (Path file :
+                    files.filter(path ->
+                                    path.toString().matches(".*/(TEST-.*|failsafe-summary)\\.xml"))
+                            .toList()) {
+                summary.addFile(parser.parse(file.toFile()).getDocumentElement());
             }
         }
-        failures.forEach(failure ->
-                System.out.printf(
-                        Locale.ROOT,
-                        "%s: %s.%s: %s%n",
-                        failure.late ? "TIME LIMIT MISSED" : "FAILED",
-                        failure.className,
-                        failure.test,
-                        failure.message));
-        System.out.printf(
-                Locale.ROOT, "test reports: %d tests, %d failed%n", tests, failures.size());
-        if (failures.isEmpty()) {
-            return;
-        }
-        if (failures.stream().allMatch(Failure::late)) {
-            System.out.println(
-                    String.join(
-                            ",", failures.stream().map(Failure::className).distinct().toList()));
-            System.exit(3);
-        }
-        System.exit(1);
+        summary.print();
+        System.exit(summary.failed.isEmpty() && summary.passed > 0 ? 0 : 1);
     }
 
-    private static List<Path> reports() throws IOException {
-        try (Stream<Path> files =
-                Files.find(
-                        Path.of(""),
-                        4,
-                        (file, _) ->
-                                file.toString()
-                                        .matches(
-                                                "[a-z]+/target/(surefire|failsafe)-reports/TEST-.*\\.xml"))) {
-            return files.sorted().toList();
+    private void addFile(Element report) {
+        // a JVM that dies leaves no report of its class
+        if (report.getElementsByTagName("failureMessage").item(0) instanceof Element crash
+                && !crash.getTextContent().isBlank()) {
+            failed.add("a JVM of the tests: " + reason(crash));
+        }
+        NodeList cases = report.getElementsByTagName("testcase");
+        for (int i = 0; i < cases.getLength(); i++) {
+            addTest((Element) cases.item(i));
+        }
+        if (report.hasAttribute("time")) {
+            secondsByClass.merge(
+                    simple(report.getAttribute("name")),
+                    Double.parseDouble(report.getAttribute("time")),
+                    Double::sum);
         }
     }
 
-    private static void failures(Element test, List<Failure> failures) {
+    private void addTest(Element test) {
+        String owner = simple(test.getAttribute("classname"));
+        String name = owner + "." + test.getAttribute("name") + ": ";
         for (String kind : List.of("failure", "error")) {
-            NodeList found = test.getElementsByTagName(kind);
-            for (int i = 0; i < found.getLength(); i++) {
-                Element failure = (Element) found.item(i);
-                String type = failure.getAttribute("type");
-                String message =
-                        failure.getAttribute("message")
-                                .lines()
-                                .filter(line -> !line.isBlank())
-                                .findFirst()
-                                .orElse(type);
-                boolean late =
-                        message.startsWith("not within ")
-                                || AGENT_TIMED_OUT.matcher(failure.getAttribute("message")).find()
-                                || HTTP_TIMED_OUT.matcher(type).matches()
-                                || HTTP_TIMED_OUT.matcher(message).lookingAt()
-                                || type.equals("java.util.concurrent.TimeoutException")
-                                || type.equals("org.awaitility.core.ConditionTimeoutException");
-                failures.add(
-                        new Failure(
-                                test.getAttribute("classname").replaceAll(".*\\.", ""),
-                                test.getAttribute("name"),
-                                late,
-                                message));
+            if (test.getElementsByTagName(kind).item(0) instanceof Element failure) {
+                failed.add(name + reason(failure));
+                return;
             }
         }
+        if (!(test.getElementsByTagName("skipped").item(0) instanceof Element skip)) {
+            passed++;
+        } else if ("true".equals(System.getenv("CI")) && !allowedSkips.contains(owner)) {
+            failed.add(name + "CI must not skip it: " + reason(skip));
+        } else {
+            skipped.add(name + reason(skip));
+        }
+    }
+
+    private void print() {
+        System.out.println("The slowest classes:");
+        secondsByClass.entrySet().stream()
+                .sorted(Map.Entry.<String, Double>comparingByValue().reversed())
+                .limit(SLOWEST_SHOWN)
+                .forEach(one ->
+                        System.out.printf(
+                                Locale.ROOT, "%6.0f s  %s%n", one.getValue(), one.getKey()));
+        skipped.forEach(line -> System.out.println("SKIPPED: " + line));
+        failed.forEach(line -> System.out.println("FAILED: " + line));
+        System.out.printf(
+                Locale.ROOT,
+                "%d passed, %d failed, %d skipped%n",
+                passed,
+                failed.size(),
+                skipped.size());
+    }
+
+    private static String simple(String className) {
+        return className.substring(className.lastIndexOf('.') + 1);
+    }
+
+    private static String reason(Element outcome) {
+        return (outcome.getAttribute("message") + "\n" + outcome.getTextContent())
+                .lines()
+                .filter(line -> !line.isBlank())
+                .findFirst()
+                .orElse("no reason is given");
     }
 }

@@ -4,7 +4,9 @@ import java.nio.file.Path;
 import java.time.Duration;
 
 /**
- * Runs the agent's watchdog code against a real driver, for tools/watchdog-vm. It reports a lease renewal each second. {@code disarm} stops after the third, and {@code hold} continues until the process is frozen or killed.
+ * Runs the agent's watchdog code against a real driver, for tools/test/watchdog-vm. It reports a
+ * lease renewal each second. {@code disarm} stops after the third, and {@code hold} continues until
+ * the process is frozen or killed.
  */
 final class WatchdogVmClient {
 

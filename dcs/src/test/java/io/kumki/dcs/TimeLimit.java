@@ -35,7 +35,7 @@ public final class TimeLimit {
         return system.getSystemLoadAverage() / system.getAvailableProcessors();
     }
 
-    /** Fails with the words that {@code tools/run-tests} counts as a missed time limit. */
+    /** Fails if the time exceeds the limit at the current load. */
     public static void assertWithin(String what, Duration took, Duration limit) {
         double load = loadPerCore();
         long allowedMillis = times(limit, load).toMillis();

@@ -12,14 +12,9 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.condition.EnabledIfEnvironmentVariable;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
 /** Backups and restores in containers, with a repository in a shared volume. */
-@EnabledIfEnvironmentVariable(
-        named = "KUMKI_TEST_SLOW",
-        matches = "yes",
-        disabledReason = "slow: make containers runs it")
 class BackupContainersIT {
 
     private static final String NAME = Docker.RUN + "-backup";

@@ -11,7 +11,7 @@ import java.util.Map;
 /** The engine of this machine, by its command line. */
 final class Docker {
 
-    /** Image under test, see tools/run-containers. */
+    /** Image under test, see tools/test/run-containers. */
     static final String IMAGE = variable("KUMKI_IMAGE");
 
     /** etcd, HAProxy, iptables. */
@@ -23,7 +23,9 @@ final class Docker {
     /** A text that lies around the sources, and must be in no image. */
     static final String CANARY = variable("KUMKI_TEST_CANARY");
 
-    /** Label and prefix of all that this run starts: tools/run-containers removes what is left. */
+    /**
+     * Label and prefix of all that this run starts: tools/test/run-containers removes what is left.
+     */
     static final String RUN = variable("KUMKI_TEST_RUN");
 
     static final String RUN_LABEL = "io.kumki.run";
@@ -37,9 +39,7 @@ final class Docker {
     }
 
     static void assumeEngine() {
-        assumeTrue(
-                !RUN.isEmpty(),
-                "no Docker engine and images were made ready: tools/run-containers does, make test calls it");
+        assumeTrue(!RUN.isEmpty(), "the images aren't built: run make test-all ONLY=containers");
     }
 
     static String docker(String... arguments) {

@@ -12,15 +12,10 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.condition.EnabledIfEnvironmentVariable;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.api.io.TempDir;
 
 /** The rarer habits that users bring from other images. */
-@EnabledIfEnvironmentVariable(
-        named = "KUMKI_TEST_SLOW",
-        matches = "yes",
-        disabledReason = "slow: make containers runs it")
 class HabitsIT {
 
     private static final String NAME = Docker.RUN + "-habits";

@@ -17,7 +17,6 @@ import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestInstance;
-import org.junit.jupiter.api.condition.EnabledIfEnvironmentVariable;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.Arguments;
@@ -225,10 +224,6 @@ class ImageIT {
     }
 
     @Test
-    @EnabledIfEnvironmentVariable(
-            named = "KUMKI_TEST_SLOW",
-            matches = "yes",
-            disabledReason = "slow: make containers runs it")
     void aCopyGetsItsArchiveBack() {
         assertThat(bash(COPY + "/tmp/k/lib/make-class-archives >/dev/null; " + START_COPY).lines())
                 .hasSize(3)
@@ -248,8 +243,8 @@ class ImageIT {
     }
 
     /**
-     * What a layer holds can be read by whoever has the image. tools/run-containers puts a canary
-     * into files around the sources, as passwords and repositories are in a user's tree.
+     * What a layer holds can be read by whoever has the image. tools/test/run-containers puts a
+     * canary into files around the sources, as passwords and repositories are in a user's tree.
      */
     @Test
     void noLayerHoldsWhatLiesAroundTheSources() {

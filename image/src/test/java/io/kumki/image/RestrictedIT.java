@@ -8,7 +8,6 @@ import static io.kumki.image.Docker.docker;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.condition.EnabledIfEnvironmentVariable;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
 /** Containers as a restricted pod has them: another user, a read-only root, a volume of root. */
@@ -64,10 +63,6 @@ class RestrictedIT {
     }
 
     @Test
-    @EnabledIfEnvironmentVariable(
-            named = "KUMKI_TEST_SLOW",
-            matches = "yes",
-            disabledReason = "slow: make containers runs it")
     void theDirectoriesThatAReadOnlyContainerNamesAreEnoughForBackups() {
         String forBackups = " --tmpfs /tmp --tmpfs /var/log/pgbackrest";
         assertThat(ended(containers.run("a", VOLUME + " --read-only", PASSWORD, "")))

@@ -10,18 +10,14 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.condition.EnabledIfEnvironmentVariable;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
 /**
- * The image that tools/run-containers builds with {@code POSTGIS=yes} and {@code OLD_MAJORS=15}.
+ * The image that tools/test/run-containers builds with {@code POSTGIS=yes} and {@code
+ * OLD_MAJORS=15}.
  */
-@EnabledIfEnvironmentVariable(
-        named = "KUMKI_TEST_SLOW",
-        matches = "yes",
-        disabledReason = "slow: make containers runs it")
 class VariantIT {
 
     private static final String NAME = Docker.RUN + "-variant";

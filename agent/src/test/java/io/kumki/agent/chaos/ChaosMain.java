@@ -21,7 +21,7 @@ import java.util.concurrent.TimeUnit;
 
 /**
  * Runs a cluster under faults for some minutes and gives a verdict; exits with 1 when something was
- * violated. Run by {@code tools/run-chaos}, which makes the hosts and removes them.
+ * violated. Run by {@code tools/test/run-chaos}, which makes the hosts and removes them.
  */
 public final class ChaosMain {
 

@@ -10,7 +10,9 @@ import java.util.Arrays;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
 
-/** The network namespaces of {@code tools/chaos-hosts}: starts, finds, signals and cuts off. */
+/**
+ * The network namespaces of {@code tools/test/chaos-hosts}: starts, finds, signals and cuts off.
+ */
 final class Hosts {
 
     private static final List<String> AS_POSTGRES =

@@ -80,11 +80,12 @@ record Options(
             throw new IllegalArgumentException(
                     "--patroni \""
                             + patroni.get()
-                            + "\" has no bin/patroni; use the directory that tools/fetch-patroni4 prints");
+                            + "\" has no bin/patroni; use the directory that tools/deps/fetch-patroni4 prints");
         }
         for (String needed : List.of("--slot", "--home", "--distribution")) {
             if (!values.containsKey(needed)) {
-                throw new IllegalArgumentException(needed + " is missing; use tools/run-chaos");
+                throw new IllegalArgumentException(
+                        needed + " is missing; use tools/test/run-chaos");
             }
         }
         return new Options(

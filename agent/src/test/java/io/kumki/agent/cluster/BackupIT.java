@@ -12,7 +12,6 @@ import java.nio.file.StandardOpenOption;
 import java.sql.SQLException;
 import java.time.Duration;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.condition.EnabledIfSystemProperty;
 
 /** Backups with the real pgBackRest. */
 class BackupIT {
@@ -20,10 +19,6 @@ class BackupIT {
     private static final Duration LIMIT = Duration.ofSeconds(120);
 
     @Test
-    @EnabledIfSystemProperty(
-            named = "kumki.backup-check",
-            matches = "true",
-            disabledReason = "slow: make backup-check runs it")
     void theNextLeaderRepeatsAnInterruptedBackupAndItRestores() throws Exception {
         try (TestCluster cluster = TestCluster.prepare(2, TestCluster.Settings.USUAL)) {
             TestNode first = cluster.nodes.getFirst();
@@ -72,10 +67,6 @@ class BackupIT {
     }
 
     @Test
-    @EnabledIfSystemProperty(
-            named = "kumki.backup-check",
-            matches = "true",
-            disabledReason = "slow: make backup-check runs it")
     void theChosenStandbyTakesTheBackupsUntilItStops() throws Exception {
         try (TestCluster cluster = TestCluster.prepare(2, TestCluster.Settings.USUAL)) {
             TestNode leader = cluster.nodes.getFirst();
@@ -151,10 +142,6 @@ class BackupIT {
     }
 
     @Test
-    @EnabledIfSystemProperty(
-            named = "kumki.backup-check",
-            matches = "true",
-            disabledReason = "slow: make backup-check runs it")
     void aNewTimelineGetsABackupAndADamagedBackupExpiresNothing() throws Exception {
         try (TestCluster cluster = TestCluster.prepare(1, TestCluster.Settings.USUAL)) {
             TestNode node = cluster.nodes.getFirst();

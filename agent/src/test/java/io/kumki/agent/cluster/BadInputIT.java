@@ -2,6 +2,7 @@ package io.kumki.agent.cluster;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.kumki.agent.postgres.InstalledPostgres;
 import io.kumki.dcs.FreePort;
 import java.io.IOException;
 import java.net.InetAddress;
@@ -129,7 +130,7 @@ class BadInputIT {
                     Programs.run(
                             LIMIT,
                             List.of(
-                                    "/usr/lib/postgresql/15/bin/initdb",
+                                    InstalledPostgres.BIN + "/initdb",
                                     "--no-sync",
                                     "-D",
                                     foreign.data().toString()));

@@ -2,6 +2,7 @@ package io.kumki.agent.cluster;
 
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
+import io.kumki.agent.postgres.InstalledPostgres;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Files;
@@ -32,8 +33,12 @@ final class CitusCluster implements AutoCloseable {
     /** Skips the test where Citus isn't installed. */
     CitusCluster() {
         assumeTrue(
-                Files.exists(Path.of("/usr/share/postgresql/15/extension/citus.control")),
-                "PostgreSQL 15 has no Citus among its available extensions; install it to run this test");
+                Files.exists(
+                        Path.of(
+                                "/usr/share/postgresql/"
+                                        + InstalledPostgres.MAJOR
+                                        + "/extension/citus.control")),
+                "PostgreSQL has no Citus among its available extensions; install it to run this test");
         cluster = TestCluster.prepare(0, TestCluster.Settings.USUAL);
     }
 

@@ -7,13 +7,8 @@ import java.nio.file.Files;
 import java.time.Duration;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.condition.EnabledIfSystemProperty;
 
 /** A Citus cluster grows and shrinks through kumkictl. */
-@EnabledIfSystemProperty(
-        named = "kumki.citus.rounds",
-        matches = "[0-9]+",
-        disabledReason = "slow, and needs the real extension: make citus-check runs it")
 class CitusCtlIT {
 
     @Test

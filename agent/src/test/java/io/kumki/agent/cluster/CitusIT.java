@@ -8,16 +8,11 @@ import java.util.TreeSet;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
-import org.junit.jupiter.api.condition.EnabledIfSystemProperty;
 
 /**
  * The real extension under a client that never pauses. {@code -Dkumki.citus.rounds=10} repeats each
  * fault.
  */
-@EnabledIfSystemProperty(
-        named = "kumki.citus.rounds",
-        matches = "[0-9]+",
-        disabledReason = "slow, and needs the real extension: make citus-check runs it")
 class CitusIT {
 
     private static final int ROUNDS = Integer.getInteger("kumki.citus.rounds", 1);

@@ -3,6 +3,7 @@ package io.kumki.agent.cluster;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.fasterxml.jackson.databind.JsonNode;
+import io.kumki.agent.postgres.InstalledPostgres;
 import java.io.IOException;
 import java.net.http.HttpResponse;
 import java.nio.file.Files;
@@ -146,7 +147,7 @@ class CloneIT {
             Files.createDirectories(node.dir);
             int exit =
                     new ProcessBuilder(
-                                    "/usr/lib/postgresql/15/bin/initdb",
+                                    InstalledPostgres.BIN + "/initdb",
                                     "-D",
                                     node.data().toString(),
                                     "-U",

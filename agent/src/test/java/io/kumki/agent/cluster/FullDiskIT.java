@@ -15,7 +15,7 @@ import org.junit.jupiter.api.Test;
  * A primary whose storage takes no more log, and one that crashes again and again: each hands over
  * to the standby, which is better off.
  *
- * <p>The full one is a volume of its own: {@code tools/test-jvm} mounts a small one for this JVM
+ * <p>The full one is a volume of its own: {@code tools/test/jvm} mounts a small one for this JVM
  * and its children where it may.
  */
 class FullDiskIT {
@@ -36,7 +36,7 @@ class FullDiskIT {
         Optional<Path> volume = Optional.ofNullable(System.getenv("SMALL_VOLUME")).map(Path::of);
         assumeTrue(
                 volume.isPresent(),
-                "no small volume: tools/test-jvm mounts one if root runs it and may mount");
+                "no small volume: tools/test/jvm mounts one if root runs it and may mount");
         TestCluster.Settings settings =
                 new TestCluster.Settings(20, 2, 5, "", COLLECTOR.indent(0).stripTrailing());
         try (TestCluster cluster = TestCluster.prepare(2, settings)) {

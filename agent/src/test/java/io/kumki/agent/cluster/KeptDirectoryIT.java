@@ -2,6 +2,7 @@ package io.kumki.agent.cluster;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.kumki.agent.postgres.InstalledPostgres;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.attribute.PosixFilePermissions;
@@ -104,7 +105,7 @@ class KeptDirectoryIT {
     private static void control(TestNode node, String command) throws Exception {
         Process program =
                 new ProcessBuilder(
-                                "/usr/lib/postgresql/15/bin/pg_ctl",
+                                InstalledPostgres.BIN + "/pg_ctl",
                                 "-w",
                                 "-D",
                                 node.data().toString(),

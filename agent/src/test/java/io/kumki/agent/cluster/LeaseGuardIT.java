@@ -2,15 +2,18 @@ package io.kumki.agent.cluster;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.kumki.agent.postgres.InstalledPostgres;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** An agent that doesn't work any more leaves no primary behind its lease. */
+@Tag("smoke")
 class LeaseGuardIT {
 
     /** Twenty by hand: {@code -Dguard.rounds=20}. */
@@ -80,8 +83,8 @@ class LeaseGuardIT {
     /** The server's program may have any name ({@code postgresql.bin_name}). */
     private static void renameServer(TestCluster cluster, TestNode node) throws IOException {
         Path named = node.dir.resolve("pg-of-lease-guard-it");
-        Files.createSymbolicLink(named, Path.of("/usr/lib/postgresql/15/bin/postgres"));
-        String places = "  bin_dir: /usr/lib/postgresql/15/bin\n";
+        Files.createSymbolicLink(named, Path.of(InstalledPostgres.BIN + "/postgres"));
+        String places = "  bin_dir: " + InstalledPostgres.BIN + "\n";
         node.writeConfig(
                 cluster.yaml(node)
                         .replace(places, places + "  bin_name: {postgres: " + named + "}\n"));

@@ -21,7 +21,7 @@ final class LeaseGuardProgram {
             Programs.Result made =
                     Programs.run(
                             Duration.ofMinutes(1),
-                            List.of("../tools/make-lease-guard", program.toString()));
+                            List.of("../tools/build/make-lease-guard", program.toString()));
             if (made.exitCode() != 0) {
                 throw new AssertionError("the lease guard doesn't compile: " + made.output());
             }

@@ -20,7 +20,7 @@ class MigrationIT {
     void toKumkiAndBackLosesNoRowAndRestartsNoServer() throws Exception {
         assumeTrue(
                 Files.isExecutable(MixedClusterIT.PATRONI),
-                "Patroni 4 is missing: run tools/fetch-patroni4");
+                "Patroni 4 is missing: run tools/deps/fetch-patroni4");
         try (TestCluster cluster = TestCluster.prepare(3, SYNCHRONOUS)) {
             TestNode leader = cluster.nodes.getFirst();
             startPatroni(leader);

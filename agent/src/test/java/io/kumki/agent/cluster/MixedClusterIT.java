@@ -31,7 +31,7 @@ class MixedClusterIT {
                 Files.isExecutable(PATRONI),
                 "no Patroni 4 at "
                         + PATRONI
-                        + ": tools/fetch-patroni4 makes it, where Debian's mirror is reached");
+                        + ": tools/deps/fetch-patroni4 makes it, where Debian's mirror is reached");
         try (TestCluster cluster = TestCluster.prepare(3, TestCluster.Settings.USUAL)) {
             TestNode ours = cluster.nodes.get(0);
             TestNode theirs = cluster.nodes.get(2);

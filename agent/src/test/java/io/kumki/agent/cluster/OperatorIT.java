@@ -6,9 +6,11 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.time.Duration;
 import java.util.function.Supplier;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** kumkictl's own commands on a real cluster. */
+@Tag("smoke")
 class OperatorIT {
 
     @Test

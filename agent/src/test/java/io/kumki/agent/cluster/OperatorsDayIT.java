@@ -11,15 +11,15 @@ import java.util.Locale;
 import java.util.Map;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.condition.DisabledIfSystemProperty;
-import org.junit.jupiter.api.condition.EnabledIfSystemProperty;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 
 /**
  * What operators do on ordinary days, while a client writes. No step may lose an acknowledged row,
- * in any mode, or leave a gap in the WAL archive. {@code make day} runs the whole day.
+ * in any mode, or leave a gap in the WAL archive. {@code make test-all ONLY=day} runs the whole
+ * day.
  */
 class OperatorsDayIT {
 
@@ -63,7 +63,6 @@ class OperatorsDayIT {
     }
 
     @Test
-    @DisabledIfSystemProperty(named = LAYOUTS, matches = ".+")
     void aShortDay() throws Exception {
         begin(Layout.SYNC);
         step("a slow archive", this::slowArchive);
@@ -75,7 +74,7 @@ class OperatorsDayIT {
 
     @ParameterizedTest
     @MethodSource("layouts")
-    @EnabledIfSystemProperty(named = LAYOUTS, matches = ".+", disabledReason = "make day runs it")
+    @Tag("manual")
     void aWholeDay(Layout chosen) throws Exception {
         begin(chosen);
         // standbys wait for a ttl or two, and a busy machine starts members slowly

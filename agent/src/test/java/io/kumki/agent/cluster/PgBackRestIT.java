@@ -24,7 +24,7 @@ class PgBackRestIT {
     @BeforeAll
     static void pgBackRestIsThere() throws Exception {
         assertThat(exitCode(List.of("pgbackrest", "version"), Path.of("/dev/null")))
-                .as("pgbackrest is missing: tools/install-deps test installs it")
+                .as("pgbackrest is missing: tools/deps/install test installs it")
                 .isZero();
     }
 

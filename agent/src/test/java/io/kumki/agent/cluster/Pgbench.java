@@ -2,6 +2,7 @@ package io.kumki.agent.cluster;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.kumki.agent.postgres.InstalledPostgres;
 import io.kumki.dcs.TimeLimit;
 import java.io.IOException;
 import java.nio.file.DirectoryStream;
@@ -54,9 +55,13 @@ public final class Pgbench implements AutoCloseable {
             List<String> command =
                     new ArrayList<>(
                             List.of(
-                                    "/usr/lib/postgresql/15/bin/pgbench -n -l -f script -T 3600 -h 127.0.0.1 -U app -p %s -c %s -R %s"
-                                            .formatted(ports.get(i), share, share * RATE_PER_CLIENT)
-                                            .split(" ", -1)));
+                                    InstalledPostgres.BIN
+                                            + "/pgbench -n -l -f script -T 3600 -h 127.0.0.1 -U app -p %s -c %s -R %s"
+                                                    .formatted(
+                                                            ports.get(i),
+                                                            share,
+                                                            share * RATE_PER_CLIENT)
+                                                    .split(" ", -1)));
             command.addAll(List.of(options));
             ProcessBuilder builder =
                     new ProcessBuilder(command)

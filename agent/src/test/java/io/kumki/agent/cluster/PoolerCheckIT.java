@@ -12,19 +12,17 @@ import java.time.Duration;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
-import org.junit.jupiter.api.condition.EnabledIfSystemProperty;
 
 /**
- * {@code make pooler-check}: 16 clients through three poolers. The first member has the system's
- * PgBouncer, and the others {@code -Dkumki.pgbouncer}.
+ * 16 clients through three poolers. The first member has the system's PgBouncer, and the others
+ * Debian 13's.
  */
-@EnabledIfSystemProperty(named = "kumki.pooler-check", matches = "true")
 @Timeout(1800)
 class PoolerCheckIT {
 
     private static final int CLIENTS = 16;
-    private static final int SWITCHOVERS = Integer.getInteger("kumki.pooler.switchovers", 20);
-    private static final int RESTARTS = 5;
+    private static final int SWITCHOVERS = Integer.getInteger("kumki.pooler.switchovers", 2);
+    private static final int RESTARTS = Math.ceilDiv(SWITCHOVERS, 4);
 
     private TestCluster cluster;
     private TestPoolers poolers;
@@ -45,7 +43,7 @@ class PoolerCheckIT {
         }
         try (Pgbench load = poolers.pgbench(CLIENTS)) {
             int rounds = 0;
-            while (rounds < SWITCHOVERS && !load.output().contains("aborted")) {
+            while (rounds < 20 && !load.output().contains("aborted")) {
                 poolers.switchOver();
                 rounds++;
             }
@@ -82,7 +80,7 @@ class PoolerCheckIT {
         return "program: "
                 + (node.name.equals("n1")
                         ? "/usr/sbin/pgbouncer"
-                        : System.getProperty("kumki.pgbouncer"));
+                        : "/var/tmp/kumki-pgbouncer-new/pgbouncer");
     }
 
     private void frozenPooler() throws Exception {

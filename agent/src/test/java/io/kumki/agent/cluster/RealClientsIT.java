@@ -3,6 +3,7 @@ package io.kumki.agent.cluster;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
+import io.kumki.agent.postgres.InstalledPostgres;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.sql.Connection;
@@ -44,7 +45,7 @@ class RealClientsIT {
         assumeTrue(
                 Stream.of(PGBOUNCER, PooledWriter.NODE_MODULES, SERVERS.resolve("17/complete"))
                         .allMatch(Files::exists),
-                "NOT TESTED: run tools/fetch-clients and tools/fetch-upgrade-programs 17");
+                "NOT TESTED: run tools/deps/fetch-clients and tools/deps/fetch-upgrade-programs 17");
         start();
         givesUpForALongTransaction();
         switchesOverToTheAsynchronousStandby();
@@ -60,7 +61,7 @@ class RealClientsIT {
         for (TestNode node : cluster.nodes) {
             node.writeConfig(
                     cluster.yaml(node)
-                                    .replace("/usr/lib/postgresql", SERVERS.toString())
+                                    .replace(InstalledPostgres.BIN, SERVERS + "/15/bin")
                                     .replaceAll(
                                             "username: \\w+,",
                                             "$0 next_password: " + NEXT_PASSWORD + ",")

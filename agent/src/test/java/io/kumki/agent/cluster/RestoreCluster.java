@@ -1,7 +1,10 @@
 package io.kumki.agent.cluster;
 
+import static org.assertj.core.api.Assertions.assertThat;
+
 import java.io.IOException;
 import java.nio.file.Path;
+import java.sql.SQLException;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.Set;
@@ -85,15 +88,17 @@ final class RestoreCluster implements AutoCloseable {
     }
 
     /** Waits until every running member has exactly these rows. */
-    void awaitRows(String rows) {
+    void awaitRows(String rows) throws SQLException {
+        TestNode primary = cluster.awaitLeader(LIMIT);
         for (TestNode node : cluster.nodes) {
-            await(
-                    "rows " + rows + " on " + node.name,
-                    () ->
-                            !node.agentLives()
-                                    || node.query(
-                                                    "SELECT string_agg(n::text, ',' ORDER BY n) FROM public.orders")
-                                            .equals(rows));
+            if (node.agentLives()) {
+                node.awaitReplayOf(primary);
+                assertThat(
+                                node.query(
+                                        "SELECT string_agg(n::text, ',' ORDER BY n) FROM public.orders"))
+                        .as("the rows on " + node.name)
+                        .isEqualTo(rows);
+            }
         }
     }
 

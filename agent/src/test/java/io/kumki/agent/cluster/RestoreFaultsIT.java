@@ -12,13 +12,8 @@ import java.util.Set;
 import java.util.concurrent.FutureTask;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.condition.EnabledIfSystemProperty;
 
 /** Restores that fail or are interrupted, and members that miss one. */
-@EnabledIfSystemProperty(
-        named = "kumki.backup-check",
-        matches = "true",
-        disabledReason = "slow: make backup-check runs it")
 class RestoreFaultsIT {
 
     @Test

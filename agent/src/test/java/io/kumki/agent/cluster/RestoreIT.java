@@ -2,9 +2,11 @@ package io.kumki.agent.cluster;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** {@code kumkictl restore} with the real pgBackRest. {@link RestoreFaultsIT} adds faults. */
+@Tag("smoke")
 class RestoreIT {
 
     @Test

@@ -12,12 +12,14 @@ import java.util.List;
 import java.util.Map;
 import java.util.concurrent.FutureTask;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /**
  * A password rotation and rolling restarts in a synchronous cluster, under pgbench through the
  * poolers.
  */
+@Tag("smoke")
 class RoutineIT {
     private static final String NEXT = "next-Secr3t";
     private static final Duration LIMIT = Duration.ofSeconds(45);

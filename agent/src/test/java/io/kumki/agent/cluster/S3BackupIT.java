@@ -11,13 +11,8 @@ import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.condition.EnabledIfSystemProperty;
 
 /** Backups to a real S3 server on loopback, configured by variables as in the chart. */
-@EnabledIfSystemProperty(
-        named = "kumki.backup-check",
-        matches = "true",
-        disabledReason = "needs tools/fetch-s3-server: make backup-check runs it")
 class S3BackupIT {
     private static final Duration LIMIT = Duration.ofSeconds(120);
     private static final String KEY = "test-key";

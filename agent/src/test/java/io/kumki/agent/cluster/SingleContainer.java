@@ -57,7 +57,7 @@ final class SingleContainer implements AutoCloseable {
     SingleContainer(Path home, Mount mount) throws IOException {
         assumeTrue(
                 Files.exists(PROGRAMS.resolve("17/complete")),
-                "NOT TESTED: run tools/fetch-upgrade-programs 17");
+                "NOT TESTED: run tools/deps/fetch-upgrade-programs 17");
         assumeTrue(
                 Programs.run(
                                         UpgradeCluster.LIMIT,

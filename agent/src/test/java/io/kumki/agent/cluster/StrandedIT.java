@@ -2,6 +2,7 @@ package io.kumki.agent.cluster;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.kumki.agent.postgres.InstalledPostgres;
 import java.time.Duration;
 import org.junit.jupiter.api.Test;
 
@@ -144,7 +145,7 @@ class StrandedIT {
             throws java.io.IOException {
         ProcessBuilder builder =
                 new ProcessBuilder(
-                        "/usr/lib/postgresql/15/bin/pg_receivewal",
+                        InstalledPostgres.BIN + "/pg_receivewal",
                         "-h",
                         "127.0.0.1",
                         "-p",

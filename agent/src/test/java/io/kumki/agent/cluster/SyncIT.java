@@ -3,6 +3,7 @@ package io.kumki.agent.cluster;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.fasterxml.jackson.databind.JsonNode;
+import io.kumki.agent.postgres.InstalledPostgres;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.sql.Connection;
@@ -20,6 +21,7 @@ import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.MethodOrderer;
 import org.junit.jupiter.api.Order;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestInstance;
 import org.junit.jupiter.api.TestMethodOrder;
@@ -29,6 +31,7 @@ import org.junit.jupiter.api.TestMethodOrder;
  */
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
 @TestMethodOrder(MethodOrderer.OrderAnnotation.class)
+@Tag("smoke")
 class SyncIT {
 
     private static final Duration SOON = Duration.ofSeconds(50);
@@ -538,7 +541,7 @@ class SyncIT {
         Path archive = Files.createDirectory(cluster.home().resolve("received"));
         ProcessBuilder builder =
                 new ProcessBuilder(
-                        "/usr/lib/postgresql/15/bin/pg_receivewal",
+                        InstalledPostgres.BIN + "/pg_receivewal",
                         "--synchronous",
                         "--host=127.0.0.1",
                         "--port=" + leader.pgPort,

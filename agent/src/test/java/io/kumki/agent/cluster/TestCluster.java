@@ -1,6 +1,9 @@
 package io.kumki.agent.cluster;
 
+import static org.assertj.core.api.Assertions.assertThat;
+
 import com.fasterxml.jackson.databind.JsonNode;
+import io.kumki.agent.postgres.InstalledPostgres;
 import io.kumki.dcs.TimeLimit;
 import io.kumki.dcs.etcd.EtcdProcess;
 import java.io.IOException;
@@ -127,7 +130,7 @@ final class TestCluster implements AutoCloseable {
           listen: 127.0.0.1:%8$d
           connect_address: 127.0.0.1:%8$d
           data_dir: %9$s
-          bin_dir: /usr/lib/postgresql/15/bin
+          bin_dir: %14$s
           pgpass: %10$s
           authentication:
             superuser: {username: postgres, password: %11$s}
@@ -155,7 +158,8 @@ final class TestCluster implements AutoCloseable {
                         node.dir.resolve("pgpass"),
                         TestNode.PASSWORD,
                         settings.tags(),
-                        UserSettings.parameters(users).indent(8).stripTrailing());
+                        UserSettings.parameters(users).indent(8).stripTrailing(),
+                        InstalledPostgres.BIN);
     }
 
     String etcdHosts() {
@@ -170,7 +174,14 @@ final class TestCluster implements AutoCloseable {
 
     /** One leads, and all others stream from it. */
     void awaitHealthy() {
-        Await.until("a healthy cluster", HEALTHY, this::healthy, this::describe);
+        Await.until(
+                "a healthy cluster",
+                HEALTHY,
+                () -> {
+                    assertThat(nodes).as(this::describe).anyMatch(TestNode::agentLives);
+                    return healthy();
+                },
+                this::describe);
         for (TestNode node : nodes) {
             Await.until(
                     "the users' settings on " + node.name,

@@ -2,6 +2,7 @@ package io.kumki.agent.cluster;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
+import io.kumki.agent.postgres.InstalledPostgres;
 import io.kumki.dcs.FreePort;
 import io.kumki.dcs.TimeLimit;
 import java.io.IOException;
@@ -23,6 +24,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicReference;
 import java.util.concurrent.locks.LockSupport;
 import java.util.stream.Stream;
 import javax.net.ssl.SSLContext;
@@ -134,7 +136,7 @@ final class TestNode {
         List<String> command =
                 new ArrayList<>(
                         List.of(
-                                "/usr/lib/postgresql/15/bin/pg_ctl",
+                                InstalledPostgres.BIN + "/pg_ctl",
                                 "-D",
                                 data().toString(),
                                 "-l",
@@ -344,6 +346,28 @@ final class TestNode {
     boolean streamsFrom(TestNode other) throws SQLException {
         return query("SELECT sender_port FROM pg_stat_wal_receiver WHERE status = 'streaming'")
                 .equals(Integer.toString(other.pgPort));
+    }
+
+    /** Waits until this server has all that the primary has committed so far. */
+    void awaitReplayOf(TestNode primary) {
+        Await.until(
+                name + "'s replay of " + primary.name,
+                TestCluster.HEALTHY,
+                () -> equals(primary) || streamsFrom(primary),
+                this::logTail);
+        AtomicReference<String> mark = new AtomicReference<>();
+        Await.until(
+                name + "'s replay of " + primary.name,
+                TestCluster.HEALTHY,
+                () -> {
+                    mark.compareAndSet(null, primary.query("SELECT pg_current_wal_flush_lsn()"));
+                    return query(
+                                    "SELECT NOT pg_is_in_recovery() OR pg_last_wal_replay_lsn() >= '"
+                                            + mark.get()
+                                            + "'")
+                            .equals("t");
+                },
+                this::logTail);
     }
 
     boolean leads() {

@@ -2,6 +2,7 @@ package io.kumki.agent.cluster;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.kumki.agent.postgres.InstalledPostgres;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -127,7 +128,7 @@ final class TestRepository {
         assertThat(restored.exitCode()).as(restored.output()).isZero();
         copy.start(
                 List.of(
-                        "/usr/lib/postgresql/15/bin/postgres",
+                        InstalledPostgres.BIN + "/postgres",
                         "-D",
                         copy.data().toString(),
                         "--port=" + copy.pgPort));

@@ -1,5 +1,6 @@
 package io.kumki.agent.cluster;
 
+import io.kumki.agent.postgres.InstalledPostgres;
 import io.kumki.dcs.FreePort;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -25,7 +26,7 @@ final class TestRestore {
             "SELECT last_archived_wal ~ ('^' || substr(pg_walfile_name(pg_current_wal_lsn()), 1, 8)"
                     + " || '.{16}$') FROM pg_stat_archiver";
 
-    private static final String BIN = "/usr/lib/postgresql/15/bin/";
+    private static final String BIN = InstalledPostgres.BIN + "/";
     private static final Duration LIMIT = Duration.ofSeconds(40);
 
     private TestRestore() {}

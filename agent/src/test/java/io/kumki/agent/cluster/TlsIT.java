@@ -3,6 +3,7 @@ package io.kumki.agent.cluster;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.kumki.agent.postgres.InstalledPostgres;
 import io.kumki.agent.postgres.TestKeys;
 import java.net.http.HttpResponse;
 import java.nio.charset.StandardCharsets;
@@ -187,7 +188,7 @@ class TlsIT {
     static void diverge(TestNode node) throws Exception {
         Process single =
                 new ProcessBuilder(
-                                "/usr/lib/postgresql/15/bin/postgres",
+                                InstalledPostgres.BIN + "/postgres",
                                 "--single",
                                 "-D",
                                 node.data().toString(),

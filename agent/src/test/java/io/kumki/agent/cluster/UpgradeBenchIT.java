@@ -1,15 +1,15 @@
 package io.kumki.agent.cluster;
 
 import java.util.stream.Stream;
-import org.junit.jupiter.api.condition.EnabledIfSystemProperty;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /**
- * {@code make upgrade-bench}: prints the longest wait of a pooled client during an upgrade, for two
- * sizes of data.
+ * {@code make test-all ONLY=upgrade-bench}: prints the longest wait of a pooled client during an
+ * upgrade, for two sizes of data.
  */
-@EnabledIfSystemProperty(named = "kumki.upgrade-bench", matches = "true")
+@Tag("manual")
 class UpgradeBenchIT {
     private static final int PAGES_PER_MEGABYTE = 128;
 

@@ -3,6 +3,7 @@ package io.kumki.agent.cluster;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
+import io.kumki.agent.postgres.InstalledPostgres;
 import io.kumki.agent.postgres.rejoin.data.ClusterLinks;
 import io.kumki.agent.upgrade.UpgradeShelf;
 import java.io.IOException;
@@ -41,7 +42,7 @@ final class UpgradeCluster implements AutoCloseable {
     UpgradeCluster() {
         assumeTrue(
                 Files.exists(PROGRAMS.resolve("17/complete")),
-                "NOT TESTED: run tools/fetch-upgrade-programs 17 18");
+                "NOT TESTED: run tools/deps/fetch-upgrade-programs 17 18");
         cluster =
                 TestCluster.prepare(
                         3, new TestCluster.Settings(120, 2, 5, "synchronous_mode: true", ""));
@@ -70,7 +71,7 @@ final class UpgradeCluster implements AutoCloseable {
             node.writeConfig(
                     edit.apply(
                             UserSettings.applied(layout, cluster.yaml(node), node.dir)
-                                    .replace("/usr/lib/postgresql", PROGRAMS.toString())
+                                    .replace(InstalledPostgres.BIN, PROGRAMS + "/15/bin")
                                     .replaceFirst(
                                             "( *)max_connections: 50", "$0\n$1wal_level: logical"),
                             node));
@@ -169,17 +170,18 @@ final class UpgradeCluster implements AutoCloseable {
     }
 
     /** All members run that version with intact data, and nothing of an upgrade is left. */
-    void awaitAllOn(int major, long pooledRows) {
+    void awaitAllOn(int major, long pooledRows) throws SQLException {
         cluster.awaitHealthy();
         for (TestNode node : cluster.nodes) {
             await(
-                    "version " + major + " and " + pooledRows + " rows on " + node.name,
-                    () ->
-                            node.query("SHOW server_version_num").startsWith("" + major)
-                                    && pooledRows(node) == pooledRows
-                                    && node.query(
-                                                    "SELECT count(*) || encode(lo_get(4711), 'escape') FROM orders")
-                                            .equals("5000large"));
+                    "version " + major + " on " + node.name,
+                    () -> node.query("SHOW server_version_num").startsWith("" + major));
+            node.awaitReplayOf(cluster.awaitLeader(LIMIT));
+            assertThat(pooledRows(node))
+                    .as("the clients' rows on " + node.name)
+                    .isEqualTo(pooledRows);
+            assertThat(node.query("SELECT count(*) || encode(lo_get(4711), 'escape') FROM orders"))
+                    .isEqualTo("5000large");
             await(
                     "the clean-up on " + node.name,
                     () ->

@@ -13,10 +13,8 @@ import java.util.EnumSet;
 import java.util.List;
 import org.awaitility.Awaitility;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.condition.EnabledIfSystemProperty;
 
-/** {@code make upgrade-check}: an agent is killed at each step of an upgrade, and started again. */
-@EnabledIfSystemProperty(named = "kumki.upgrade-check", matches = "true")
+/** An agent is killed at each step of an upgrade, and started again. */
 class UpgradeFaultsIT {
     private static final List<UpgradeJob> STEPS =
             List.copyOf(EnumSet.range(UpgradeJob.PREPARE, UpgradeJob.FINISH));

@@ -4,14 +4,12 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import java.sql.Connection;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.condition.EnabledIfSystemProperty;
 
 /**
- * A major upgrade under pgbench, with backups and a logical slot. {@code make upgrade-check}
- * continues to version 18, and undoes that.
+ * A major upgrade under pgbench, with backups and a logical slot. It continues to version 18, and
+ * undoes that.
  */
 class UpgradeIT {
-    private static final boolean ALL = Boolean.getBoolean("kumki.upgrade-check");
 
     @Test
     void noClientNotices() throws Exception {
@@ -25,22 +23,20 @@ class UpgradeIT {
             assertThat(it.upgrade(1, "--to=29", "--check"))
                     .contains("PostgreSQL 29 isn't installed");
             long rows = underLoad(it, 17, 0);
-            if (ALL) {
-                it.upgrade(0, "--to=18", "--reserve=n3");
-                it.awaitBackupOf(18);
-                it.leader.execute("DELETE FROM orders");
-                assertThat(it.upgrade(0, "--undo")).contains("You lose every commit");
-                it.awaitAllOn(17, rows);
-                it.awaitBackupOf(17);
-                assertThat(it.reserve.leads()).isTrue();
-                assertThat(it.ctl.exits(0, "why"))
-                        .contains("undo of the upgrade; all commits since the upgrade were lost");
-            }
+
+            it.upgrade(0, "--to=18", "--reserve=n3");
+            it.awaitBackupOf(18);
+            it.leader.execute("DELETE FROM orders");
+            assertThat(it.upgrade(0, "--undo")).contains("You lose every commit");
+            it.awaitAllOn(17, rows);
+            it.awaitBackupOf(17);
+            assertThat(it.reserve.leads()).isTrue();
+            assertThat(it.ctl.exits(0, "why"))
+                    .contains("undo of the upgrade; all commits since the upgrade were lost");
         }
     }
 
     @Test
-    @EnabledIfSystemProperty(named = "kumki.upgrade-check", matches = "true")
     void fromVersion17() throws Exception {
         try (UpgradeCluster it = new UpgradeCluster()) {
             it.start((yaml, node) ->

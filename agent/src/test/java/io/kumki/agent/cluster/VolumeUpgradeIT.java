@@ -11,7 +11,6 @@ import java.nio.file.Path;
 import java.util.List;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.condition.EnabledIfSystemProperty;
 import org.junit.jupiter.api.io.TempDir;
 
 /** The image's upgrade from PostgreSQL 15 to 17. Each new container kills the one before. */
@@ -67,7 +66,6 @@ class VolumeUpgradeIT {
     }
 
     @Test
-    @EnabledIfSystemProperty(named = "kumki.upgrade-check", matches = "true")
     void aFullVolumeIsLinkedAndItsBackupsContinue() throws Exception {
         Path repository = Files.createDirectory(home.resolve("repository"));
         Path config =
@@ -112,7 +110,6 @@ class VolumeUpgradeIT {
     }
 
     @Test
-    @EnabledIfSystemProperty(named = "kumki.upgrade-check", matches = "true")
     void anObstacleLeavesTheDataAndKumkictlUpgradesItLater() throws Exception {
         try (SingleContainer db = new SingleContainer(home, SingleContainer.Mount.VOLUME)) {
             db.start("PG_VERSION=15").awaitPrimary();

@@ -33,7 +33,7 @@ class RuleMapTest {
             # Which rules decide when
 
             Each cell lists the classes below `agent.ha` that decide in that state. `Rules.ORDER` says which comes first. Rules that several classes name are left out.
-            `make rule-map` generates this page by running the rules on their test cases, so an empty cell has no such case.
+            `make pages` generates this page by running the rules on their test cases, so an empty cell has no such case.
 
             """;
 
@@ -43,7 +43,7 @@ class RuleMapTest {
         if (Boolean.getBoolean("kumki.write-rules")) {
             Files.writeString(PAGE, page);
         }
-        assertThat(Files.readString(PAGE)).as("outdated: run \"make rule-map\"").isEqualTo(page);
+        assertThat(Files.readString(PAGE)).as("outdated: run \"make pages\"").isEqualTo(page);
     }
 
     private static String page() throws IOException {

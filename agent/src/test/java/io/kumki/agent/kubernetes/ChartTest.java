@@ -7,13 +7,15 @@ import java.util.Base64;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
-/** The rendered objects. {@code make kubernetes} runs them. */
+/** The rendered objects. {@code make test-all ONLY=kubernetes} runs them. */
 @Timeout(60)
+@Tag("extra")
 class ChartTest {
 
     private static final String MEMBERS = "/StatefulSet/shop/spec/template";

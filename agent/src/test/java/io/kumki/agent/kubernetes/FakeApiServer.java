@@ -17,7 +17,8 @@ import java.util.concurrent.atomic.AtomicInteger;
 import java.util.stream.IntStream;
 
 /**
- * Kubernetes' rules for writes to an EndpointSlice. {@code make kubernetes} uses the real server.
+ * Kubernetes' rules for writes to an EndpointSlice. {@code make test-all ONLY=kubernetes} uses the
+ * real server.
  */
 final class FakeApiServer {
 

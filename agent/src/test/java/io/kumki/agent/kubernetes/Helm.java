@@ -34,7 +34,7 @@ final class Helm {
     private Helm() {}
 
     static Result run(String... arguments) throws IOException, InterruptedException {
-        assumeTrue(Files.isExecutable(PROGRAM), "NO HELM: run tools/fetch-kubernetes helm");
+        assumeTrue(Files.isExecutable(PROGRAM), "NO HELM: run tools/deps/fetch-kubernetes helm");
         ProcessBuilder call = new ProcessBuilder(PROGRAM.toString()).redirectErrorStream(true);
         call.command().addAll(List.of(arguments));
         call.environment().clear();

@@ -48,7 +48,7 @@ class LeaseGuardFilesIT {
     static void compile(@TempDir Path programs) throws Exception {
         program = programs.resolve("kumki-lease-guard");
         assertThat(
-                        new ProcessBuilder("../tools/make-lease-guard", program.toString())
+                        new ProcessBuilder("../tools/build/make-lease-guard", program.toString())
                                 .inheritIO()
                                 .start()
                                 .waitFor())
@@ -258,7 +258,7 @@ class LeaseGuardFilesIT {
         Optional<Path> volume = Optional.ofNullable(System.getenv("SMALL_VOLUME")).map(Path::of);
         assumeTrue(
                 volume.isPresent(),
-                "no small volume: tools/test-jvm mounts one if root runs it and may mount");
+                "no small volume: tools/test/jvm mounts one if root runs it and may mount");
         return volume.orElseThrow();
     }
 

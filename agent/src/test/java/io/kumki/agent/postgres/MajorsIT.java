@@ -34,7 +34,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 /**
  * One life of a server of each supported major: what differs between them is the control file, the
  * monitoring query, names and ranges of parameters and recovery settings. The servers come from
- * Debian or {@code tools/fetch-postgres-majors}; one that is missing is skipped by name.
+ * Debian or {@code tools/deps/fetch-postgres-majors}; one that is missing is skipped by name.
  */
 class MajorsIT {
 
@@ -47,7 +47,7 @@ class MajorsIT {
                 () ->
                         "NOT TESTED: there is no PostgreSQL "
                                 + major
-                                + " here; get it with tools/fetch-postgres-majors");
+                                + " here; get it with tools/deps/fetch-postgres-majors");
         Map<String, String> logical = Map.of("wal_level", "logical", "hot_standby_feedback", "on");
         try (ServerFixture pg = new ServerFixture(directory, "pg", logical, programs);
                 ServerFixture other = new ServerFixture(directory, "other", logical, programs)) {

@@ -16,7 +16,7 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
-/** The real calls, as far as a machine without a watchdog goes; tools/watchdog-vm has one. */
+/** The real calls, as far as a machine without a watchdog goes; tools/test/watchdog-vm has one. */
 @Timeout(20)
 class LinuxWatchdogTest {
 

@@ -12,8 +12,10 @@ import org.awaitility.Awaitility;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
 
 /** The contract of the store, held against a real etcd. */
+@Tag("smoke")
 class EtcdClusterStoreIT extends ClusterStoreContract {
 
     private static EtcdProcess etcd;

@@ -21,7 +21,7 @@ import org.junit.jupiter.api.condition.EnabledIfSystemProperty;
  * stay where they were, and the store is back at once afterwards. Not part of CI; run it with
  * {@code mvn -pl dcs verify -Dit.test=EtcdOutageSoakIT -Dsoak.minutes=60}.
  */
-@Tag("soak")
+@Tag("manual")
 @EnabledIfSystemProperty(named = "soak.minutes", matches = "[0-9.]+")
 class EtcdOutageSoakIT {
 

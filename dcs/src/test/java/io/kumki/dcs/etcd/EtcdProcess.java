@@ -35,7 +35,7 @@ public final class EtcdProcess implements AutoCloseable {
     private static final Duration START_LIMIT = Duration.ofSeconds(30);
     private static final Duration HTTP_LIMIT = Duration.ofSeconds(2);
 
-    /** Where {@code tools/fetch-etcd-new} puts a newer etcd than the system's. */
+    /** Where {@code tools/deps/fetch-etcd-new} puts a newer etcd than the system's. */
     private static final Path NEWER =
             Path.of(
                             Optional.ofNullable(System.getenv("KUMKI_ETCD_NEW"))
@@ -90,7 +90,7 @@ public final class EtcdProcess implements AutoCloseable {
                     Files.isExecutable(NEWER.resolve("etcd")),
                     "NOT TESTED: there is no newer etcd in "
                             + NEWER
-                            + "; get it with tools/fetch-etcd-new");
+                            + "; get it with tools/deps/fetch-etcd-new");
             return NEWER;
         }
 

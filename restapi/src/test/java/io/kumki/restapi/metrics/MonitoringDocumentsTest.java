@@ -30,6 +30,7 @@ import java.util.TreeSet;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import org.junit.jupiter.api.Assumptions;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -52,12 +53,13 @@ class MonitoringDocumentsTest {
         assertThat(existing()).containsAll(named);
     }
 
-    /** Where Prometheus is installed, or {@code -Dpromtool} says where. */
+    @Tag("extra")
     @Test
     @Timeout(60)
     void prometheusUnderstandsTheAlerts() throws Exception {
-        Path promtool = Path.of(System.getProperty("promtool", "/usr/bin/promtool"));
-        Assumptions.assumeTrue(Files.isExecutable(promtool), "promtool isn't installed");
+        Path promtool = Path.of(System.getProperty("promtool", "/var/tmp/kumki-promtool/promtool"));
+        Assumptions.assumeTrue(
+                Files.isExecutable(promtool), "no promtool: run tools/deps/fetch-all");
         Process check =
                 new ProcessBuilder(
                                 promtool.toString(),

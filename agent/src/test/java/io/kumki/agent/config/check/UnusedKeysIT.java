@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.kumki.agent.config.Configs;
 import io.kumki.agent.config.Problem;
+import io.kumki.agent.postgres.InstalledPostgres;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 
@@ -33,7 +34,7 @@ class UnusedKeysIT {
         return StrictValidator.ofStart(
                         Configs.local(Configs.MINIMAL + yaml).tree(),
                         List.of(),
-                        Surroundings.real("/usr/lib/postgresql/15/bin"))
+                        Surroundings.real(InstalledPostgres.BIN))
                 .stream()
                 .map(Problem::line)
                 .toList();

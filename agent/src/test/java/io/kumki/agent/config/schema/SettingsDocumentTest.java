@@ -95,7 +95,7 @@ class SettingsDocumentTest {
         assertThat(PAGE).as("update it with -Dkumki.write-settings=true").hasContent(current);
     }
 
-    /** {@code make package-check} starts a cluster with it. */
+    /** {@code make test-all ONLY=packages} starts a cluster with it. */
     @Test
     void theExampleOfTheInstallPageIsReadWithoutAWarning() throws Exception {
         assertThat(NodeConfigReader.read(load(Configs.ofInstallPage())).warnings()).isEmpty();

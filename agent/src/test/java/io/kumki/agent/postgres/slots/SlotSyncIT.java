@@ -56,7 +56,7 @@ class SlotSyncIT {
     void theServersOwnSynchronisationGoesOnAfterTheRolesChanged(@TempDir Path directory) {
         assumeTrue(
                 Files.isExecutable(PROGRAMS.resolve("postgres")),
-                "NOT TESTED: there is no PostgreSQL 17 here; get it with tools/fetch-postgres-majors");
+                "NOT TESTED: there is no PostgreSQL 17 here; get it with tools/deps/fetch-postgres-majors");
         try (ServerFixture one = server(directory, "one");
                 ServerFixture two = server(directory, "two")) {
             one.bootstrapped();

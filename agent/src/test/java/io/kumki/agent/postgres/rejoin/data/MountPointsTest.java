@@ -18,12 +18,14 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.TreeMap;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
  * A volume that is mounted at or inside the data directory. An IT couldn't mount it: it isn't root.
  */
+@Tag("extra")
 class MountPointsTest {
 
     @TempDir Path base;

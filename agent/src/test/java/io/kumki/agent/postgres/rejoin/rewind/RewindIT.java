@@ -22,12 +22,14 @@ import java.nio.file.StandardCopyOption;
 import java.util.List;
 import java.util.Optional;
 import java.util.stream.Stream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /** A crashed former primary whose log since the fork lies in an archive only. */
 @Timeout(180)
+@Tag("smoke")
 class RewindIT {
 
     private static final Cancellation NEVER = new Cancellation();

@@ -1,0 +1,110 @@
+package io.kumki.agent.cluster;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.junit.jupiter.api.Assumptions.assumeTrue;
+
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.sql.Connection;
+import java.sql.SQLException;
+import java.util.List;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Test;
+
+/** A cluster that the last release created is upgraded member by member, under a writer. */
+class LastReleaseIT {
+
+    private static final Path RELEASE = Path.of("/var/tmp/kumki-last-release/bin/kumki");
+
+    private final TestCluster cluster =
+            TestCluster.prepare(
+                    3, new TestCluster.Settings(30, 2, 5, "synchronous_mode: true", ""));
+    private final TestPoolers poolers = new TestPoolers(cluster);
+    private final TestNode first = cluster.nodes.get(0);
+    private final TestNode second = cluster.nodes.get(1);
+    private final TestNode third = cluster.nodes.get(2);
+
+    @AfterEach
+    void end() {
+        cluster.close();
+    }
+
+    @Test
+    void oldAndNewAgentsShareItsDataAndLoseNoRow() throws Exception {
+        assumeTrue(Files.exists(RELEASE), "NOT TESTED: run tools/deps/fetch-release");
+        createWithLastRelease();
+        Object files = Files.getAttribute(second.data().resolve("PG_VERSION"), "lastModifiedTime");
+        try (RowWriter writer = new RowWriter(cluster.nodes)) {
+            replaceInMaintenanceMode(first);
+            assertAllHaveTheRows(writer);
+
+            // a new leader hands over to an old agent, and takes over when that one dies
+            assertThat(ctl("switchover --force --candidate n3")).contains("Successfully");
+            assertAllHaveTheRows(writer);
+            assertThat(second.stop()).isZero();
+            second.start();
+            assertAllHaveTheRows(writer);
+            await(
+                    "a synchronous standby",
+                    () -> cluster.states().containsValue("sync_standby streaming"));
+            cluster.killAndExpire(third);
+            cluster.awaitLeaderOtherThan(third, TestCluster.HEALTHY);
+            third.start();
+            assertAllHaveTheRows(writer);
+        }
+        assertThat(Files.getAttribute(second.data().resolve("PG_VERSION"), "lastModifiedTime"))
+                .as("n2 needed no new base backup")
+                .isEqualTo(files);
+    }
+
+    private void createWithLastRelease() throws Exception {
+        for (TestNode node : cluster.nodes) {
+            poolers.enable(node);
+            node.start(
+                    List.of(
+                            "env",
+                            "JAVA_HOME=" + System.getProperty("java.home"),
+                            "KUMKI_JAVA_OPTS=-Dkumki.runtime-directory=" + node.dir,
+                            RELEASE.toString(),
+                            node.config().toString()));
+            cluster.awaitLeader(TestCluster.HEALTHY);
+        }
+        cluster.awaitHealthy();
+        poolers.createApplication();
+        first.execute("CREATE TABLE rows (id bigint PRIMARY KEY)");
+    }
+
+    private void replaceInMaintenanceMode(TestNode node) {
+        long server = node.postmaster().orElseThrow();
+        ctl("pause --wait");
+        assertThat(node.stop()).isZero();
+        node.start();
+        cluster.awaitHealthy();
+        ctl("resume --wait");
+        assertThat(node.postmaster()).as("the server kept running").contains(server);
+    }
+
+    private void assertAllHaveTheRows(RowWriter writer) throws SQLException {
+        cluster.awaitHealthy();
+        int before = writer.acknowledgedRows();
+        await("more rows", () -> writer.acknowledgedRows() > before + 20);
+        TestNode leader = cluster.awaitLeader(TestCluster.HEALTHY);
+        assertThat(writer.missingOn(leader)).isEmpty();
+        poolers.awaitLeadingTo(leader);
+        for (TestNode node : cluster.nodes) {
+            node.awaitReplayOf(leader);
+            try (Connection client = poolers.connect(node)) {
+                assertThat(TestPoolers.query(client, "SELECT inet_server_port()"))
+                        .isEqualTo("" + leader.pgPort);
+            }
+        }
+    }
+
+    private String ctl(String words) {
+        return new InProcessCtl(first).exits(0, words);
+    }
+
+    private void await(String what, Await.Condition condition) {
+        Await.until(what, TestCluster.HEALTHY, condition, cluster::describe);
+    }
+}

@@ -1,0 +1,127 @@
+# The steps of tools/test/run-kubernetes. All need "install". "drain" and "upgrade" also need "options", and three members.
+all_steps=(install delete power-off options drain upgrade refusals lost-volumes scale reinstall other-stores)
+
+image_values() { echo "$1.repository=${2%:*},$1.tag=${2##*:}"; } # KEY IMAGE
+upgrade() { helm upgrade shop ./chart --reset-then-reuse-values "$@"; }
+logs_in() { kubectl exec daemonset/writer -- env "PGPASSWORD=$2" psql -XAt -U "$1" -d app -c 'SELECT current_user'; }
+
+step_install() {
+    helm install shop ./chart "${images[@]}"
+    helm test shop
+    sql "$(leader)" 'SET ROLE app; CREATE TABLE running ();
+        CREATE TABLE written (id uuid DEFAULT gen_random_uuid(), at timestamptz DEFAULT now(), pooler text, checked bool DEFAULT false)'
+    sed "s|IMAGE|$IMAGE|" tools/test/kubernetes/writers.yml | kubectl apply -f - >/dev/null
+}
+
+step_delete() {
+    local old
+    old=$(leader)
+    kubectl delete pod "$old" >/dev/null
+    check_new_leader "$old"
+}
+
+step_power_off() {
+    local old node
+    [ "$own" = yes ] || { say "  SKIPPED: this test can't power your nodes off" && return; }
+    old=$(leader)
+    node=$(field "pod/$old" .spec.nodeName)
+    tools/test/kubernetes-cluster power-off "$node"
+    check_new_leader "$old"
+    await 30 "the writers write" writes_arrive
+    tools/test/kubernetes-cluster power-on "$node"
+}
+
+step_options() {
+    upgrade --set 'pgbouncer.enabled=true,extensions.enabled=pgvector\,pgaudit\,pg_cron,database.config.statement_timeout=1h'
+    helm test shop
+    expect "the list of extensions" "$(sql "$(leader)" "SELECT string_agg(extname, ' ' ORDER BY extname) FROM pg_extension")" \
+        "pg_cron pgaudit plpgsql vector"
+}
+
+step_drain() { with_pooled_clients drain_leader; }
+drain_leader() {
+    local old
+    old=$(leader)
+    drained=$(field "pod/$old" .spec.nodeName)
+    kubectl drain "$drained" --ignore-daemonsets --delete-emptydir-data --timeout 3m >/dev/null
+    check_new_leader "$old"
+    await 30 "the writers write" writes_arrive
+    kubectl uncordon "$drained" >/dev/null
+    drained=
+}
+
+step_upgrade() {
+    local pod password="new 'pass\$\$ $SRANDOM"
+    with_pooled_clients upgrade --set-string "$(image_values image "$NEXT_IMAGE"),database.password=$password" \
+        --set database.resetPassword=true,database.config.max_connections=150,database.config.statement_timeout=null
+    for pod in shop-{0,1,2}; do
+        expect "the image of $pod" "$(field "pod/$pod" '.spec.containers[0].image')" "$NEXT_IMAGE"
+        expect "max_connections and statement_timeout of $pod" "$(sql "$pod" 'SHOW max_connections; SHOW statement_timeout' | xargs)" "150 0"
+    done
+    expect "the role with the new password" "$(logs_in postgres "$password")" postgres
+}
+
+refused() { # MESSAGE VALUES
+    ! upgrade --set "$2" 2>"$work/refusal" || fail "helm upgrade accepted $2"
+    grep -q "$1" "$work/refusal" || fail "the refusal of $2 doesn't say '$1': $(<"$work/refusal")"
+}
+step_refusals() {
+    refused "second primary" standalone=true
+    refused "the image lacks missing" extensions.enabled=missing
+    ctl pause --wait >/dev/null
+    refused "maintenance mode" podAnnotations.changed=now
+    ctl resume --wait >/dev/null
+}
+
+step_lost_volumes() {
+    local standby=shop-2
+    leader_is_not "$standby" || standby=shop-1
+    kubectl delete pvc "data-$standby" data-shop-etcd-1 --wait=false >/dev/null
+    kubectl delete pod "$standby" shop-etcd-1 >/dev/null
+}
+
+# The worst case: both the leader and its synchronous standby go.
+step_scale() {
+    upgrade --set replicas=4
+    ctl edit-config --force -s synchronous_node_count=3 >/dev/null
+    await 60 "shop-3 leads" switch_to shop-3
+    await 60 "the standbys follow" ctl wait --members 4
+    ctl edit-config --force -s synchronous_node_count=1 >/dev/null
+    await 180 "only shop-2 is synchronous" make_synchronous shop-3 shop-2
+    upgrade --set replicas=2
+    kubectl wait --for delete pod/shop-{2,3} --timeout 2m >/dev/null
+    check_new_leader shop-3
+}
+switch_to() { ctl switchover --force --candidate "$1"; [ "$(leader)" = "$1" ]; }
+make_synchronous() { # LEADER STANDBY
+    # The leader chooses among the standbys that stream, and keeps its choice.
+    [ "$(sql "$1" 'SHOW synchronous_standby_names')" != "\"$2\"" ] || return 0
+    kubectl delete pod shop-{0,1}
+    await 90 "all members are back" ctl wait --members 4
+    false
+}
+
+step_reinstall() {
+    local replicas passwords
+    replicas=$(field statefulset/shop .spec.replicas)
+    passwords=$(field secret/shop-passwords .data | sha256sum)
+    helm uninstall shop
+    kubectl wait --for delete pods -l 'app.kubernetes.io/instance=shop,app.kubernetes.io/component!=job' --timeout 2m >/dev/null
+    helm install shop ./chart "${images[@]}" --set "replicas=$replicas"
+    helm test shop
+    expect "the passwords' checksum" "$(field secret/shop-passwords .data | sha256sum)" "$passwords"
+}
+
+step_other_stores() {
+    helm install solo ./chart "${images[@]}" --set 'standalone=true,pgbouncer.enabled=true,extensions.enabled=pg_cron' \
+        --set 'database.initScripts.table\.sql=SET ROLE app; CREATE TABLE made ()'
+    helm upgrade solo ./chart --reuse-values --set database.config.max_connections=60,database.userPassword=12345678
+    helm test solo
+    expect "max_connections of the single server" "$(sql solo-0 'TABLE made; SHOW max_connections')" 60
+    helm uninstall solo
+
+    kubectl delete networkpolicy shop-etcd >/dev/null
+    helm install guest ./chart "${images[@]}" --set 'replicas=1,etcd.hosts={shop-etcd-0:2379},extensions.enabled=pg_cron'
+    helm test guest
+    helm uninstall guest
+}
