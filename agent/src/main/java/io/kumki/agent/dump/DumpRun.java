@@ -164,18 +164,24 @@ record DumpRun(
     private void write(DumpServer source, DumpFile file) throws IOException {
         Path partial = workFile("partial");
         try {
-            ProgramRun run = dump(source, file.database(), partial);
+            boolean unlogged = lacksUnloggedRows(source, file.database());
+            DumpServer from = unlogged ? DumpServer.of(local.config(), leader) : source;
+            ProgramRun run = dump(from, file.database(), partial);
             // The server's messages may be translated, so any error may be a recovery conflict.
             if (!run.succeeded()
                     && run.ending() == ProgramRun.Ending.EXITED
-                    && source.equals(local)
+                    && from.equals(local)
                     && !leader.name().value().equals(local.config().memberName())) {
                 LOG.atWarn()
                         .addKeyValue("error", run.summary())
                         .log("the dump failed on this standby, so it is repeated from the leader");
                 run = dump(DumpServer.of(local.config(), leader), file.database(), partial);
             }
-            DumpServer.require("the dump", run);
+            DumpServer.require(
+                    unlogged
+                            ? "only the leader has the rows of unlogged tables, and the dump from there"
+                            : "the dump",
+                    run);
             try (FileChannel written = FileChannel.open(partial, StandardOpenOption.WRITE)) {
                 written.force(true);
             }
@@ -189,6 +195,24 @@ record DumpRun(
         }
         for (DumpFile old : DumpPlan.expired(file, stored(), settings)) {
             Files.deleteIfExists(settings.directory().resolve(old.name()));
+        }
+    }
+
+    /**
+     * On a standby, pg_dump omits the contents of unlogged tables and sequences without a warning.
+     */
+    private static boolean lacksUnloggedRows(DumpServer source, String database)
+            throws IOException {
+        if (database.equals(DumpFile.ROLES)) {
+            return false;
+        }
+        try (Connection connection = source.in(database).connect()) {
+            return !DumpServer.column(
+                            connection,
+                            "SELECT 1 FROM pg_class WHERE relpersistence = 'u' AND pg_is_in_recovery() LIMIT 1")
+                    .isEmpty();
+        } catch (SQLException e) {
+            throw new IOException("can't check for unlogged tables: " + e.getMessage(), e);
         }
     }
 

@@ -53,6 +53,10 @@ record DumpServer(PostgresConfig config, PgConnections.Target target) {
                         .withKerberos(config.sockets().krbsrvname()));
     }
 
+    DumpServer in(String database) {
+        return new DumpServer(config, target.to(database));
+    }
+
     Connection connect() throws SQLException {
         return PgConnections.openPatiently(target, STATEMENT_LIMIT);
     }

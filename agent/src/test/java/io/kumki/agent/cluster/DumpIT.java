@@ -57,6 +57,17 @@ class DumpIT {
         assertThat(path).as("expired").doesNotExist();
         assertThat(path.resolveSibling("cut.dump")).exists();
         aLateStandbyDumpsFromTheLeader();
+        aDumpHasTheRowsOfUnloggedTables();
+    }
+
+    private void aDumpHasTheRowsOfUnloggedTables() throws Exception {
+        inShop("ALTER TABLE public.orders SET UNLOGGED; CREATE ROLE after_the_change");
+        awaitOnStandby("SELECT count(*) FROM pg_roles WHERE rolname = 'after_the_change'");
+        String file = dumpIn(ctl.exits(0, "dump run --member " + standby.name));
+
+        ctl.exits(0, "dump load --force", file, "carts");
+
+        assertThat(order("carts")).isEqualTo(3);
     }
 
     private void aLateStandbyDumpsFromTheLeader() throws Exception {
