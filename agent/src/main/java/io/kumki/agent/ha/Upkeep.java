@@ -12,6 +12,7 @@ import io.kumki.agent.ha.model.Memory;
 import io.kumki.agent.ha.model.Situation;
 import io.kumki.agent.ha.model.SlotChange;
 import io.kumki.agent.ha.slots.SlotPlan;
+import io.kumki.agent.ha.standby.StandbyWatch;
 import io.kumki.agent.ha.sync.StrictGate;
 import io.kumki.agent.ha.sync.SyncPlan;
 import io.kumki.dcs.cluster.ClusterStatus;
@@ -91,6 +92,9 @@ public final class Upkeep {
         boolean free = s.ongoing().isEmpty() && !bootstrapping;
         if (free && replayStands(s)) {
             actions.add(new Action.ResumeReplay());
+        }
+        if (free && StandbyWatch.replayIsOverdue(s)) {
+            actions.add(new Action.UnblockReplay());
         }
         if (s.server().answer().isPresent() && free) {
             List<SlotChange> changes = SlotPlan.changes(s);

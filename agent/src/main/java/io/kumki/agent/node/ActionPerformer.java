@@ -236,6 +236,10 @@ final class ActionPerformer {
                     local(
                             "the data directory can't be marked as an earlier copy",
                             server.markEarlierCopy());
+            case Action.UnblockReplay() -> {
+                server.unblockReplay();
+                yield done();
+            }
             case Action.ResumeReplay() -> {
                 resumeReplay();
                 yield done();

@@ -14,6 +14,7 @@ import io.kumki.dcs.cluster.Leadership;
 import io.kumki.dcs.cluster.MemberName;
 import io.vertx.core.Future;
 import java.time.Duration;
+import java.util.List;
 import java.util.Optional;
 import java.util.OptionalLong;
 import org.slf4j.Logger;
@@ -94,6 +95,7 @@ final class StoreExchange {
         own.names().saw(fresh, clock.nanos(), knowledge.settings().timing().ttl());
         knowledge.etcdAnswered(fresh);
         fresh.systemIdentifier().ifPresent(parts.server()::clusterIs);
+        parts.server().membersAre(List.copyOf(fresh.members().keySet()));
         if (fresh.config().isPresent()) {
             accept(fresh.config().get());
         }

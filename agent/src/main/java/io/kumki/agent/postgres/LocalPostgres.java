@@ -18,6 +18,7 @@ import io.kumki.agent.postgres.programs.Cancellation;
 import io.kumki.agent.postgres.programs.OperationResult;
 import io.kumki.agent.postgres.rejoin.copy.CloneProgress;
 import io.kumki.dcs.cluster.Lsn;
+import io.kumki.dcs.cluster.MemberName;
 import io.kumki.dcs.cluster.TimelineHistory;
 import io.vertx.core.Context;
 import io.vertx.core.Future;
@@ -147,6 +148,16 @@ public final class LocalPostgres implements PostgresServer {
     @Override
     public void clusterIs(String systemIdentifier) {
         operations.clusterIs(systemIdentifier);
+    }
+
+    @Override
+    public void membersAre(List<MemberName> names) {
+        operations.membersAre(names);
+    }
+
+    @Override
+    public void unblockReplay() {
+        threads.execute(operations::unblockReplay);
     }
 
     @Override

@@ -15,6 +15,7 @@ import io.kumki.agent.postgres.process.StopMode;
 import io.kumki.agent.postgres.programs.Cancellation;
 import io.kumki.agent.postgres.programs.OperationResult;
 import io.kumki.agent.postgres.rejoin.copy.CloneProgress;
+import io.kumki.dcs.cluster.MemberName;
 import io.kumki.dcs.cluster.TimelineHistory;
 import io.vertx.core.Future;
 import java.time.Duration;
@@ -45,6 +46,12 @@ public interface PostgresServer {
      * the search for a crash's cause writes nothing.
      */
     default void clusterIs(String systemIdentifier) {}
+
+    /** Sets the members' names, which distinguish them from other consumers of WAL. */
+    default void membersAre(List<MemberName> names) {}
+
+    /** Begins to end the sessions that the standby's replay waits for, and logs them. */
+    default void unblockReplay() {}
 
     /**
      * Calls {@code listener} as soon as the postmaster process has ended or the server changes to

@@ -19,6 +19,7 @@ import io.kumki.agent.postgres.process.Callbacks;
 import io.kumki.agent.postgres.process.CoveredServer;
 import io.kumki.agent.postgres.process.Heartbeat;
 import io.kumki.agent.postgres.process.Orphans;
+import io.kumki.agent.postgres.process.ReplayBlockers;
 import io.kumki.agent.postgres.process.ServerConfiguration;
 import io.kumki.agent.postgres.process.ServerHooks;
 import io.kumki.agent.postgres.process.ServerProcess;
@@ -42,6 +43,7 @@ import io.kumki.agent.postgres.settings.RecoverySettings;
 import io.kumki.agent.postgres.slots.SlotCopy;
 import io.kumki.agent.postgres.slots.SlotReconciler;
 import io.kumki.agent.postgres.sql.PgConnections;
+import io.kumki.dcs.cluster.MemberName;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.sql.Connection;
@@ -107,7 +109,7 @@ final class ServerOperations {
         watch = new ServerWatch(process);
         Orphans orphans = new Orphans(installation, process);
         covered = new CoveredServer(installation, process);
-        stopper = new ServerStopper(installation, process, orphans, covered, hooks);
+        stopper = new ServerStopper(installation, process, orphans, covered, heartbeat, hooks);
         starter = new ServerStarter(installation, process, files, stopper, covered);
         promoter = new ServerPromoter(installation, process, heartbeat, stopper);
         following = new Following(installation, files);
@@ -172,6 +174,16 @@ final class ServerOperations {
     void clusterIs(String systemIdentifier) {
         health.clusterIs(systemIdentifier);
         rejoin.clusterIs(systemIdentifier);
+    }
+
+    void membersAre(List<MemberName> names) {
+        stopper.membersAre(names);
+    }
+
+    void unblockReplay() {
+        process.postmaster()
+                .ifPresent(server ->
+                        new ReplayBlockers(work).end(server, ReplayBlockers.SHORT_TRANSACTION));
     }
 
     WalPosition walPosition() {

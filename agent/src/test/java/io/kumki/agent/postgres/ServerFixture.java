@@ -300,7 +300,7 @@ public final class ServerFixture implements AutoCloseable {
         }
     }
 
-    private Connection connect() throws SQLException {
+    Connection connect() throws SQLException {
         return PgConnections.open(PgConnections.Target.local(config, "test"), LIMIT);
     }
 

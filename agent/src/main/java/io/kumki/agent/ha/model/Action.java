@@ -129,6 +129,9 @@ public sealed interface Action {
     /** Resumes a standby's paused replay. */
     record ResumeReplay() implements Action {}
 
+    /** Ends the sessions that the standby's replay waits for. */
+    record UnblockReplay() implements Action {}
+
     record ReconcileSlots(List<SlotChange> changes) implements Action {
         public ReconcileSlots {
             changes = List.copyOf(changes);

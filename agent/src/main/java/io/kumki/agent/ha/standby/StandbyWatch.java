@@ -6,12 +6,37 @@ import io.kumki.agent.ha.model.LocalServer;
 import io.kumki.agent.ha.model.Rejoin;
 import io.kumki.agent.ha.model.Situation;
 import io.kumki.agent.ha.model.StandbyMemory;
+import java.time.Duration;
 import java.util.OptionalLong;
 
 /** Follows the local standby's progress from turn to turn. */
 public final class StandbyWatch {
 
+    private static final Duration READERS_LIMIT = Duration.ofSeconds(2);
+
     private StandbyWatch() {}
+
+    /**
+     * Whether the cluster waits for this standby's replay. PostgreSQL connects to a new or
+     * restarted primary only after replaying what it has, and an upgrade needs the last checkpoint
+     * replayed.
+     */
+    public static boolean replayIsOverdue(Situation s) {
+        boolean needed =
+                s.cluster().procedure().isPresent()
+                        || s.cluster()
+                                .leaderMember()
+                                .filter(leader -> leader.status().state().equals("running"))
+                                .isPresent();
+        return needed
+                && !s.paused()
+                && s.server().answer().orElse(null) instanceof LocalServer.Answer.Standby standby
+                && standby.receiver().filter(LocalServer.Receiver::streaming).isEmpty()
+                && standby.receivedLsn().compareTo(standby.replayedLsn()) > 0
+                && s.since(s.memory().rejoin().stalledSinceNanos().orElse(s.nowNanos()))
+                                .compareTo(READERS_LIMIT)
+                        > 0;
+    }
 
     public static StandbyMemory observe(Situation s) {
         return s.memory()

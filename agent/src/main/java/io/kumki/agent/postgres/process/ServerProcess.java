@@ -38,6 +38,7 @@ public final class ServerProcess {
         INT(2),
         QUIT(3),
         USR1(10),
+        TERM(15),
         STOP(19);
 
         private final int number;

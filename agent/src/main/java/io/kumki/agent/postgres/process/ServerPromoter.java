@@ -52,6 +52,9 @@ public final class ServerPromoter {
     /** Only the first repetition is this early, because a long replay needs none. */
     private static final Duration SECOND_SIGNAL = Duration.ofMillis(15);
 
+    /** After this time even short transactions are ended, because their delays add up. */
+    private static final Duration READERS_LIMIT = Duration.ofSeconds(3);
+
     private final Installation installation;
     private final ServerProcess process;
     private final Heartbeat heartbeat;
@@ -188,7 +191,12 @@ public final class ServerPromoter {
                     replayed = now;
                     deadline = Deadline.in(limit);
                 }
-                nextCheck = Deadline.in(REPLAY_CHECK);
+                boolean late = begun.elapsed().compareTo(READERS_LIMIT) > 0;
+                if (now > 0) {
+                    new ReplayBlockers(heartbeat)
+                            .end(server, late ? Duration.ZERO : ReplayBlockers.SHORT_TRANSACTION);
+                }
+                nextCheck = Deadline.in(late ? SIGNAL_AGAIN : REPLAY_CHECK);
             }
             deadline.pause(STEP);
         }

@@ -13,11 +13,14 @@ import io.kumki.agent.postgres.programs.ShellWords;
 import io.kumki.agent.postgres.settings.Installation;
 import io.kumki.agent.postgres.sql.PgConnections;
 import io.kumki.agent.time.Deadline;
+import io.kumki.dcs.cluster.MemberName;
 import java.io.IOException;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.sql.Statement;
 import java.time.Duration;
+import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -28,7 +31,7 @@ import org.slf4j.LoggerFactory;
  * <ol>
  *   <li>CHECKPOINT while it still serves, so that the shutdown's own one is short; {@code
  *       before_stop}.
- *   <li>The signal of the mode.
+ *   <li>The signal of the mode. {@link Consumers} that delay the shutdown are disconnected.
  *   <li>As soon as the control file says "shut down", the listener learns the last position: the
  *       postmaster may still wait for its WAL senders.
  *   <li>Past the limit, or without {@link StopProgress progress}: immediate shutdown for as long
@@ -68,19 +71,28 @@ public final class ServerStopper {
     private final CoveredServer covered;
     private final LastRecord lastRecord;
     private final ServerHooks hooks;
+    private final Heartbeat heartbeat;
+    private volatile List<MemberName> members = List.of();
 
     public ServerStopper(
             Installation installation,
             ServerProcess process,
             Orphans orphans,
             CoveredServer covered,
+            Heartbeat heartbeat,
             ServerHooks hooks) {
         this.installation = installation;
         this.process = process;
         this.orphans = orphans;
         this.covered = covered;
         this.hooks = hooks;
+        this.heartbeat = heartbeat;
         this.lastRecord = new LastRecord(installation);
+    }
+
+    /** A stop waits longer for members than for other consumers. */
+    public void membersAre(List<MemberName> names) {
+        members = names;
     }
 
     public OperationResult stop(StopMode mode, Optional<Duration> limit, ShutdownListener shutDown)
@@ -121,6 +133,10 @@ public final class ServerStopper {
         if (mode == StopMode.FAST) {
             beforeSignal.run(deadline.left().dividedBy(2));
         }
+        Map<Long, Consumers.Sender> senders =
+                mode == StopMode.FAST && process.accepting()
+                        ? Consumers.list(heartbeat, server, members)
+                        : Map.of();
         Signal signal = mode == StopMode.IMMEDIATE ? Signal.QUIT : Signal.INT;
         if (!process.signal(server, signal) && server.alive()) {
             return new OperationResult.Failed(
@@ -129,11 +145,13 @@ public final class ServerStopper {
         boolean told = mode == StopMode.IMMEDIATE;
         Deadline reaction = Deadline.in(WITHOUT_PROGRESS);
         StopProgress progress = StopProgress.ofShutdown(server.pid(), WITHOUT_PROGRESS);
+        Consumers consumers = new Consumers(process, server.pid(), senders);
         while (server.alive()
                 && !deadline.passed()
                 && !progress.hangs()
                 && !ignoresSignal(reaction)) {
             told = told || tell(shutDown);
+            consumers.endOverdue();
             deadline.pause(STEP);
         }
         if (!server.alive()) {

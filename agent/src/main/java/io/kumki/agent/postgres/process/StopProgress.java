@@ -63,6 +63,17 @@ final class StopProgress {
         return new StopProgress(postmaster, title -> !title.trim().endsWith(": logger"), patience);
     }
 
+    /** For the shutdown checkpoint and its way to the standbys. */
+    static StopProgress ofSending(long postmaster, Duration patience) {
+        return new StopProgress(
+                postmaster, title -> isCheckpointer(title) || isSender(title), patience);
+    }
+
+    /** Whether the processes only wait, and not for the disk. */
+    boolean isIdle() {
+        return (hangs() || withoutWork.elapsed().compareTo(patience) > 0) && !last.syncing;
+    }
+
     boolean hangs() {
         if (!nextLook.passed()) {
             return false;
@@ -84,12 +95,7 @@ final class StopProgress {
 
     private Counters read() {
         if (processes.isEmpty()) {
-            processes =
-                    ProcessHandle.of(postmaster).stream()
-                            .flatMap(ProcessHandle::children)
-                            .map(ProcessHandle::pid)
-                            .filter(pid -> titles.test(proc(pid, "cmdline")))
-                            .toList();
+            processes = children(postmaster, titles);
         }
         String checkpointer =
                 processes.stream()
@@ -101,6 +107,18 @@ final class StopProgress {
                 processes.stream().mapToLong(pid -> sum(BYTES, proc(pid, "io"))).sum(),
                 sum(SLEEPS, checkpointer),
                 checkpointer.contains("State:\tD"));
+    }
+
+    static List<Long> children(long postmaster, Predicate<String> titles) {
+        return ProcessHandle.of(postmaster).stream()
+                .flatMap(ProcessHandle::children)
+                .map(ProcessHandle::pid)
+                .filter(pid -> titles.test(proc(pid, "cmdline")))
+                .toList();
+    }
+
+    static boolean isSender(String title) {
+        return title.contains(": walsender ");
     }
 
     private static boolean isCheckpointer(String title) {
