@@ -55,13 +55,13 @@ public final class Pgbench implements AutoCloseable {
             List<String> command =
                     new ArrayList<>(
                             List.of(
-                                    InstalledPostgres.BIN
-                                            + "/pgbench -n -l -f script -T 3600 -h 127.0.0.1 -U app -p %s -c %s -R %s"
-                                                    .formatted(
-                                                            ports.get(i),
-                                                            share,
-                                                            share * RATE_PER_CLIENT)
-                                                    .split(" ", -1)));
+                                    "%s/pgbench -n -l -f script -T 3600 -h 127.0.0.1 -U app -p %s -c %s -R %s"
+                                            .formatted(
+                                                    InstalledPostgres.BIN,
+                                                    ports.get(i),
+                                                    share,
+                                                    share * RATE_PER_CLIENT)
+                                            .split(" ", -1)));
             command.addAll(List.of(options));
             ProcessBuilder builder =
                     new ProcessBuilder(command)

@@ -99,7 +99,15 @@ final class RealClients implements AutoCloseable {
                                 "PGPASSWORD=" + TestNode.PASSWORD,
                                 PROGRAMS + "pg_dump",
                                 address(poolers.port(node), "app")));
-        assertThat(dump.exitCode()).as(dump.output()).isZero();
+        // the agent disconnects a dump that it notices
+        if (dump.exitCode() != 0) {
+            Await.until(
+                    "the report of the dump",
+                    TestCluster.HEALTHY,
+                    () -> node.logText().contains("pg_dump has used"),
+                    dump::output);
+            return;
+        }
         assertThat(dump.output().lines().filter(line -> line.contains("\tÖzdemir "))).hasSize(500);
     }
 
