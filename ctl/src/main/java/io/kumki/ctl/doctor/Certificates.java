@@ -3,9 +3,8 @@ package io.kumki.ctl.doctor;
 import io.kumki.ctl.config.CtlConfig;
 import io.kumki.ctl.doctor.Finding.Check;
 import io.kumki.ctl.output.Amounts;
-import io.kumki.ctl.rest.PemFiles;
-import java.io.IOException;
-import java.security.cert.CertificateException;
+import io.kumki.dcs.tls.PemFile;
+import java.nio.file.Path;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
@@ -57,13 +56,17 @@ final class Certificates {
         String subject = key + " (" + file + ")";
         try {
             List<Instant> ends =
-                    PemFiles.certificates(file).stream().map(PemFiles::end).sorted().toList();
+                    new PemFile(key, Path.of(file))
+                            .certificates().stream()
+                                    .map(one -> one.getNotAfter().toInstant())
+                                    .sorted()
+                                    .toList();
             // a chain needs all its certificates, but a bundle may keep old authorities
             return check(subject, OWN.contains(key) ? ends.getFirst() : ends.getLast(), now);
-        } catch (IOException | CertificateException e) {
+        } catch (IllegalArgumentException e) {
             return Optional.of(
                     Check.certificates.note(
-                            subject + " can't be read: " + e,
+                            subject + " can't be read: " + e.getMessage(),
                             "Check the path, and run doctor as the agent's user."));
         }
     }

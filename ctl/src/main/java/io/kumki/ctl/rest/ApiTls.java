@@ -2,18 +2,16 @@ package io.kumki.ctl.rest;
 
 import io.kumki.ctl.config.CtlConfig.RestAccess;
 import io.kumki.ctl.console.CtlException;
-import java.io.IOException;
+import io.kumki.dcs.tls.PemFile;
+import io.kumki.dcs.tls.TlsIdentity;
 import java.net.Socket;
+import java.nio.file.Path;
 import java.security.GeneralSecurityException;
 import java.security.KeyStore;
-import java.security.PrivateKey;
-import java.security.cert.Certificate;
 import java.security.cert.CertificateException;
 import java.security.cert.X509Certificate;
-import java.util.List;
 import java.util.Optional;
 import javax.net.ssl.KeyManager;
-import javax.net.ssl.KeyManagerFactory;
 import javax.net.ssl.SSLContext;
 import javax.net.ssl.SSLEngine;
 import javax.net.ssl.TrustManager;
@@ -30,8 +28,6 @@ import org.jspecify.annotations.Nullable;
  */
 final class ApiTls {
 
-    private static final char[] NO_PASSWORD = new char[0];
-
     private ApiTls() {}
 
     /** Empty if the platform's own settings will do. */
@@ -43,43 +39,30 @@ final class ApiTls {
             SSLContext context = SSLContext.getInstance("TLS");
             context.init(keyManagers(access), trustManagers(access), null);
             return Optional.of(context);
-        } catch (GeneralSecurityException | IOException e) {
-            throw new CtlException(
-                    "cannot set up TLS with ctl.cacert %s, ctl.certfile %s, ctl.keyfile %s: %s"
-                            .formatted(
-                                    access.caFile().orElse("(none)"),
-                                    access.certFile().orElse("(none)"),
-                                    access.keyFile().orElse("(none)"),
-                                    e.getMessage()),
-                    e);
+        } catch (GeneralSecurityException | IllegalArgumentException e) {
+            throw new CtlException("cannot set up TLS: " + e.getMessage(), e);
         }
     }
 
-    private static KeyManager @Nullable [] keyManagers(RestAccess access)
-            throws GeneralSecurityException, IOException {
-        if (access.certFile().isEmpty()) {
-            return null;
-        }
-        String certFile = access.certFile().get();
-        List<X509Certificate> chain = PemFiles.certificates(certFile);
-        PrivateKey key =
-                PemFiles.privateKey(access.keyFile().orElse(certFile), access.keyPassword());
-        KeyStore store = emptyStore();
-        store.setKeyEntry("client", key, NO_PASSWORD, chain.toArray(Certificate[]::new));
-        KeyManagerFactory factory =
-                KeyManagerFactory.getInstance(KeyManagerFactory.getDefaultAlgorithm());
-        factory.init(store, NO_PASSWORD);
-        return factory.getKeyManagers();
+    private static KeyManager @Nullable [] keyManagers(RestAccess access) {
+        return access.certFile()
+                .map(file ->
+                        TlsIdentity.ofSection(
+                                        "ctl",
+                                        Path.of(file),
+                                        access.keyFile().map(Path::of),
+                                        access.keyPassword())
+                                .keyManagers()
+                                .getKeyManagers())
+                .orElse(null);
     }
 
     private static TrustManager @Nullable [] trustManagers(RestAccess access)
-            throws GeneralSecurityException, IOException {
+            throws GeneralSecurityException {
         if (access.insecure() && access.certFile().isEmpty()) {
             return new TrustManager[] {new ChainOnly(null)};
         }
-        TrustManagerFactory factory =
-                TrustManagerFactory.getInstance(TrustManagerFactory.getDefaultAlgorithm());
-        factory.init(access.caFile().isPresent() ? authorities(access.caFile().get()) : null);
+        TrustManagerFactory factory = authorities(access);
         if (!access.insecure()) {
             return factory.getTrustManagers();
         }
@@ -91,19 +74,15 @@ final class ApiTls {
         throw new GeneralSecurityException("the platform offers no X.509 trust manager");
     }
 
-    private static KeyStore authorities(String file) throws GeneralSecurityException, IOException {
-        KeyStore store = emptyStore();
-        int number = 0;
-        for (X509Certificate certificate : PemFiles.certificates(file)) {
-            store.setCertificateEntry("ca" + number++, certificate);
+    private static TrustManagerFactory authorities(RestAccess access)
+            throws GeneralSecurityException {
+        if (access.caFile().isPresent()) {
+            return new PemFile("ctl.cacert", Path.of(access.caFile().get())).authorities();
         }
-        return store;
-    }
-
-    private static KeyStore emptyStore() throws GeneralSecurityException, IOException {
-        KeyStore store = KeyStore.getInstance("PKCS12");
-        store.load(null, null);
-        return store;
+        TrustManagerFactory system =
+                TrustManagerFactory.getInstance(TrustManagerFactory.getDefaultAlgorithm());
+        system.init((@Nullable KeyStore) null);
+        return system;
     }
 
     /** Verifies the chain by {@code chain}, or nothing without one; never the host name. */

@@ -130,7 +130,7 @@ public final class MemberApi {
     private static Optional<Instant> certificateEnd(SSLSession session) {
         try {
             return session.getPeerCertificates()[0] instanceof X509Certificate certificate
-                    ? Optional.of(PemFiles.end(certificate))
+                    ? Optional.of(certificate.getNotAfter().toInstant())
                     : Optional.empty();
         } catch (SSLPeerUnverifiedException _) {
             return Optional.empty(); // the server showed no certificate

@@ -11,13 +11,13 @@ import io.kumki.ctl.console.CtlException;
 import io.kumki.dcs.cluster.Member;
 import io.kumki.dcs.cluster.MemberName;
 import io.kumki.dcs.cluster.Tags;
+import io.kumki.dcs.tls.PemFile;
+import io.kumki.dcs.tls.TlsIdentity;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
-import java.security.KeyStore;
-import java.security.cert.Certificate;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.TimeUnit;
@@ -88,23 +88,14 @@ class ApiTlsIT {
     }
 
     private static HttpsServer server(boolean asksForCertificate) throws Exception {
-        KeyStore keys = KeyStore.getInstance("PKCS12");
-        keys.load(null, null);
-        keys.setKeyEntry(
-                "server",
-                PemFiles.privateKey(file("server.key").toString(), Optional.empty()),
-                new char[0],
-                PemFiles.certificates(file("server.pem").toString()).toArray(Certificate[]::new));
         KeyManagerFactory keyManagers =
-                KeyManagerFactory.getInstance(KeyManagerFactory.getDefaultAlgorithm());
-        keyManagers.init(keys, new char[0]);
-        KeyStore authorities = KeyStore.getInstance("PKCS12");
-        authorities.load(null, null);
-        authorities.setCertificateEntry(
-                "ca", PemFiles.certificates(file("ca.pem").toString()).getFirst());
-        TrustManagerFactory trust =
-                TrustManagerFactory.getInstance(TrustManagerFactory.getDefaultAlgorithm());
-        trust.init(authorities);
+                TlsIdentity.ofSection(
+                                "restapi",
+                                file("server.pem"),
+                                Optional.of(file("server.key")),
+                                Optional.empty())
+                        .keyManagers();
+        TrustManagerFactory trust = new PemFile("restapi.cafile", file("ca.pem")).authorities();
         SSLContext context = SSLContext.getInstance("TLS");
         context.init(keyManagers.getKeyManagers(), trust.getTrustManagers(), null);
         HttpsServer server =
@@ -207,6 +198,17 @@ class ApiTlsIT {
                 .hasMessageContaining("nosuch.pem");
         assertThatThrownBy(() -> new MemberApi(access("ca.pem", "client.pem", "san", false)))
                 .isInstanceOf(CtlException.class)
-                .hasMessageContaining("san holds no private key that can be read");
+                .hasMessageContaining("san: it holds no usable private key");
+    }
+
+    @Test
+    void a_key_of_another_certificate_is_refused() {
+        assertThatThrownBy(() ->
+                        TlsIdentity.ofSection(
+                                "ctl",
+                                file("server.pem"),
+                                Optional.of(file("ca.key")),
+                                Optional.empty()))
+                .hasMessageContainingAll("ctl.keyfile", "ca.key", "doesn't match");
     }
 }

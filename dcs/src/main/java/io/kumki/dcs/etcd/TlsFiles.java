@@ -2,18 +2,14 @@ package io.kumki.dcs.etcd;
 
 import io.grpc.netty.GrpcSslContexts;
 import io.kumki.dcs.etcd.EtcdConfig.Tls;
-import io.kumki.dcs.tls.Pem;
+import io.kumki.dcs.tls.PemFile;
+import io.kumki.dcs.tls.TlsIdentity;
 import io.netty.handler.ssl.SslContext;
 import io.netty.handler.ssl.SslContextBuilder;
 import io.netty.handler.ssl.SslProvider;
 import io.netty.handler.ssl.util.InsecureTrustManagerFactory;
 import java.io.IOException;
-import java.nio.charset.StandardCharsets;
-import java.nio.file.Files;
 import java.nio.file.Path;
-import java.security.GeneralSecurityException;
-import java.security.PrivateKey;
-import java.security.cert.X509Certificate;
 import java.util.List;
 import java.util.Optional;
 import java.util.stream.Stream;
@@ -70,9 +66,12 @@ final class TlsFiles {
     }
 
     private static List<String> contents(Tls tls) {
-        return Stream.of(tls.caCert(), tls.cert(), tls.key())
+        return Stream.of(
+                        file("cacert", tls.caCert()),
+                        file("cert", tls.cert()),
+                        file("key", tls.key()))
                 .flatMap(Optional::stream)
-                .map(TlsFiles::read)
+                .map(PemFile::text)
                 .toList();
     }
 
@@ -80,7 +79,7 @@ final class TlsFiles {
         SslContextBuilder builder =
                 GrpcSslContexts.configure(SslContextBuilder.forClient(), SslProvider.JDK);
         if (tls.caCert().isPresent()) {
-            builder.trustManager(certificates(tls.caCert().get()));
+            builder.trustManager(file("cacert", tls.caCert()).orElseThrow().certificates());
         } else {
             LOG.atWarn()
                     .log(
@@ -89,8 +88,10 @@ final class TlsFiles {
             builder.trustManager(InsecureTrustManagerFactory.INSTANCE);
         }
         if (tls.cert().isPresent()) {
-            Path cert = tls.cert().get();
-            builder.keyManager(key(tls.key().orElse(cert)), certificates(cert));
+            PemFile cert = file("cert", tls.cert()).orElseThrow();
+            TlsIdentity own =
+                    TlsIdentity.load(cert, file("key", tls.key()).orElse(cert), Optional.empty());
+            builder.keyManager(own.key(), own.chain());
         }
         try {
             return builder.build();
@@ -99,36 +100,7 @@ final class TlsFiles {
         }
     }
 
-    private static X509Certificate[] certificates(Path file) {
-        try {
-            // only the certificates, as the key may be in the same file
-            List<X509Certificate> certificates = Pem.certificates(read(file));
-            if (certificates.isEmpty()) {
-                throw new IllegalArgumentException(
-                        "etcd TLS file " + file + " holds no certificate");
-            }
-            return certificates.toArray(X509Certificate[]::new);
-        } catch (GeneralSecurityException e) {
-            throw new IllegalArgumentException(
-                    "etcd TLS file " + file + " holds no readable certificate: " + e.getMessage(),
-                    e);
-        }
-    }
-
-    private static PrivateKey key(Path file) {
-        try {
-            return Pem.privateKey(read(file), Optional.empty());
-        } catch (GeneralSecurityException e) {
-            throw new IllegalArgumentException(
-                    "etcd TLS file " + file + " holds no usable private key: " + e.getMessage(), e);
-        }
-    }
-
-    private static String read(Path file) {
-        try {
-            return Files.readString(file, StandardCharsets.ISO_8859_1);
-        } catch (IOException e) {
-            throw new IllegalArgumentException("cannot read the etcd TLS file " + file, e);
-        }
+    private static Optional<PemFile> file(String key, Optional<Path> path) {
+        return path.map(given -> new PemFile("etcd3." + key, given));
     }
 }

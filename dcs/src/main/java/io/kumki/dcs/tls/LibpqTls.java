@@ -1,19 +1,13 @@
 package io.kumki.dcs.tls;
 
-import java.io.IOException;
-import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.security.GeneralSecurityException;
-import java.security.KeyStore;
 import java.security.SecureRandom;
-import java.security.cert.X509Certificate;
-import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Properties;
 import javax.net.ssl.KeyManager;
-import javax.net.ssl.KeyManagerFactory;
 import javax.net.ssl.SSLContext;
 import javax.net.ssl.TrustManager;
 import org.postgresql.ssl.WrappedFactory;
@@ -82,22 +76,13 @@ public final class LibpqTls extends WrappedFactory {
             }
             return ServerTrust.unverified();
         }
-        List<X509Certificate> authorities;
-        try {
-            authorities = Pem.certificates(read("sslrootcert", file));
-        } catch (GeneralSecurityException e) {
-            throw new IllegalArgumentException("sslrootcert: " + file + ": " + e.getMessage(), e);
-        }
-        if (authorities.isEmpty()) {
-            throw new IllegalArgumentException("sslrootcert: no certificate in \"" + file + "\"");
-        }
         return ServerTrust.verified(
-                authorities,
+                new PemFile("sslrootcert", file).certificates(),
                 text(connection, CRL).map(Path::of).or(() -> existing(home("root.crl"))),
                 text(connection, CRL_DIRECTORY).map(Path::of));
     }
 
-    private static KeyManager[] keys(Properties connection) throws GeneralSecurityException {
+    private static KeyManager[] keys(Properties connection) {
         Optional<Path> certificates =
                 text(connection, "sslcert")
                         .map(Path::of)
@@ -107,29 +92,12 @@ public final class LibpqTls extends WrappedFactory {
         }
         Path file = certificates.get();
         Path key = text(connection, "sslkey").map(Path::of).orElseGet(() -> home("postgresql.key"));
-        String pem = read("sslkey", key);
-        List<X509Certificate> chain = Pem.certificates(read("sslcert", file));
-        if (chain.isEmpty()) {
-            throw new IllegalArgumentException("sslcert: no certificate in \"" + file + "\"");
-        }
-        KeyStore store = KeyStore.getInstance("PKCS12");
-        char[] unused = new char[0];
-        try {
-            store.load(null, unused);
-            store.setKeyEntry(
-                    "client",
-                    Pem.privateKey(pem, text(connection, "sslpassword")),
-                    unused,
-                    chain.toArray(X509Certificate[]::new));
-        } catch (GeneralSecurityException e) {
-            throw new IllegalArgumentException("sslkey \"" + key + "\": " + e.getMessage(), e);
-        } catch (IOException e) {
-            throw new IllegalStateException("a key store in memory", e);
-        }
-        KeyManagerFactory managers =
-                KeyManagerFactory.getInstance(KeyManagerFactory.getDefaultAlgorithm());
-        managers.init(store, unused);
-        return managers.getKeyManagers();
+        return TlsIdentity.load(
+                        new PemFile("sslcert", file),
+                        new PemFile("sslkey", key),
+                        text(connection, "sslpassword"))
+                .keyManagers()
+                .getKeyManagers();
     }
 
     private static Optional<String> text(Properties connection, String name) {
@@ -142,14 +110,5 @@ public final class LibpqTls extends WrappedFactory {
 
     private static Optional<Path> existing(Path file) {
         return Optional.of(file).filter(Files::exists);
-    }
-
-    private static String read(String option, Path file) {
-        try {
-            return Files.readString(file, StandardCharsets.ISO_8859_1);
-        } catch (IOException e) {
-            throw new IllegalArgumentException(
-                    option + ": can't read \"" + file + "\" (" + e + ")", e);
-        }
     }
 }

@@ -68,6 +68,29 @@ public final class Pem {
         return List.copyOf(certificates);
     }
 
+    /** The certificates as PEM blocks. */
+    public static String text(List<X509Certificate> certificates) {
+        StringBuilder text = new StringBuilder();
+        for (X509Certificate certificate : certificates) {
+            try {
+                text.append(block("CERTIFICATE", certificate.getEncoded()));
+            } catch (CertificateException e) {
+                throw new IllegalStateException("a parsed certificate has no encoding", e);
+            }
+        }
+        return text.toString();
+    }
+
+    static String block(String kind, byte[] der) {
+        return "-----BEGIN "
+                + kind
+                + "-----\n"
+                + Base64.getMimeEncoder(64, new byte[] {'\n'}).encodeToString(der)
+                + "\n-----END "
+                + kind
+                + "-----\n";
+    }
+
     /**
      * The first private key.
      *

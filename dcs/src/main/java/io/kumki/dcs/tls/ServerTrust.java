@@ -50,15 +50,7 @@ final class ServerTrust {
     static TrustManager[] verified(
             List<X509Certificate> authorities, Optional<Path> crl, Optional<Path> crlDirectory)
             throws GeneralSecurityException {
-        KeyStore store = KeyStore.getInstance("PKCS12");
-        try {
-            store.load(null, new char[0]);
-        } catch (IOException e) {
-            throw new IllegalStateException("a key store in memory", e);
-        }
-        for (int i = 0; i < authorities.size(); i++) {
-            store.setCertificateEntry("authority-" + i, authorities.get(i));
-        }
+        KeyStore store = store(authorities);
         PKIXBuilderParameters parameters = new PKIXBuilderParameters(store, new X509CertSelector());
         List<CRL> revoked = new ArrayList<>();
         if (crl.isPresent()) {
@@ -73,6 +65,19 @@ final class ServerTrust {
         TrustManagerFactory managers = TrustManagerFactory.getInstance("PKIX");
         managers.init(new CertPathTrustManagerParameters(parameters));
         return managers.getTrustManagers();
+    }
+
+    static KeyStore store(List<X509Certificate> authorities) throws GeneralSecurityException {
+        KeyStore store = KeyStore.getInstance("PKCS12");
+        try {
+            store.load(null, new char[0]);
+        } catch (IOException e) {
+            throw new IllegalStateException("a key store in memory", e);
+        }
+        for (int i = 0; i < authorities.size(); i++) {
+            store.setCertificateEntry("authority-" + i, authorities.get(i));
+        }
+        return store;
     }
 
     private static List<CRL> listsIn(Path directory) throws GeneralSecurityException {

@@ -146,7 +146,7 @@ class EtcdTlsIT {
                 .hasMessageContaining("missing.crt");
         assertThatThrownBy(() -> read(tls("client.key", "client.crt", "client.key")))
                 .isInstanceOf(IllegalArgumentException.class)
-                .hasMessageContaining("client.key holds no certificate");
+                .hasMessageContaining("client.key: it holds no certificate");
         assertThatThrownBy(() -> read(tls("ca.crt", "client.crt", "client.crt")))
                 .isInstanceOf(IllegalArgumentException.class)
                 .hasMessageContaining("no usable private key");

@@ -1,6 +1,8 @@
 package io.kumki.restapi.server;
 
 import io.kumki.dcs.tls.Pem;
+import io.kumki.dcs.tls.PemFile;
+import io.kumki.dcs.tls.TlsIdentity;
 import io.kumki.restapi.RestConfig;
 import io.vertx.core.buffer.Buffer;
 import io.vertx.core.http.ClientAuth;
@@ -8,14 +10,8 @@ import io.vertx.core.net.PemKeyCertOptions;
 import io.vertx.core.net.PemTrustOptions;
 import io.vertx.core.net.ServerSSLOptions;
 import io.vertx.core.net.TrustOptions;
-import java.io.IOException;
-import java.nio.charset.StandardCharsets;
-import java.nio.file.Files;
-import java.nio.file.Path;
-import java.security.GeneralSecurityException;
 import java.security.cert.CertificateException;
 import java.security.cert.X509Certificate;
-import java.util.Base64;
 import java.util.List;
 import java.util.Optional;
 import javax.net.ssl.X509TrustManager;
@@ -69,13 +65,19 @@ record TlsMaterial(
      * @throws IllegalArgumentException if one can't be read or decrypted; the message names the key
      */
     static TlsMaterial load(RestConfig.Tls tls) {
-        Buffer certificates = file("certfile", tls.certfile());
-        Buffer key = tls.keyfile().map(path -> file("keyfile", path)).orElse(certificates);
+        TlsIdentity own =
+                TlsIdentity.ofSection(
+                        "restapi", tls.certfile(), tls.keyfile(), tls.keyfilePassword());
         return new TlsMaterial(
                 tls,
-                certificates,
-                decrypted(key, tls),
-                tls.cafile().map(path -> file("cafile", path)),
+                Buffer.buffer(own.chainText()),
+                Buffer.buffer(own.keyText()),
+                tls.cafile()
+                        .map(path ->
+                                Buffer.buffer(
+                                        Pem.text(
+                                                new PemFile("restapi.cafile", path)
+                                                        .certificates()))),
                 suites(tls));
     }
 
@@ -112,41 +114,6 @@ record TlsMaterial(
                                     + " OpenSSL or IANA names");
         }
         return list.suites();
-    }
-
-    private static Buffer file(String key, Path path) {
-        try {
-            return Buffer.buffer(Files.readAllBytes(path));
-        } catch (IOException e) {
-            throw new IllegalArgumentException(
-                    "restapi." + key + ": can't read \"" + path + "\" (" + e + ")", e);
-        }
-    }
-
-    /** Vert.x reads every form of key except encrypted ones. */
-    private static Buffer decrypted(Buffer file, RestConfig.Tls tls) {
-        String pem = file.toString(StandardCharsets.ISO_8859_1);
-        if (Pem.blocks(pem, "ENCRYPTED PRIVATE KEY").isEmpty()) {
-            return file;
-        }
-        if (tls.keyfilePassword().isEmpty()) {
-            throw new IllegalArgumentException(
-                    "restapi.keyfile_password is missing: the private key is encrypted");
-        }
-        try {
-            byte[] key = Pem.privateKey(pem, tls.keyfilePassword()).getEncoded();
-            return Buffer.buffer(
-                    "-----BEGIN PRIVATE KEY-----\n"
-                            + Base64.getMimeEncoder().encodeToString(key)
-                            + "\n-----END PRIVATE KEY-----\n");
-        } catch (GeneralSecurityException | IllegalArgumentException e) {
-            throw new IllegalArgumentException(
-                    "restapi.keyfile: can't decrypt the private key with"
-                            + " restapi.keyfile_password ("
-                            + e.getMessage()
-                            + "); check the password, or convert the key (openssl pkcs8 -topk8)",
-                    e);
-        }
     }
 
     @Override

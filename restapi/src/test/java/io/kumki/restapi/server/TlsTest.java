@@ -140,7 +140,7 @@ class TlsTest {
                                                                 null,
                                                                 VerifyClient.NONE)))
                                 .close())
-                .hasMessageContaining("restapi.certfile: can't read \"/no/such.pem\"");
+                .hasMessageContaining("restapi.certfile = /no/such.pem: can't read");
         assertThatThrownBy(() ->
                         TlsMaterial.load(
                                 tls(
@@ -148,7 +148,7 @@ class TlsTest {
                                         Optional.of("server.encrypted.key"),
                                         "wrong",
                                         VerifyClient.NONE)))
-                .hasMessageContaining("restapi.keyfile: can't decrypt")
+                .hasMessageContainingAll("restapi.keyfile = ", "the password doesn't open the key")
                 .hasMessageNotContaining("wrong");
         assertThatThrownBy(() ->
                         TlsMaterial.load(
@@ -157,7 +157,7 @@ class TlsTest {
                                         Optional.of("server.encrypted.key"),
                                         null,
                                         VerifyClient.NONE)))
-                .hasMessageContaining("restapi.keyfile_password is missing");
+                .hasMessageContainingAll("there is no password", "restapi.keyfile_password");
     }
 
     static RestConfig verifying(VerifyClient verify) throws Exception {
