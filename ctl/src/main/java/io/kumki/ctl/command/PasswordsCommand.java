@@ -1,6 +1,7 @@
 package io.kumki.ctl.command;
 
 import io.kumki.ctl.procedure.ProcedureClient;
+import io.kumki.ctl.procedure.ProcedureFlow;
 import io.kumki.ctl.session.ClusterAccess;
 import io.kumki.dcs.cluster.ProcedureKind;
 import java.util.Map;
@@ -59,7 +60,7 @@ final class PasswordsCommand extends CtlCommand {
                     client.run(
                             ProcedureKind.PASSWORD_ROTATION,
                             Map.of(),
-                            ProcedureClient.Mode.of(dryRun, force));
+                            ProcedureFlow.Mode.of(dryRun, force));
                 }
                 return DONE;
             }

@@ -4,6 +4,7 @@ import io.kumki.ctl.console.CtlException;
 import io.kumki.ctl.console.Progress;
 import io.kumki.ctl.output.Timestamps;
 import io.kumki.ctl.procedure.ProcedureClient;
+import io.kumki.ctl.procedure.ProcedureFlow;
 import io.kumki.ctl.rest.ApiAnswer;
 import io.kumki.ctl.rest.ApiUnreachableException;
 import io.kumki.ctl.rest.MemberApi;
@@ -114,7 +115,7 @@ final class RestartCommand extends MembersCommand {
                         client.run(
                                 ProcedureKind.ROLLING_RESTART,
                                 arguments,
-                                ProcedureClient.Mode.of(dryRun, forced()));
+                                ProcedureFlow.Mode.of(dryRun, forced()));
                         return DONE;
                     });
         }

@@ -2,6 +2,7 @@ package io.kumki.ctl.command;
 
 import io.kumki.ctl.console.CtlException;
 import io.kumki.ctl.procedure.ProcedureClient;
+import io.kumki.ctl.procedure.ProcedureFlow;
 import io.kumki.ctl.session.ClusterAccess;
 import io.kumki.dcs.cluster.MajorUpgrade;
 import io.kumki.dcs.cluster.ProcedureKind;
@@ -78,7 +79,7 @@ final class UpgradeCommand extends CtlCommand {
             }
             existing(cluster);
             ProcedureClient client = new ProcedureClient(session(), cluster);
-            ProcedureClient.Mode mode = ProcedureClient.Mode.of(check, force);
+            ProcedureFlow.Mode mode = ProcedureFlow.Mode.of(check, force);
             if (major != null) {
                 Map<String, String> arguments = arguments(major);
                 planned.run(

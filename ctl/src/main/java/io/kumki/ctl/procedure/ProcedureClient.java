@@ -1,59 +1,33 @@
 package io.kumki.ctl.procedure;
 
-import io.kumki.ctl.console.AbortedException;
 import io.kumki.ctl.console.CtlException;
-import io.kumki.ctl.console.Progress;
 import io.kumki.ctl.session.ClusterAccess;
 import io.kumki.ctl.session.Session;
 import io.kumki.ctl.session.Waiting;
-import io.kumki.dcs.WriteOutcome;
 import io.kumki.dcs.cluster.ClusterView;
 import io.kumki.dcs.cluster.MemberName;
 import io.kumki.dcs.cluster.ProcedureKind;
-import io.kumki.dcs.cluster.ProcedureRefusedException;
 import io.kumki.dcs.cluster.ProcedureRequests;
 import io.kumki.dcs.cluster.ProcedureRun;
 import io.kumki.dcs.cluster.ProcedureRun.Phase;
 import io.kumki.dcs.cluster.ProcedureState;
 import java.time.Duration;
+import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.function.BiPredicate;
 import java.util.function.Function;
-import java.util.function.Supplier;
 
-/**
- * Takes a procedure of any kind through its check, the question and its progress. A refusal or a
- * failure is a {@link CtlException}.
- */
+/** The requests in the key {@code procedure}. A refusal or a failure is a {@link CtlException}. */
 public record ProcedureClient(Session session, ClusterAccess cluster) {
     /** An agent that knows the kind begins its check at once, and says so if it takes long. */
     private static final Duration ANSWER_LIMIT = Duration.ofMinutes(1);
 
-    private static final Duration INTERVAL = Duration.ofMillis(250);
-
-    /** The members write the key too. */
-    private static final int WRITE_TRIES = 20;
-
-    /** What follows the check. */
-    public enum Mode {
-        CHECK_ONLY,
-        ASK,
-        FORCE;
-
-        public static Mode of(boolean checkOnly, boolean force) {
-            if (checkOnly) {
-                return CHECK_ONLY;
-            }
-            return force ? FORCE : ASK;
-        }
-    }
-
     /**
      * Prints the members' reports and the plan. Then it starts the run, and follows it to its end.
      */
-    public void run(ProcedureKind kind, Map<String, String> arguments, Mode mode) {
+    public void run(ProcedureKind kind, Map<String, String> arguments, ProcedureFlow.Mode mode) {
         long number =
                 update(view ->
                                 ProcedureRequests.check(
@@ -61,23 +35,16 @@ public record ProcedureClient(Session session, ClusterAccess cluster) {
                         .run()
                         .orElseThrow()
                         .number();
-        try {
-            print("Checking the " + kind.title() + " of cluster " + cluster.name());
-            showCheck(number);
-            if (mode == Mode.CHECK_ONLY) {
-                print("No obstacle was found. Nothing was changed.");
-                return;
-            }
-            if (mode == Mode.ASK && !session.console().confirm("Begin the " + kind.title() + "?")) {
-                throw new AbortedException();
-            }
-            update(view -> ProcedureRequests.start(view, number));
-        } finally {
-            withdraw(number);
+        print("Checking the " + kind.title() + " of cluster " + cluster.name());
+        ProcedureFlow.Request request =
+                new ProcedureFlow.Request(
+                        () -> showCheck(number),
+                        "Begin the " + kind.title() + "?",
+                        () -> update(view -> ProcedureRequests.start(view, number)),
+                        () -> withdraw(number));
+        if (flow().begin(request, mode)) {
+            follow(number);
         }
-        print(
-                "Started. The agents continue if this command ends; kumkictl list shows the progress.");
-        follow(number);
     }
 
     private void showCheck(long number) {
@@ -90,24 +57,16 @@ public record ProcedureClient(Session session, ClusterAccess cluster) {
                 Duration.ofDays(1),
                 () -> awaited(number, (run, name) -> run.reports().containsKey(name)));
         ClusterView view = cluster.read();
-        ProcedureRun run = allowed(() -> ProcedureRequests.checking(view, number));
+        ProcedureRun run = ProcedureFlow.allowed(() -> ProcedureRequests.checking(view, number));
         run.reports()
-                .forEach((name, report) -> {
-                    if (!report.text().isEmpty()) {
-                        print(
-                                "  "
-                                        + name
-                                        + (report.ok() ? ":\n" : " can't take part:\n")
-                                        + report.text().indent(4).stripTrailing());
-                    }
-                });
-        allowed(() -> ProcedureRequests.start(view, number));
+                .forEach((name, report) -> flow().printReport(name, report.ok(), report.text()));
+        ProcedureFlow.allowed(() -> ProcedureRequests.start(view, number));
         print(run.detail());
     }
 
     private Optional<String> awaited(long number, BiPredicate<ProcedureRun, MemberName> counts) {
         ClusterView view = cluster.read();
-        ProcedureRun run = allowed(() -> ProcedureRequests.checking(view, number));
+        ProcedureRun run = ProcedureFlow.allowed(() -> ProcedureRequests.checking(view, number));
         return ProcedureRequests.silent(view, run).stream()
                 .filter(name -> counts.test(run, name))
                 .findFirst()
@@ -144,56 +103,36 @@ public record ProcedureClient(Session session, ClusterAccess cluster) {
 
     /** Prints each step of a run that was started, and its result. */
     public void follow(long number) {
-        String shown = "";
-        try (Progress _ =
-                session.console().progress("kumkictl why shows what each member is doing")) {
-            while (true) {
-                ProcedureRun run =
-                        cluster.read()
-                                .procedures()
-                                .run()
-                                .filter(last -> last.number() == number)
-                                .orElseThrow(() ->
-                                        new CtlException(
-                                                "etcd no longer shows this request. See kumkictl list"));
-                if (run.phase() == Phase.FAILED) {
-                    throw new CtlException(
-                            "the " + run.kind().title() + " was given up: " + run.detail());
-                }
-                if (!run.detail().equals(shown)) {
-                    shown = run.detail();
-                    print(shown);
-                }
-                if (!run.active()) {
-                    return;
-                }
-                session.sleep(INTERVAL);
-            }
+        flow().follow(() -> {
+            ProcedureRun run = started(number);
+            return run.active() ? List.of(run.detail()) : List.of();
+        });
+        print(started(number).detail());
+    }
+
+    private ProcedureRun started(long number) {
+        ProcedureRun run =
+                cluster.read()
+                        .procedures()
+                        .run()
+                        .filter(last -> last.number() == number)
+                        .orElseThrow(() ->
+                                new CtlException(
+                                        "etcd no longer shows this request. See kumkictl list"));
+        if (run.phase() == Phase.FAILED) {
+            throw new CtlException("the " + run.kind().title() + " was given up: " + run.detail());
         }
+        return run;
     }
 
     private ProcedureState update(Function<ClusterView, ProcedureState> change) {
-        for (int tries = 1; ; tries++) {
-            ClusterView view = cluster.read();
-            ProcedureState next = allowed(() -> change.apply(view));
-            if (next.equals(view.procedures())
-                    || !(cluster.write(cluster.store().putProcedure(next))
-                            instanceof WriteOutcome.Rejected(String reason))) {
-                return next;
-            }
-            if (tries == WRITE_TRIES) {
-                throw new CtlException(
-                        "etcd refused the change, so run the command again (" + reason + ")");
-            }
-        }
+        return ProcedureFlow.update(
+                () -> change.apply(cluster.read()),
+                next -> cluster.write(cluster.store().putProcedure(next)));
     }
 
-    private static <T> T allowed(Supplier<T> request) {
-        try {
-            return request.get();
-        } catch (ProcedureRefusedException e) {
-            throw new CtlException(String.valueOf(e.getMessage()), e);
-        }
+    private ProcedureFlow flow() {
+        return new ProcedureFlow(session);
     }
 
     private void print(String text) {
