@@ -16,7 +16,8 @@ public final class IdleSlots {
     private IdleSlots() {}
 
     public static SlotsMemory observe(Situation s) {
-        SlotsMemory known = s.memory().slots().withUse(refresh(s));
+        SlotsMemory known =
+                s.memory().slots().withUse(refresh(s)).withMatched(LogicalSlots.matched(s));
         return s.iHoldKey() || s.etcdSilent() ? known : known.withSeenNanos(new TreeMap<>());
     }
 

@@ -23,6 +23,9 @@ import java.util.TreeMap;
  */
 public final class LogicalSlots {
 
+    /** The start of the name of a database that a dump has replaced. */
+    public static final String REPLACED_DATABASE = "kumki_old_";
+
     private LogicalSlots() {}
 
     static List<SlotChange> change(
@@ -54,9 +57,9 @@ public final class LogicalSlots {
 
     /**
      * Used slots that this leader can't serve, with their consumers' positions. Their WAL is gone,
-     * they weren't copied before the failover, or the cluster was demoted. A new slot would
-     * silently skip changes. So it is created only after an operator removes it from the
-     * configuration and adds it again.
+     * they weren't copied before the failover, their database was renamed, or the cluster was
+     * demoted. A new slot would silently skip changes. So it is created only after an operator
+     * removes it from the configuration and adds it again.
      */
     static SortedMap<String, Lsn> lost(Situation s) {
         SortedMap<String, Lsn> lost = new TreeMap<>();
@@ -72,13 +75,37 @@ public final class LogicalSlots {
                     LocalServer.Slot slot = present.get(name);
                     Lsn known =
                             published.lostSlots().getOrDefault(name, published.slots().get(name));
-                    if (slot != null && wanted.matches(slot) && SlotPlan.lost(slot)) {
+                    if (slot != null
+                            && (wanted.matches(slot) && SlotPlan.lost(slot)
+                                    || databaseWasRenamed(s, slot, wanted))) {
                         lost.put(name, slot.confirmedFlushLsn());
                     } else if (slot == null && known != null) {
                         lost.put(name, known);
                     }
                 });
         return lost;
+    }
+
+    /** Whether the slot's database has changed although its definition hasn't. */
+    static boolean databaseWasRenamed(
+            Situation s, LocalServer.Slot slot, PermanentSlot.Logical wanted) {
+        return slot.logical()
+                && !slot.database().equals(wanted.database())
+                && (wanted.equals(s.memory().slots().matched().get(slot.name()))
+                        || slot.database().startsWith(REPLACED_DATABASE)
+                        || s.cluster().status().lostSlots().containsKey(slot.name()));
+    }
+
+    static SortedMap<String, PermanentSlot.Logical> matched(Situation s) {
+        SortedMap<String, PermanentSlot.Logical> matched = PermanentSlots.configuredLogical(s);
+        matched.entrySet()
+                .removeIf(wanted ->
+                        !wanted.getValue().equals(s.memory().slots().matched().get(wanted.getKey()))
+                                && SlotPlan.slots(s).stream()
+                                        .noneMatch(slot ->
+                                                slot.name().equals(wanted.getKey())
+                                                        && wanted.getValue().matches(slot)));
+        return matched;
     }
 
     private static List<SlotChange> onStandby(

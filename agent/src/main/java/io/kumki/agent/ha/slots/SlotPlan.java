@@ -160,6 +160,7 @@ public final class SlotPlan {
         if (slot.logical()) {
             return definition == null
                     || !definition.matches(slot)
+                            && !LogicalSlots.databaseWasRenamed(s, slot, definition)
                     || lost(slot) && !leads(s); // there its consumer gets the right error
         }
         boolean harms = slot.xmin() || slot.restartLsn().isZero();

@@ -20,6 +20,7 @@ import io.kumki.agent.ha.model.PermanentSlot.Where;
 import io.kumki.agent.ha.model.Situation;
 import io.kumki.agent.ha.model.SlotChange;
 import io.kumki.agent.ha.model.SlotUse;
+import io.kumki.agent.ha.model.SlotsMemory;
 import io.kumki.agent.ha.model.StandbyTarget;
 import io.kumki.agent.ha.model.Upstream;
 import io.kumki.dcs.cluster.ClusterStatus;
@@ -115,6 +116,23 @@ class PermanentSlotsTest {
         assertThat(onStandby(standby().permanent("feed", APP).status(at(900)), N1, N3, feed))
                 .noneMatch(SlotChange.AdvanceLogical.class::isInstance)
                 .anyMatch(SlotChange.Verify.class::isInstance);
+    }
+
+    @Test
+    void aSlotWhoseDatabaseWasRenamedStaysAndIsLost() {
+        Situations given = leader().permanent("feed", APP);
+        SlotChange lost = new SlotChange.Lost("feed", new Lsn(900), new Lsn(1000));
+        Slot renamed = logical("feed", "other", "pgoutput", 900);
+
+        assertThat(onPrimary(given, N2, N3, logical("feed", "kumki_old_1_app", "pgoutput", 900)))
+                .containsExactly(lost);
+        assertThat(onPrimary(given, N2, N3, renamed))
+                .as("the definition has changed")
+                .contains(new SlotChange.Drop("feed"));
+        assertThat(onPrimary(given, N2, N3, logical("feed", "app", "pgoutput", 900))).isEmpty();
+        SlotsMemory seen = IdleSlots.observe(given.get());
+        assertThat(onPrimary(given.memory(m -> m.withSlots(seen)), N2, N3, renamed))
+                .containsExactly(lost);
     }
 
     @Test
