@@ -16,7 +16,13 @@ public interface DumpControl {
     Future<String> run(Optional<String> database);
 
     /** Begins to load a file of the directory. Returns the request's id. */
-    Future<String> load(String file, String database);
+    Future<String> load(String file, String database, OnError onError);
+
+    /** What a load does after an error that loses no rows. */
+    enum OnError {
+        STOP,
+        SKIP
+    }
 
     /** The last request. */
     Future<Optional<Request>> request();

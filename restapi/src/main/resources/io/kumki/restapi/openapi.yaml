@@ -1096,7 +1096,7 @@ paths:
         required: true
         content:
           application/json:
-            schema: {type: object, required: [file, database], properties: {file: {type: string}, database: {type: string}}}
+            schema: {type: object, required: [file, database], properties: {file: {type: string}, database: {type: string}, skip_errors: {type: boolean, default: false}}}
       responses:
         '202':
           description: accepted; GET /dump shows the result

@@ -1,8 +1,10 @@
 package io.kumki.agent.dump;
 
+import io.kumki.agent.ha.slots.LogicalSlots;
 import io.kumki.agent.postgres.programs.Cancellation;
 import io.kumki.agent.postgres.programs.Programs;
 import io.kumki.agent.postgres.sql.RoleSql;
+import io.kumki.restapi.DumpControl;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
@@ -22,14 +24,19 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Loads a dump into a new database on the primary, and then gives it the wanted name in one
- * transaction. A database that had this name is renamed, never dropped. So a failure or a crash
- * leaves at most {@link #UNFINISHED}, which the next load removes. Calls block.
+ * transaction. A database that had this name is renamed, never dropped. An incomplete load leaves
+ * at most {@link #UNFINISHED}, which the next load removes. Calls block.
  */
-record DumpLoad(DumpServer primary, Path file, String database, Cancellation cancellation) {
+record DumpLoad(
+        DumpServer primary,
+        Path file,
+        String database,
+        DumpControl.OnError onError,
+        Cancellation cancellation) {
     static final String UNFINISHED = "kumki_unfinished_load";
 
     /** The start of a replaced database's name. */
-    static final String REPLACED = "kumki_old_";
+    static final String REPLACED = LogicalSlots.REPLACED_DATABASE;
 
     private static final Logger LOG = LoggerFactory.getLogger(DumpLoad.class);
     private static final DateTimeFormatter TIME =
@@ -57,28 +64,65 @@ record DumpLoad(DumpServer primary, Path file, String database, Cancellation can
             dropUnfinished(connection);
             Optional<String> old = oid(connection, database);
             try (CronEntries cron = CronEntries.of(this)) {
+                if (old.isPresent()) {
+                    refusePreparedTransactions(connection);
+                }
+                DumpContent content = new DumpContent(this, cron.listOthers());
+                if (onError == DumpControl.OnError.STOP) {
+                    create(old.isPresent());
+                    content.trySchema();
+                    dropUnfinished(connection);
+                }
                 create(old.isPresent());
-                run(
-                        "pg_restore",
-                        UNFINISHED,
-                        "--exit-on-error",
-                        "--use-list=" + cron.listOthers(),
-                        file.toString());
+                String skipped = content.restore();
                 run("psql", UNFINISHED, "--no-psqlrc", "--command=ANALYZE");
                 String loaded = "Loaded " + file.getFileName() + " into " + database + ".";
                 if (old.isEmpty()) {
                     commit(rename(UNFINISHED, database));
-                    return loaded + cron.restore(connection);
+                    return loaded + cron.restore(connection) + skipped;
                 }
+                String slots = slotsIn(connection, old.get());
                 return loaded
                         + " The previous database is now "
                         + exchange(connection, old.get(), now)
                         + ". Drop it when you no longer need it."
-                        + cron.restore(connection);
+                        + slots
+                        + cron.restore(connection)
+                        + skipped;
             } finally {
                 cleanUp(connection);
             }
         }
+    }
+
+    private void refusePreparedTransactions(Connection connection)
+            throws SQLException, IOException {
+        List<String> prepared =
+                DumpServer.column(
+                        connection,
+                        "SELECT quote_literal(gid) FROM pg_prepared_xacts WHERE database = "
+                                + RoleSql.literal(database));
+        if (!prepared.isEmpty()) {
+            throw new IOException(
+                    database
+                            + " can't be replaced while it has prepared transactions: "
+                            + String.join(", ", prepared)
+                            + ". End them with COMMIT PREPARED or ROLLBACK PREPARED, or load under another name");
+        }
+    }
+
+    private static String slotsIn(Connection connection, String oid) throws SQLException {
+        List<String> slots =
+                DumpServer.column(
+                        connection,
+                        "SELECT slot_name FROM pg_replication_slots WHERE NOT temporary AND datoid = "
+                                + oid
+                                + " ORDER BY 1");
+        return slots.isEmpty()
+                ? ""
+                : " These logical slots stay with it, and keep WAL: "
+                        + String.join(", ", slots)
+                        + ". Their consumers need a new slot and a new copy of the data.";
     }
 
     /**
@@ -159,6 +203,17 @@ record DumpLoad(DumpServer primary, Path file, String database, Cancellation can
                                         .log(
                                                 "can't end the sessions of the database that a dump replaces"))) {
             commit(rename(database, kept) + "; " + rename(UNFINISHED, database));
+        } catch (SQLException e) {
+            String spare = "kumki_loaded_" + TIME.format(now);
+            commit(rename(UNFINISHED, spare));
+            throw new IOException(
+                    database
+                            + " is unchanged, because it can't be renamed: "
+                            + e.getMessage()
+                            + ". The dump's data is in "
+                            + spare
+                            + ". Rename the databases yourself, or drop that one",
+                    e);
         }
         return kept;
     }
@@ -193,21 +248,21 @@ record DumpLoad(DumpServer primary, Path file, String database, Cancellation can
                 + RoleSql.identifier(to);
     }
 
-    private static void cleanUp(Connection connection) {
+    private void cleanUp(Connection connection) {
         try {
             dropUnfinished(connection);
         } catch (SQLException e) {
             LOG.atWarn()
                     .addKeyValue("error", e.getMessage())
-                    .log(
-                            "the database kumki_unfinished_load may be left; drop it, or the next load will");
+                    .log("the database kumki_unfinished_load may be left; the next load drops it");
         }
     }
 
-    private static void dropUnfinished(Connection connection) throws SQLException {
+    private void dropUnfinished(Connection connection) throws SQLException {
         Optional<String> oid = oid(connection, UNFINISHED);
         if (oid.isPresent()) {
             endSessions(connection, oid.get());
+            dropSubscriptions(connection, oid.get());
             if (DumpServer.column(
                             connection,
                             "SELECT datistemplate FROM pg_database WHERE oid = " + oid.get())
@@ -215,6 +270,23 @@ record DumpLoad(DumpServer primary, Path file, String database, Cancellation can
                 execute(connection, "ALTER DATABASE " + UNFINISHED + " IS_TEMPLATE false");
             }
             execute(connection, "DROP DATABASE " + UNFINISHED);
+        }
+    }
+
+    /**
+     * They prevent the drop. Their slots at the publisher belong to the real subscriber, and must
+     * stay.
+     */
+    private void dropSubscriptions(Connection connection, String oid) throws SQLException {
+        for (String name :
+                DumpServer.column(
+                        connection, "SELECT subname FROM pg_subscription WHERE subdbid = " + oid)) {
+            try (Connection inside = primary.in(UNFINISHED).connect()) {
+                String subscription = "SUBSCRIPTION " + RoleSql.identifier(name);
+                execute(inside, "ALTER " + subscription + " DISABLE");
+                execute(inside, "ALTER " + subscription + " SET (slot_name = NONE)");
+                execute(inside, "DROP " + subscription);
+            }
         }
     }
 

@@ -256,7 +256,7 @@ public final class Dumps implements DumpControl {
     }
 
     @Override
-    public Future<String> load(String file, String database) {
+    public Future<String> load(String file, String database, OnError onError) {
         return onLoop(now -> {
             PostgresConfig config = postgres.get();
             if (List.of(config.listen().database(), "template0", "template1", DumpLoad.UNFINISHED)
@@ -280,6 +280,7 @@ public final class Dumps implements DumpControl {
                                                     DumpServer.of(config, next.leader),
                                                     path,
                                                     database,
+                                                    onError,
                                                     next.cancellation)
                                             .run(clock.wall())));
         });

@@ -58,6 +58,28 @@ class DumpIT {
         assertThat(path.resolveSibling("cut.dump")).exists();
         aLateStandbyDumpsFromTheLeader();
         aDumpHasTheRowsOfUnloggedTables();
+        errorsThatLoseNoRowsCanBeSkipped();
+    }
+
+    private void errorsThatLoseNoRowsCanBeSkipped() throws Exception {
+        inShop(
+                """
+                CREATE FUNCTION total() RETURNS bigint LANGUAGE sql AS 'SELECT count(*) FROM orders';
+                CREATE MATERIALIZED VIEW totals AS SELECT total();
+                CREATE SUBSCRIPTION feed CONNECTION 'host=/nowhere' PUBLICATION p WITH (connect = false);
+                CREATE ROLE analyst;
+                GRANT SELECT ON orders TO analyst
+                """);
+        String file = dumpIn(ctl.exits(0, "dump run --member " + leader.name));
+        inShop("DROP OWNED BY analyst; DROP ROLE analyst; UPDATE orders SET n = 4");
+        String load = "dump load --force --member " + leader.name;
+
+        assertThat(ctl.exits(1, load, file, SHOP)).contains("analyst", "--skip-errors");
+        assertThat(order(SHOP)).isEqualTo(4);
+
+        assertThat(ctl.exits(0, load + " --skip-errors", file, SHOP))
+                .contains("analyst", "REFRESH MATERIALIZED VIEW");
+        assertThat(order(SHOP)).isEqualTo(3);
     }
 
     private void aDumpHasTheRowsOfUnloggedTables() throws Exception {

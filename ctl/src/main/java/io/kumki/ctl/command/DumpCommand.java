@@ -101,9 +101,20 @@ final class DumpCommand extends CtlCommand {
         @Option(names = "--force", description = "don't ask for confirmation")
         private boolean force;
 
+        @Option(
+                names = "--skip-errors",
+                description = "continue after errors that lose no rows, and list them")
+        private boolean skipErrors;
+
         @Override
         int run(String cluster, ClusterDumps dumps) {
             Member holder = dumps.holderOf(file);
+            for (String slot : dumps.slotsOf(database)) {
+                print(
+                        "The logical slot "
+                                + slot
+                                + " will count as lost, and its consumer will need a new copy of the data.");
+            }
             if (!force) {
                 print(
                         "If the database "
@@ -116,7 +127,11 @@ final class DumpCommand extends CtlCommand {
                     throw new AbortedException();
                 }
             }
-            print(dumps.perform(holder, "loaddump", Map.of("file", file, "database", database)));
+            print(
+                    dumps.perform(
+                            holder,
+                            "loaddump",
+                            Map.of("file", file, "database", database, "skip_errors", skipErrors)));
             return DONE;
         }
     }

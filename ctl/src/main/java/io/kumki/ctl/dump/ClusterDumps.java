@@ -34,6 +34,7 @@ public final class ClusterDumps {
     private static final int MAX_UNANSWERED = 10;
 
     private final Session session;
+    private final ClusterView view;
 
     /** Those with dumps. The leader is first, because it loads without the network. */
     private final List<Report> members;
@@ -45,6 +46,7 @@ public final class ClusterDumps {
      */
     public ClusterDumps(Session session, ClusterView view, Optional<String> only) {
         this.session = session;
+        this.view = view;
         List<Report> all =
                 Report.of(
                         session,
@@ -66,6 +68,21 @@ public final class ClusterDumps {
                             + only.map(name -> " named " + name).orElse("")
                             + " has dumps switched on; set dumps.directory, or BACKUPS=true in a container");
         }
+    }
+
+    /** The permanent logical slots of that database. */
+    public List<String> slotsOf(String database) {
+        if (!(view.config().map(config -> config.values().get("slots")).orElse(null)
+                instanceof Map<?, ?> slots)) {
+            return List.of();
+        }
+        return slots.entrySet().stream()
+                .filter(slot ->
+                        slot.getValue() instanceof Map<?, ?> fields
+                                && database.equals(fields.get("database")))
+                .map(slot -> String.valueOf(slot.getKey()))
+                .sorted()
+                .toList();
     }
 
     /** Whether every member has answered so far. */
@@ -165,7 +182,7 @@ public final class ClusterDumps {
     }
 
     /** Sends a request, and waits for its result. */
-    public String perform(Member member, String endpoint, Map<String, String> body) {
+    public String perform(Member member, String endpoint, Map<String, Object> body) {
         JsonNode id = ask(member, "POST", endpoint, body).path("id");
         session.console()
                 .printError("Started on " + member.name() + ". It continues if this command ends.");
@@ -203,7 +220,7 @@ public final class ClusterDumps {
     }
 
     private JsonNode ask(
-            Member member, String method, String endpoint, @Nullable Map<String, String> body) {
+            Member member, String method, String endpoint, @Nullable Map<String, Object> body) {
         try {
             ApiAnswer answer = session.api().send(member, method, endpoint, body, MemberApi.QUICK);
             if (answer.status() >= 300) {

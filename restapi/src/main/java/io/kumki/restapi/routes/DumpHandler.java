@@ -70,7 +70,12 @@ record DumpHandler(NodeView view) {
                     400, "\"file\" must be the name of a file in dumps.directory, without a path");
         }
         String database = database(call);
-        return answer(202, dumps -> dumps.load(file, database).map(id -> Map.of("id", id)));
+        if (!(call.body().getOrDefault("skip_errors", false) instanceof Boolean skip)) {
+            throw Refusal.text(400, "\"skip_errors\" must be true or false");
+        }
+        DumpControl.OnError onError = skip ? DumpControl.OnError.SKIP : DumpControl.OnError.STOP;
+        return answer(
+                202, dumps -> dumps.load(file, database, onError).map(id -> Map.of("id", id)));
     }
 
     private static String database(Endpoint.Call call) {
