@@ -73,6 +73,7 @@ public final class ServerObserver {
     private final AtomicBoolean shutOut = new AtomicBoolean();
     private final ClockWatch clocks = new ClockWatch();
     private final ReplayedTimeline replayed;
+    private final AcceptWatch accepts;
 
     public ServerObserver(
             Installation installation,
@@ -91,6 +92,7 @@ public final class ServerObserver {
         this.heartbeat = heartbeat;
         this.marker = marker;
         this.pendingRestart = pendingRestart;
+        this.accepts = new AcceptWatch(installation);
         this.replayed = new ReplayedTimeline(installation);
     }
 
@@ -209,6 +211,9 @@ public final class ServerObserver {
 
     private MonitoringQuery.Reading ask(ProcessIdentity postmaster, DataDirectory data)
             throws SQLException {
+        if (accepts.hangs(postmaster)) {
+            throw new SQLException("the postmaster doesn't react to new connections", "08001");
+        }
         int major = DataDirectories.major(installation.dataDir());
         VersionedQuery current = query.get();
         if (major != current.major && major > 0) {

@@ -1,0 +1,73 @@
+package io.kumki.agent.postgres.health;
+
+import io.kumki.agent.postgres.files.ProcessIdentity;
+import io.kumki.agent.postgres.settings.Installation;
+import io.kumki.agent.postgres.sql.LocalAddress;
+import io.kumki.agent.time.Deadline;
+import java.io.IOException;
+import java.net.InetAddress;
+import java.net.InetSocketAddress;
+import java.net.UnixDomainSocketAddress;
+import java.nio.ByteBuffer;
+import java.nio.channels.SocketChannel;
+import java.time.Duration;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Detects a postmaster that hangs while its sessions work. It opens a connection and sends nothing.
+ * A working server closes it without a login or a log line. Only silence counts, not an error.
+ * Thread-safe.
+ */
+final class AcceptWatch {
+    private static final Logger LOG = LoggerFactory.getLogger(AcceptWatch.class);
+    private static final Duration INTERVAL = Duration.ofSeconds(10);
+
+    /** Even an overloaded server starts a process in this time. */
+    private static final Duration PATIENCE = Duration.ofSeconds(15);
+
+    private record Probe(ProcessIdentity server, Thread thread, Deadline limit) {}
+
+    private final Installation installation;
+    private @Nullable Probe probe;
+
+    AcceptWatch(Installation installation) {
+        this.installation = installation;
+    }
+
+    /** Doesn't block. */
+    synchronized boolean hangs(ProcessIdentity server) {
+        Probe last = probe;
+        boolean same = last != null && last.server().equals(server);
+        if (last != null && same && last.thread().isAlive()) {
+            return last.limit().passed();
+        }
+        if (last == null || !same || last.limit().elapsed().compareTo(INTERVAL) > 0) {
+            probe =
+                    new Probe(
+                            server,
+                            Thread.startVirtualThread(this::connect),
+                            Deadline.in(PATIENCE));
+        }
+        return false;
+    }
+
+    /** Returns when the server reacts or ends. */
+    private void connect() {
+        LocalAddress at = LocalAddress.ofSuperuser(installation.config());
+        try (SocketChannel channel =
+                SocketChannel.open(
+                        at.socket()
+                                ? UnixDomainSocketAddress.of(at.host() + "/.s.PGSQL." + at.port())
+                                : new InetSocketAddress(
+                                        InetAddress.getByName(at.host()), at.port()))) {
+            channel.shutdownOutput();
+            channel.read(ByteBuffer.allocate(1));
+        } catch (IOException e) {
+            LOG.atDebug()
+                    .addKeyValue("error", e.toString())
+                    .log("the server refused a test connection");
+        }
+    }
+}
