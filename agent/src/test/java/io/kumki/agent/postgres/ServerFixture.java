@@ -245,7 +245,11 @@ public final class ServerFixture implements AutoCloseable {
 
     /** Looks until it is so; an {@link AssertionError} shows what was seen last. */
     public LocalServer observeUntil(Predicate<LocalServer> condition) {
-        Duration limit = TimeLimit.scaled(Duration.ofSeconds(20));
+        return observeUntil(Duration.ofSeconds(20), condition);
+    }
+
+    LocalServer observeUntil(Duration patience, Predicate<LocalServer> condition) {
+        Duration limit = TimeLimit.scaled(patience);
         Deadline deadline = Deadline.in(limit);
         while (true) {
             LocalServer seen = observe();

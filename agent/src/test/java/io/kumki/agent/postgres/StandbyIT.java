@@ -18,6 +18,7 @@ import io.kumki.agent.postgres.process.ShutdownListener;
 import io.kumki.agent.postgres.process.StopMode;
 import io.kumki.agent.postgres.programs.Cancellation;
 import io.kumki.agent.postgres.programs.OperationResult;
+import io.kumki.agent.postgres.rejoin.Source;
 import io.kumki.agent.postgres.rejoin.data.UnfinishedMarker;
 import io.kumki.dcs.TimeLimit;
 import io.kumki.dcs.cluster.Lsn;
@@ -103,6 +104,29 @@ class StandbyIT {
         } finally {
             new ProcessBuilder("kill", "-CONT", pid).start().waitFor();
         }
+    }
+
+    @Test
+    void aPostmasterThatHangsIsSilentAlthoughItsSessionsWork() throws Exception {
+        primary.observeUntil(LocalServer::primary);
+        String pid = String.valueOf(PostmasterPid.read(primary.dataDir()).orElseThrow().pid());
+
+        assertThat(new ProcessBuilder("kill", "-STOP", pid).start().waitFor()).isZero();
+        try {
+            primary.observeUntil(LIMIT, LocalServer::silent);
+        } finally {
+            new ProcessBuilder("kill", "-CONT", pid).start().waitFor();
+        }
+
+        primary.observeUntil(LocalServer::primary);
+    }
+
+    @Test
+    void aRewindCanAskWhichFilesItWouldOverwrite() {
+        Source source = new Source(standby.config, primary.upstream(Optional.empty()));
+
+        assertThat(source.mayHave(Path.of("pg_hba.conf"))).isTrue();
+        assertThat(source.mayHave(Path.of("pg_hba.conf~"))).isFalse();
     }
 
     @Test

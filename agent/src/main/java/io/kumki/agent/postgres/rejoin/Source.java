@@ -7,9 +7,11 @@ import io.kumki.agent.postgres.sql.ConnInfo;
 import io.kumki.agent.postgres.sql.PgConnections;
 import io.kumki.agent.postgres.sql.PgConnections.Target;
 import io.kumki.agent.postgres.sql.PgPass;
+import io.kumki.agent.postgres.sql.RoleSql;
 import io.kumki.dcs.cluster.Lsn;
 import io.kumki.dcs.cluster.TimelineHistory.Entry;
 import java.io.IOException;
+import java.nio.file.Path;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.sql.Statement;
@@ -19,9 +21,12 @@ import java.util.List;
 import java.util.Optional;
 import java.util.SortedMap;
 import java.util.TreeMap;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /** The server that is compared with or copied from, and how to reach it. */
 public final class Source {
+    private static final Logger LOG = LoggerFactory.getLogger(Source.class);
 
     /** The limit of all the agent's queries. A server that misses it counts as unreachable. */
     private static final Duration STATEMENT_LIMIT = Duration.ofSeconds(2);
@@ -234,6 +239,27 @@ public final class Source {
                                     + ", true), 'hex')")
                     .getFirst()
                     .getFirst();
+        }
+    }
+
+    /** False only if the server confirms that its data directory has no such file. */
+    public boolean mayHave(Path file) {
+        try (Connection connection =
+                PgConnections.openPatiently(target(rewindRole(), "rewind"), SIZES_LIMIT)) {
+            return PgConnections.rows(
+                            connection,
+                            "SELECT (pg_catalog.pg_stat_file("
+                                    + RoleSql.literal(file.toString())
+                                    + ", true)).size")
+                    .getFirst()
+                    .getFirst()
+                    .isPresent();
+        } catch (SQLException e) {
+            LOG.atWarn()
+                    .addKeyValue("file", file)
+                    .addKeyValue("error", e.getMessage())
+                    .log("can't check whether pg_rewind would overwrite this file");
+            return true;
         }
     }
 

@@ -10,6 +10,7 @@ import java.nio.file.attribute.PosixFilePermission;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Set;
+import java.util.function.Predicate;
 
 /**
  * Makes read-only files writable while pg_rewind runs. It would fail halfway, and its dry run
@@ -18,9 +19,18 @@ import java.util.Set;
 final class ReadOnlyFiles implements AutoCloseable {
 
     private final List<Path> changed = new ArrayList<>();
+    private final Predicate<Path> overwritten;
 
     /**
-     * @throws IOException if a file stays read-only; the message names it
+     * @param overwritten whether the source may have that file. pg_rewind only deletes the others
+     */
+    ReadOnlyFiles(Predicate<Path> overwritten) {
+        this.overwritten = overwritten;
+    }
+
+    /**
+     * @throws IOException if a file that pg_rewind would write stays read-only; the message names
+     *     it
      */
     void makeWritable(Path dataDir) throws IOException {
         for (Path entry : ClusterLinks.entries(dataDir)) {
@@ -34,25 +44,31 @@ final class ReadOnlyFiles implements AutoCloseable {
         boolean directory = Files.isDirectory(path, LinkOption.NOFOLLOW_LINKS);
         if ((directory || Files.isRegularFile(path, LinkOption.NOFOLLOW_LINKS))
                 && !Files.isWritable(path)) {
-            String refusal =
-                    path
-                            + " can't be made writable, so nothing was changed. Give it to the agent's user, or move it out of the data directory";
-            Set<PosixFilePermission> mode = Files.getPosixFilePermissions(path);
-            if (!mode.add(PosixFilePermission.OWNER_WRITE)) {
-                throw new IOException(refusal);
-            }
             try {
-                Files.setPosixFilePermissions(path, mode);
+                addWritePermission(path);
             } catch (IOException e) {
-                throw new IOException(refusal, e);
+                if (directory || overwritten.test(path)) {
+                    throw new IOException(
+                            path
+                                    + " can't be made writable, so nothing was changed. Give it to the agent's user, or move it out of the data directory",
+                            e);
+                }
             }
-            changed.add(path);
         }
         if (directory) {
             for (Path entry : ClusterLinks.entries(path)) {
                 visit(entry);
             }
         }
+    }
+
+    private void addWritePermission(Path path) throws IOException {
+        Set<PosixFilePermission> mode = Files.getPosixFilePermissions(path);
+        if (!mode.add(PosixFilePermission.OWNER_WRITE)) {
+            throw new IOException(path + " is writable only for another user");
+        }
+        Files.setPosixFilePermissions(path, mode);
+        changed.add(path);
     }
 
     /** Makes those that still exist read-only again. */

@@ -199,7 +199,8 @@ public final class Rewind {
                             + " nothing was changed");
         }
         OwnFiles own = new OwnFiles(current);
-        try (ReadOnlyFiles readOnly = new ReadOnlyFiles()) {
+        try (ReadOnlyFiles readOnly =
+                new ReadOnlyFiles(file -> source.mayHave(dataDir.relativize(file)))) {
             readOnly.makeWritable(dataDir);
             try {
                 own.keep(programs, OwnFiles.Logs.MOVED);
