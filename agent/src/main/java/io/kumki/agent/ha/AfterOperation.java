@@ -159,14 +159,16 @@ public final class AfterOperation {
                             it.withVoteRetryAtNanos(
                                     OptionalLong.of(nowNanos + RELOAD_AGAIN.toNanos())));
             case Operation.Follow _ ->
-                    memory.withRejoin(rejoin.withRetryAtNanos(retry(done ? 0 : 1, nowNanos)));
+                    memory.withRejoin(
+                            (done ? rejoin.waitingAgain(nowNanos) : rejoin)
+                                    .withRetryAtNanos(retry(done ? 0 : 1, nowNanos)));
             case Operation.Restart(Duration limit) ->
                     outcome instanceof OperationOutcome.StillStarting
                             ? memory.inLeader(it ->
                                             it.withCrashedSince(
                                                     OptionalLong.of(nowNanos - limit.toNanos())))
                                     .inLeader(it -> it.withStartLimit(Optional.of(limit)))
-                            : memory;
+                            : memory.withRejoin(done ? rejoin.waitingAgain(nowNanos) : rejoin);
             case Operation.DemoteCluster(), Operation.StopInTime _, Operation.FenceStop() -> memory;
             case Operation.KeepTimeline _ ->
                     outcome instanceof OperationOutcome.Failed
@@ -211,7 +213,8 @@ public final class AfterOperation {
             return rejoin;
         }
         int failures = outcome instanceof OperationOutcome.Done ? 0 : rejoin.failedStarts() + 1;
-        return rejoin.withStart(failures, retry(failures, nowNanos))
+        return (rejoin.rewound() && failures == 0 ? rejoin.waitingAgain(nowNanos) : rejoin)
+                .withStart(failures, retry(failures, nowNanos))
                 .withFailedAtNanos(
                         failures == 0 ? OptionalLong.empty() : OptionalLong.of(nowNanos));
     }

@@ -67,6 +67,20 @@ class MemoryUpdateTest {
     }
 
     @Test
+    void theWaitForAStreamBeginsWithTheNewUpstream() {
+        Memory stalled = standby().stalledFor(ofSeconds(20)).get().memory();
+        var follow =
+                new Situation.Ongoing(
+                        new Operation.Follow(StandbyTarget.NOBODY), NOW, Optional.empty());
+
+        Memory after =
+                AfterOperation.of(
+                        stalled, follow, new OperationOutcome.Done(""), ofSeconds(30), NOW);
+
+        assertThat(after.rejoin().stalledSinceNanos()).hasValue(NOW);
+    }
+
+    @Test
     void slotStampsOfAnEarlierLeadershipAreForgotten() {
         Situations given =
                 standby().memory(m -> m.inSlots(it -> it.withSeenNanos(stamps("n3", 0))));

@@ -56,6 +56,24 @@ class UpkeepTest {
         assertThat(actions.contains(new Action.ResumeReplay())).isEqualTo(resumes);
     }
 
+    @ParameterizedTest
+    @CsvSource({"3, 1, true", "1, 1, false", "3, 0, false"})
+    void readersMayDelayAReconnectionOnlyBriefly(int seconds, int unreplayed, boolean ends) {
+        Answer.Standby answer =
+                standing(150_020, false)
+                        .withReceiver(Optional.empty())
+                        .withReplayedLsn(new Lsn(900))
+                        .withReceivedLsn(new Lsn(900L + unreplayed));
+        Situations given =
+                standby().answers(answer).stalledFor(java.time.Duration.ofSeconds(seconds));
+
+        assertThat(
+                        Upkeep.plan(given.get(), Optional.empty())
+                                .actions()
+                                .contains(new Action.UnblockReplay()))
+                .isEqualTo(ends);
+    }
+
     /** A checkpoint of an earlier promotion says nothing about this one. */
     @ParameterizedTest
     @CsvSource({"0, true", "1, true", "2, false", "3, true"})

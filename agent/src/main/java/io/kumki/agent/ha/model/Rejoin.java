@@ -112,6 +112,11 @@ public record Rejoin(
                 .withRetryAtNanos(retryAt);
     }
 
+    /** A remedy has just been applied, and gets the full time to take effect. */
+    public Rejoin waitingAgain(long nowNanos) {
+        return stalledSinceNanos.isPresent() ? withStalledSince(OptionalLong.of(nowNanos)) : this;
+    }
+
     public Rejoin withRestartTried() {
         return withRestartTried(true);
     }

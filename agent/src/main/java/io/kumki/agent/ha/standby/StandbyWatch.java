@@ -103,7 +103,8 @@ public final class StandbyWatch {
         if (!hasUpstream) {
             return rejoin.withStalledSince(OptionalLong.empty());
         }
-        return rejoin.stalledSinceNanos().isPresent()
+        boolean early = s.otherLeads() && s.leaderAwaitsPromotion();
+        return rejoin.stalledSinceNanos().isPresent() && !early
                 ? rejoin
                 : rejoin.withStalledSince(OptionalLong.of(s.nowNanos()));
     }
