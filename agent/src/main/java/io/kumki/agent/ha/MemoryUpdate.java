@@ -44,6 +44,22 @@ public final class MemoryUpdate {
                 .withWasPrimary(
                         s.server().answer().isPresent()
                                 ? s.server().primary()
-                                : known.wasPrimary());
+                                : known.wasPrimary() || mayHidePrimary(s));
+    }
+
+    /**
+     * A new agent that can't observe its server assumes a standby only while the leader key is
+     * taken by another agent or unknown, and for one ttl at most. Otherwise the rules about the
+     * lease apply to it.
+     */
+    private static boolean mayHidePrimary(Situation s) {
+        return s.server().notObserved()
+                && s.server().running()
+                && s.ongoing().isEmpty()
+                && (s.iHoldKey()
+                        || s.vacant()
+                        || s.since(s.memory().lifecycle().begunNanos().orElse(s.nowNanos()))
+                                        .compareTo(s.settings().timing().ttl())
+                                > 0);
     }
 }

@@ -41,7 +41,7 @@ final class Knowledge {
     private volatile ClusterSettings settings;
     private LocalServer server =
             new LocalServer(
-                    new LocalServer.DataDirectory.Unreadable("not looked at yet"),
+                    new LocalServer.DataDirectory.NotObserved(),
                     LocalServer.Postmaster.RUNNING,
                     Optional.empty(),
                     new TreeMap<>());

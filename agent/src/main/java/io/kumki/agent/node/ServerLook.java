@@ -52,8 +52,11 @@ final class ServerLook {
                             .addKeyValue("error", String.valueOf(failure.getMessage()))
                             .log("the local server could not be observed");
                     LocalServer server = knowledge.server();
+                    // an earlier defect of the directory may be gone, so it must not stop a server
                     return new LocalServer(
-                                    server.data(),
+                                    server.control().isPresent()
+                                            ? server.data()
+                                            : new LocalServer.DataDirectory.NotObserved(),
                                     server.postmaster(),
                                     Optional.empty(),
                                     server.pendingRestart())

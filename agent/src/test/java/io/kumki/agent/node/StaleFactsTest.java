@@ -35,6 +35,8 @@ class StaleFactsTest {
     private final Map<String, Object> server =
             new HashMap<>(
                     Map.of(
+                            "membersAre",
+                            true,
                             "canRewind",
                             false,
                             "slotsReady",

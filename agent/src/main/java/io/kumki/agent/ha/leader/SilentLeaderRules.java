@@ -33,7 +33,7 @@ public final class SilentLeaderRules {
 
     private SilentLeaderRules() {}
 
-    static Decision decide(Situation s) {
+    public static Decision decide(Situation s) {
         if (!s.server().silent()) {
             return keeps(
                     s,

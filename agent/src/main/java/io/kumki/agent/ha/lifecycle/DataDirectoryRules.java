@@ -3,6 +3,7 @@ package io.kumki.agent.ha.lifecycle;
 import io.kumki.agent.ha.election.LongVacancy;
 import io.kumki.agent.ha.history.WalOrigin;
 import io.kumki.agent.ha.keys.OtherMembers;
+import io.kumki.agent.ha.leader.SilentLeaderRules;
 import io.kumki.agent.ha.model.Action;
 import io.kumki.agent.ha.model.ClonePurpose;
 import io.kumki.agent.ha.model.Decision;
@@ -26,11 +27,14 @@ public final class DataDirectoryRules {
 
     public static Optional<Decision> decide(Situation s) {
         boolean runs = s.server().postmaster() != LocalServer.Postmaster.STOPPED;
-        if (runs && !(s.server().data() instanceof DataDirectory.Initialized)) {
+        if (runs
+                && !s.server().notObserved()
+                && !(s.server().data() instanceof DataDirectory.Initialized)) {
             return underServer(s);
         }
         return switch (s.server().data()) {
             case DataDirectory.Initialized _ -> Optional.empty();
+            case DataDirectory.NotObserved() -> Optional.of(notObserved(s));
             case DataDirectory.Empty() -> Optional.of(empty(s, "the data directory is empty"));
             // a server that may be running must keep its key, or it could write without one
             case DataDirectory.Unreadable(String why) ->
@@ -48,6 +52,19 @@ public final class DataDirectoryRules {
                                 case BOOTSTRAP -> halfCreated(s);
                             });
         };
+    }
+
+    /** A leader whose disk never answers must still hand over, like one whose server hangs. */
+    private static Decision notObserved(Situation s) {
+        if (s.iHoldKey() && s.server().silent()) {
+            return SilentLeaderRules.decide(s);
+        }
+        String why = "the data directory couldn't be read in time";
+        if (s.iHoldKey() && s.atRest()) {
+            return keyless(s, "data.unreadable", why);
+        }
+        return Decision.of("data.not-observed", why + "; the agent tries again", s.memory())
+                .after(java.time.Duration.ofSeconds(1));
     }
 
     /**

@@ -93,6 +93,9 @@ public record LocalServer(
 
     /** The data directory. */
     public sealed interface DataDirectory {
+        /** No observation has finished in time. This says nothing about the data or the server. */
+        record NotObserved() implements DataDirectory {}
+
         /** Missing or empty. */
         record Empty() implements DataDirectory {}
 
@@ -468,13 +471,14 @@ public record LocalServer(
                     .withHealth(health)
                     .withClientsHeldOff(clientsHeldOff);
         }
-        DataDirectory left =
-                ended.replacesData()
-                        ? new DataDirectory.Unreadable("not looked at since " + ended.title())
-                        : data;
+        DataDirectory left = ended.replacesData() ? new DataDirectory.NotObserved() : data;
         return new LocalServer(left, postmaster, Optional.empty(), pendingRestart)
                 .withHealth(health)
                 .withClientsHeldOff(clientsHeldOff);
+    }
+
+    public boolean notObserved() {
+        return data instanceof DataDirectory.NotObserved;
     }
 
     public boolean running() {

@@ -143,7 +143,8 @@ public record RestoreFacts(
 
     /** A failed read proves nothing, and the usual rules don't start unreadable data. */
     private static boolean onEarlierTimeline(Situation s, Generation current) {
-        if (s.server().data() instanceof LocalServer.DataDirectory.Unreadable) {
+        if (s.server().notObserved()
+                || s.server().data() instanceof LocalServer.DataDirectory.Unreadable) {
             return s.server().answer().isPresent() && s.timeline() < current.timeline();
         }
         return s.server()

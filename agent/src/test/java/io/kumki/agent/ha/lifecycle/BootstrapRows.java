@@ -16,6 +16,7 @@ import io.kumki.agent.ha.model.LocalServer.DataDirectory;
 import io.kumki.agent.ha.model.LocalServer.Postmaster;
 import io.kumki.agent.ha.model.Operation;
 import io.kumki.dcs.cluster.Tags;
+import java.time.Duration;
 import java.util.Map;
 import java.util.OptionalLong;
 import java.util.stream.Stream;
@@ -157,6 +158,16 @@ public final class BootstrapRows {
                         race().without(halfCloned).noCluster(),
                         "data.waits-for-leader"),
                 row("leader leads", standby().without(EMPTY), "data.clones"),
+                row("a slow first look", unobserved(standby(), 3), "data.not-observed"),
+                row("a leader's slow first look", unobserved(leader(), 3), "leader.server-silent"),
+                row(
+                        "never observed, and the lease ran out",
+                        unobserved(leader(), 3).leaseLeft(Duration.ZERO),
+                        "fence.lease-ran-out"),
+                row(
+                        "never observed, so it may be a second primary",
+                        unobserved(standby(), 600),
+                        "fence.another-leads"),
                 row("half a clone", standby().without(halfCloned), "data.clones"),
                 row(
                         "the key would let the copy take over",
@@ -266,5 +277,13 @@ public final class BootstrapRows {
                         "a mute server is stopped before leadership goes",
                         leader().data(EMPTY).mute(Postmaster.RUNNING),
                         "data.stops-server-without-directory"));
+    }
+
+    private static Situations unobserved(Situations given, int seconds) {
+        OptionalLong begun =
+                OptionalLong.of(Situations.NOW - Duration.ofSeconds(seconds).toNanos());
+        return given.mute(LocalServer.Postmaster.RUNNING)
+                .data(new DataDirectory.NotObserved())
+                .memory(m -> m.inLifecycle(it -> it.withWasPrimary(false).withBegunNanos(begun)));
     }
 }
