@@ -71,8 +71,14 @@ final class Callbacks {
 
     private void succeeded(Operation operation) {
         switch (operation) {
-            case Operation.FinishBootstrap(), Operation.StartPrimary _, Operation.RecoverBackup() ->
-                    started(Role.PRIMARY);
+            case Operation.StartPrimary start -> {
+                boolean onlyStarts = role == Role.UNKNOWN || role == Role.PRIMARY;
+                started(Role.PRIMARY);
+                if (start.elected() && onlyStarts) {
+                    server.callback("on_role_change", "primary");
+                }
+            }
+            case Operation.FinishBootstrap(), Operation.RecoverBackup() -> started(Role.PRIMARY);
             case Operation.Promote() -> {
                 role = Role.PRIMARY;
                 server.callback("on_role_change", "primary");

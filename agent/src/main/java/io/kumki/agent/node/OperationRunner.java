@@ -244,8 +244,7 @@ final class OperationRunner {
                                                             STANDBY_START_LIMIT,
                                                             run.cancellation)
                                                     : Future.succeededFuture(cloned)));
-            case Operation.StartPrimary(Duration limit, _) ->
-                    result(server.startAsPrimary(limit, run.cancellation));
+            case Operation.StartPrimary start -> result(startAsPrimary(start, run.cancellation));
             case Operation.RecoverBackup() -> result(server.recoverBackup(run.cancellation));
             case Operation.StartStandby(var target, var last) ->
                     result(
@@ -289,6 +288,18 @@ final class OperationRunner {
             case Operation.SingleUserRecovery() ->
                     result(server.recoverInSingleUserMode(run.cancellation));
         };
+    }
+
+    private Future<OperationResult> startAsPrimary(
+            Operation.StartPrimary start, Cancellation cancellation) {
+        if (!start.elected()) {
+            return server.startAsPrimary(start.limit(), cancellation);
+        }
+        return server.prePromote(PROMOTE_LIMIT, cancellation)
+                .compose(refusal ->
+                        refusal.map(Future::succeededFuture)
+                                .orElseGet(
+                                        () -> server.startAsPrimary(start.limit(), cancellation)));
     }
 
     private Future<OperationResult> copy(Operation.Clone clone, Cancellation cancellation) {

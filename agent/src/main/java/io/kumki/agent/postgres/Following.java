@@ -8,11 +8,13 @@ import io.kumki.agent.postgres.settings.ConfigFiles;
 import io.kumki.agent.postgres.settings.Installation;
 import io.kumki.agent.postgres.settings.RecoverySettings;
 import io.kumki.agent.postgres.sql.ConnInfo;
+import io.kumki.dcs.cluster.MemberName;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.SortedMap;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
@@ -27,6 +29,7 @@ final class Following {
 
     private final Installation installation;
     private final ConfigFiles files;
+    private final NameAtRemote name = new NameAtRemote();
     private final AtomicReference<@Nullable StandbyTarget> written = new AtomicReference<>();
 
     Following(Installation installation, ConfigFiles files) {
@@ -35,8 +38,28 @@ final class Following {
     }
 
     RecoverySettings settings(StandbyTarget target) {
+        SortedMap<String, String> before = files.recoverySettings();
         return RecoverySettings.of(
-                target, installation.config(), installation.major(), files.recoverySettings());
+                named(target, before), installation.config(), installation.major(), before);
+    }
+
+    void membersAre(List<MemberName> names) {
+        name.membersAre(names);
+    }
+
+    private StandbyTarget named(StandbyTarget target, Map<String, String> before) {
+        boolean remote =
+                target.remote() || target.source() == StandbyTarget.Source.REMOTE_MEANWHILE;
+        if (!remote || target.applicationName().isPresent()) {
+            return target;
+        }
+        ConnInfo current = ConnInfo.lenient(before.getOrDefault(RecoverySettings.CONNINFO, ""));
+        return new StandbyTarget(
+                target.source(),
+                target.upstream(),
+                target.archive(),
+                target.upstream()
+                        .map(upstream -> name.choose(installation.config(), upstream, current)));
     }
 
     /** Remembers that the settings for {@code target} were written by this agent. */

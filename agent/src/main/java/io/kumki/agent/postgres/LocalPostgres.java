@@ -233,6 +233,11 @@ public final class LocalPostgres implements PostgresServer {
     }
 
     @Override
+    public Future<Optional<OperationResult>> prePromote(Duration limit, Cancellation cancellation) {
+        return call(() -> operations.prePromote(limit, cancellation));
+    }
+
+    @Override
     public Future<OperationResult> promote(Duration limit, Cancellation cancellation) {
         return call(() -> operations.promote(limit, cancellation));
     }

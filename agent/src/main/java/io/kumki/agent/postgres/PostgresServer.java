@@ -99,6 +99,9 @@ public interface PostgresServer {
      */
     Future<OperationResult> startAsPrimary(Duration limit, Cancellation cancellation);
 
+    /** Runs {@code pre_promote} alone. Empty if the server may become the primary. */
+    Future<Optional<OperationResult>> prePromote(Duration limit, Cancellation cancellation);
+
     /** Starts the stopped server as a standby. Refused if a marker of unfinished work exists. */
     Future<OperationResult> startAsStandby(
             StandbyTarget target, Duration limit, Cancellation cancellation);

@@ -43,6 +43,7 @@ import io.kumki.agent.postgres.settings.RecoverySettings;
 import io.kumki.agent.postgres.slots.SlotCopy;
 import io.kumki.agent.postgres.slots.SlotReconciler;
 import io.kumki.agent.postgres.sql.PgConnections;
+import io.kumki.agent.time.Deadline;
 import io.kumki.dcs.cluster.MemberName;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -178,6 +179,7 @@ final class ServerOperations {
 
     void membersAre(List<MemberName> names) {
         stopper.membersAre(names);
+        following.membersAre(names);
     }
 
     void unblockReplay() {
@@ -397,6 +399,10 @@ final class ServerOperations {
         String copied = copy.write();
         OperationResult started = startAsStandby(target, limit, cancellation);
         return started.done() ? new OperationResult.Done(copied) : started;
+    }
+
+    Optional<OperationResult> prePromote(Duration limit, Cancellation cancellation) {
+        return promoter.runPrePromote(Deadline.in(limit), cancellation);
     }
 
     OperationResult promote(Duration limit, Cancellation cancellation)

@@ -39,7 +39,9 @@ class CallbacksIT {
             switchesOver(n1, n2);
             failsOver(n1, n2);
             aHangingOneIsKilledByTheNext(n1);
+            assertThat(n2.stop()).isZero();
             theLastOneOutlivesItsAgent(n1);
+            aCleanlyStoppedLeaderRunsTheHooksOfAPromotion(n1);
         }
     }
 
@@ -118,6 +120,17 @@ class CallbacksIT {
                 cluster::describe);
     }
 
+    private void aCleanlyStoppedLeaderRunsTheHooksOfAPromotion(TestNode leader) throws IOException {
+        forget(leader);
+        Files.delete(leader.dir.resolve("slow"));
+        Files.delete(leader.dir.resolve("pre_promote"));
+
+        leader.start();
+
+        heard(leader, "on_start primary", "on_role_change primary");
+        assertThat(leader.dir.resolve("pre_promote")).exists();
+    }
+
     private void withCallbacks(TestNode node) throws IOException {
         Path script = node.dir.resolve("callback");
         Files.writeString(
@@ -142,6 +155,7 @@ class CallbacksIT {
                 List.of("on_start", "on_stop", "on_restart", "on_reload", "on_role_change")) {
             section.append("    %s: %s 'two words'\n".formatted(name, script));
         }
+        section.append("  pre_promote: touch %s/pre_promote\n".formatted(node.dir));
         node.writeConfig(cluster.yaml(node) + section);
     }
 

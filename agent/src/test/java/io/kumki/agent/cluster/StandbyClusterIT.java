@@ -55,8 +55,10 @@ class StandbyClusterIT {
     private void createsItselfFromTheRemote(TestNode primary, TestNode first) throws Exception {
         first.start();
         leadsAndFollows(first, primary);
-        assertThat(primary.query("SELECT application_name FROM pg_stat_replication"))
-                .isEqualTo(first.query("SHOW cluster_name") + "/" + first.name);
+        awaitName(primary, first.name);
+        primary.execute("SELECT pg_create_physical_replication_slot('" + first.name + "', true)");
+        awaitName(primary, first.query("SHOW cluster_name") + "/" + first.name);
+        leadsAndFollows(first, primary);
         assertThat(
                         primary.query(
                                 "SELECT active FROM pg_replication_slots WHERE slot_name = '"
@@ -78,6 +80,17 @@ class StandbyClusterIT {
         assertThat(first.send("GET", "/metrics", "").orElseThrow().body())
                 .containsPattern("(?m)^patroni_standby_leader\\{.*} 1(\\.0)?$")
                 .containsPattern("(?m)^patroni_primary\\{.*} 0(\\.0)?$");
+    }
+
+    private void awaitName(TestNode primary, String name) {
+        Await.until(
+                "a stream named " + name,
+                SOON,
+                () ->
+                        name.equals(
+                                primary.query(
+                                        "SELECT max(application_name) FROM pg_stat_replication WHERE state = 'streaming'")),
+                this::describe);
     }
 
     private void cascades(TestNode primary, TestNode first, TestNode second) throws Exception {

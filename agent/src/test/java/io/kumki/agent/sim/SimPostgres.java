@@ -383,6 +383,11 @@ final class SimPostgres implements PostgresServer {
     // ---- changing roles
 
     @Override
+    public Future<Optional<OperationResult>> prePromote(Duration limit, Cancellation cancellation) {
+        return Future.succeededFuture(Optional.empty());
+    }
+
+    @Override
     public Future<OperationResult> promote(Duration limit, Cancellation cancellation) {
         // as ServerPromoter does; a rule that is broken on purpose must get past this second check
         Optional<String> lost = cancellation.lostGround();

@@ -151,7 +151,7 @@ public enum ClusterKey implements Key {
     STANDBY_CLUSTER_APPLICATION_NAME(
             key("standby_cluster.application_name", Form.unchecked("a text"))
                     .means("the standby leader's name in the remote cluster")
-                    .derivedDefault("`SCOPE/NAME`")),
+                    .derivedDefault("usually the member's name")),
     STANDBY_CLUSTER_OVERWRITE_FROM(
             key("standby_cluster.overwrite_from", Form.unchecked("HOST:PORT"))
                     .means("the remote that may overwrite data which only this cluster has")),

@@ -24,6 +24,9 @@ public final class LeaderWatch {
                 s.memory()
                         .leader()
                         .withCrashes(CrashLoop.refresh(s))
+                        .withWasVacant(
+                                s.server().answer().isEmpty()
+                                        && (s.vacant() || s.memory().leader().wasVacant()))
                         .withLeaseGap(LeaseGapRules.refresh(s))
                         .withPromotions(FailedPromotions.refresh(s.withMemory(observed)));
         if (s.iHoldKey() && s.server().primary() && SyncTakeover.mayClaim(s)) {

@@ -188,7 +188,8 @@ public final class RecoveryRules {
                         : "the primary is down; this member still holds the leader key, so no other member was promoted",
                 new Operation.StartPrimary(
                         left.compareTo(MINIMUM_START) > 0 ? left : MINIMUM_START,
-                        !control.isShutDownPrimary()));
+                        !control.isShutDownPrimary(),
+                        memory.leader().wasVacant()));
     }
 
     /**

@@ -22,6 +22,7 @@ import java.util.OptionalLong;
  * @param leaseGap whether this leader couldn't reach etcd until after its lease ended
  * @param promotions what came of the last tries
  * @param archiveChecked whether this leader has kept its standby off later timelines in the archive
+ * @param wasVacant whether the leader key has been free since the server last answered
  * @param preparation the last switchover that had to wait
  */
 @RecordBuilder
@@ -35,6 +36,7 @@ public record LeaderMemory(
         LeaseGap leaseGap,
         PromotionTries promotions,
         boolean archiveChecked,
+        boolean wasVacant,
         Optional<Preparation> preparation)
         implements LeaderMemoryBuilder.With {
 
@@ -48,6 +50,7 @@ public record LeaderMemory(
                     true,
                     LeaseGap.NONE,
                     PromotionTries.NONE,
+                    false,
                     false,
                     Optional.empty());
 

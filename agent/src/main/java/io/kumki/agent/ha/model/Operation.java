@@ -102,10 +102,15 @@ public sealed interface Operation {
     /** Create a standby cluster here: copy the remote, and start as a standby that follows it. */
     record CloneRemote(StandbyTarget target) implements Operation {}
 
-    /** Start as the primary it was, on the same timeline. */
-    record StartPrimary(Duration limit, boolean afterCrash) implements Operation {
+    /**
+     * Start as the primary it was, on the same timeline.
+     *
+     * @param elected whether the member took a free leader key, so that the hooks of a promotion
+     *     run
+     */
+    record StartPrimary(Duration limit, boolean afterCrash, boolean elected) implements Operation {
         public StartPrimary(Duration limit) {
-            this(limit, true);
+            this(limit, true, false);
         }
     }
 

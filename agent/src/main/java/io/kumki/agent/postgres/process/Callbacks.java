@@ -40,6 +40,11 @@ public final class Callbacks implements AutoCloseable {
     /** How long an exiting agent waits for a callback. */
     private static final Duration FAREWELL = Duration.ofSeconds(5);
 
+    /**
+     * How long a primary's {@code on_start} may delay the {@code on_role_change} of the same start.
+     */
+    private static final Duration START_LIMIT = Duration.ofSeconds(30);
+
     private static final String RELOAD = "on_reload";
 
     private static final String STOP = "on_stop";
@@ -74,6 +79,8 @@ public final class Callbacks implements AutoCloseable {
 
     /** Returns at once; does nothing if no such callback is configured. */
     public void call(String name, String newRole) {
+        boolean sameStart =
+                name.equals("on_role_change") && newRole.equals("primary") && role.equals(newRole);
         role = newRole;
         String command = config.get().scripts().callbacks().get(name);
         stopTold = name.equals(STOP) && command != null;
@@ -92,6 +99,14 @@ public final class Callbacks implements AutoCloseable {
                 .name("callback-" + name)
                 .start(() -> {
                     try {
+                        if (sameStart) {
+                            mine.cancellation().onCancel(earlier.cancellation()::cancel);
+                            earlier.end()
+                                    .copy()
+                                    .completeOnTimeout(
+                                            null, START_LIMIT.toSeconds(), TimeUnit.SECONDS)
+                                    .join();
+                        }
                         earlier.cancellation().cancel();
                         earlier.end().join();
                         run(name, words, mine.cancellation());

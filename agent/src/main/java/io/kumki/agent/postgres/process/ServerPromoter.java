@@ -94,10 +94,7 @@ public final class ServerPromoter {
         if (refusal.isPresent()) {
             return refusal.get();
         }
-        Optional<String> lost = cancellation.lostGround();
-        if (lost.isPresent()) {
-            return new OperationResult.Postponed("not promoted: " + lost.get());
-        }
+
         Path request = installation.dataDir().resolve("promote");
         mark(server);
         Files.writeString(request, "");
@@ -145,7 +142,8 @@ public final class ServerPromoter {
         }
     }
 
-    private Optional<OperationResult> runPrePromote(Deadline deadline, Cancellation cancellation) {
+    /** Empty if the server may become the primary. */
+    public Optional<OperationResult> runPrePromote(Deadline deadline, Cancellation cancellation) {
         Optional<String> script = installation.config().scripts().prePromote();
         if (script.isPresent()) {
             ProgramRun run =
@@ -160,7 +158,9 @@ public final class ServerPromoter {
         }
         return cancellation.cancelled()
                 ? Optional.of(new OperationResult.Cancelled())
-                : Optional.empty();
+                : cancellation
+                        .lostGround()
+                        .map(lost -> new OperationResult.Postponed("not promoted: " + lost));
     }
 
     private OperationResult await(

@@ -119,14 +119,7 @@ public record RecoverySettings(SortedMap<String, String> values, List<String> pa
     }
 
     private static String name(StandbyTarget target, PostgresConfig config) {
-        boolean remote =
-                target.remote() || target.source() == StandbyTarget.Source.REMOTE_MEANWHILE;
-        return target.applicationName()
-                .orElse(
-                        remote
-                                ? ApplicationNames.atRemote(
-                                        config.clusterName(), config.memberName())
-                                : ApplicationNames.of(config.memberName()));
+        return target.applicationName().orElse(ApplicationNames.of(config.memberName()));
     }
 
     /**
