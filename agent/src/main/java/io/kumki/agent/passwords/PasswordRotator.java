@@ -34,6 +34,7 @@ public final class PasswordRotator implements Companion {
     private static final Logger LOG = LoggerFactory.getLogger(PasswordRotator.class);
     private final Supplier<PostgresConfig> postgres;
     private final JobRunner<Job> jobs;
+    private final ProcedureStore procedures;
     private final ProgressWriter writer;
     private final Polling polling;
 
@@ -50,7 +51,8 @@ public final class PasswordRotator implements Companion {
             LoopClock clock,
             Runnable wake) {
         this.postgres = postgres;
-        this.writer = new ProgressWriter(store, wake);
+        this.procedures = store;
+        this.writer = new ProgressWriter(wake);
         this.polling = new Polling(clock, wake);
         this.jobs =
                 new JobRunner<>(
@@ -58,7 +60,7 @@ public final class PasswordRotator implements Companion {
                             NodeConfig local = node.get();
                             RotationJobs work = new RotationJobs(postgres.get());
                             JobThread.start(
-                                    ProcedureKind.PASSWORD_ROTATION,
+                                    ProcedureKind.PASSWORD_ROTATION.title(),
                                     job,
                                     () -> perform(job, s, local, work),
                                     ended);
@@ -99,7 +101,11 @@ public final class PasswordRotator implements Companion {
         RotationSteps steps = new RotationSteps(s, run, jobs.facts(), adopted);
         steps.next()
                 .ifPresentOrElse(
-                        next -> writer.write(s.cluster().procedures().with(next), Optional.empty()),
+                        next ->
+                                writer.write(() ->
+                                        procedures.putProcedure(
+                                                s.cluster().procedures().with(next),
+                                                Optional.empty())),
                         () ->
                                 steps.job()
                                         .ifPresent(job ->

@@ -1,7 +1,6 @@
 package io.kumki.agent.procedure;
 
 import io.kumki.agent.ha.procedure.JobResult;
-import io.kumki.dcs.cluster.ProcedureKind;
 import java.io.IOException;
 import java.sql.SQLException;
 import java.util.Locale;
@@ -22,17 +21,17 @@ public final class JobThread {
 
     /** An exception of the work becomes a failed result. */
     public static void start(
-            ProcedureKind kind, Enum<?> job, Callable<JobResult> work, Consumer<JobResult> ended) {
+            String procedure, Enum<?> job, Callable<JobResult> work, Consumer<JobResult> ended) {
         String step = job.name().toLowerCase(Locale.ROOT);
         // on a small machine, a virtual thread that works on files would delay the observations of
         // the server
         Thread.ofPlatform()
                 .daemon()
-                .name(kind.wireName())
+                .name(procedure)
                 .start(() -> {
                     LOG.atInfo()
                             .addKeyValue("operation", step)
-                            .log("a step of the {} begins", kind.title());
+                            .log("a step of the {} begins", procedure);
                     JobResult result =
                             JobResult.failed(
                                     "the step ended with an error of the JVM; see the agent's log");
@@ -43,7 +42,7 @@ public final class JobThread {
                                 .addKeyValue("outcome", result.text().replace("\n", "; "))
                                 .log(
                                         "a step of the {} {}",
-                                        kind.title(),
+                                        procedure,
                                         result.ok() ? "is complete" : "failed");
                     } finally {
                         ended.accept(result);

@@ -3,21 +3,19 @@ package io.kumki.agent.restore;
 import io.kumki.agent.config.NodeConfig;
 import io.kumki.agent.config.PostgresConfig;
 import io.kumki.agent.ha.model.Situation;
+import io.kumki.agent.ha.procedure.JobResult;
 import io.kumki.agent.ha.restore.RestoreFacts.Disk;
 import io.kumki.agent.ha.restore.RestoreFacts.Job;
 import io.kumki.agent.postgres.programs.Cancellation;
-import io.kumki.dcs.cluster.RestoreState.Report;
+import io.kumki.agent.procedure.JobThread;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Path;
-import java.sql.SQLException;
-import java.util.Locale;
 import java.util.Optional;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
-import org.slf4j.event.Level;
 
 /** Runs each job of a restore on a thread of its own, and logs its result. */
 public final class LocalRestoreJobs implements RestoreJobs {
@@ -60,41 +58,15 @@ public final class LocalRestoreJobs implements RestoreJobs {
             Situation s,
             Cancellation cancellation,
             Consumer<String> progress,
-            Consumer<Report> ended) {
+            Consumer<JobResult> ended) {
         RestoreWork work = new RestoreWork(s, node.get(), postgres.get(), cancellation, progress);
-        Thread.ofVirtual()
-                .name("restore")
-                .start(() -> {
-                    Report report = perform(job, work);
+        JobThread.start(
+                "restore",
+                job,
+                () -> JobResult.done(work.perform(job)),
+                result -> {
                     look(work.postgres().files().dataDir());
-                    ended.accept(report);
+                    ended.accept(result);
                 });
-    }
-
-    private static Report perform(Job job, RestoreWork work) {
-        String step = job.name().toLowerCase(Locale.ROOT);
-        LOG.atInfo().addKeyValue("operation", step).log("a step of the restore begins");
-        try {
-            String result = work.perform(job);
-            LOG.atInfo()
-                    .addKeyValue("operation", step)
-                    .addKeyValue("outcome", result.replace("\n", "; "))
-                    .log("a step of the restore is complete");
-            return new Report(true, result);
-        } catch (IOException | SQLException | InterruptedException | RuntimeException e) {
-            // the messages of more specific exceptions are often only a path
-            String error =
-                    e.getClass() == IOException.class
-                            ? String.valueOf(e.getMessage())
-                            : e.toString();
-            LOG.atLevel(
-                            job == Job.CHECK || work.cancellation().cancelled()
-                                    ? Level.WARN
-                                    : Level.ERROR)
-                    .addKeyValue("operation", step)
-                    .addKeyValue("error", error.replace("\n", "; "))
-                    .log("a step of the restore failed");
-            return new Report(false, error);
-        }
     }
 }

@@ -1,10 +1,10 @@
 package io.kumki.agent.restore;
 
 import io.kumki.agent.ha.model.Situation;
+import io.kumki.agent.ha.procedure.JobResult;
 import io.kumki.agent.ha.restore.RestoreFacts.Disk;
 import io.kumki.agent.ha.restore.RestoreFacts.Job;
 import io.kumki.agent.postgres.programs.Cancellation;
-import io.kumki.dcs.cluster.RestoreState.Report;
 import java.util.Optional;
 import java.util.function.Consumer;
 
@@ -20,5 +20,5 @@ public interface RestoreJobs {
             Situation s,
             Cancellation cancellation,
             Consumer<String> progress,
-            Consumer<Report> ended);
+            Consumer<JobResult> ended);
 }

@@ -4,28 +4,22 @@ import io.kumki.agent.ha.model.Procedure;
 import io.kumki.agent.ha.model.Situation;
 import io.kumki.agent.ha.restore.RestoreFacts;
 import io.kumki.agent.ha.restore.RestoreFacts.Job;
-import io.kumki.agent.ha.restore.RestoreFacts.Result;
-import io.kumki.agent.ha.restore.RestoreFacts.Task;
 import io.kumki.agent.ha.restore.RestoreRules;
 import io.kumki.agent.ha.restore.RestoreSteps;
 import io.kumki.agent.node.ProcedureDriver;
 import io.kumki.agent.postgres.files.ControlFile;
-import io.kumki.agent.postgres.programs.Cancellation;
 import io.kumki.agent.postgres.rejoin.data.ClusterLinks;
 import io.kumki.agent.postgres.rejoin.data.WorkPlace;
+import io.kumki.agent.procedure.JobRunner;
+import io.kumki.agent.procedure.ProgressWriter;
 import io.kumki.dcs.WriteOutcome;
 import io.kumki.dcs.cluster.RestoreState;
-import io.kumki.dcs.cluster.RestoreState.Report;
 import io.vertx.core.Future;
 import java.io.IOException;
 import java.nio.file.Path;
-import java.util.EnumMap;
-import java.util.Map;
 import java.util.Optional;
+import java.util.function.Consumer;
 import java.util.function.Function;
-import org.jspecify.annotations.Nullable;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /**
  * A member's part in a restore. It gathers the facts, runs the tasks and writes the key, as {@link
@@ -33,30 +27,19 @@ import org.slf4j.LoggerFactory;
  */
 public final class Restorer implements ProcedureDriver {
 
-    private static final Logger LOG = LoggerFactory.getLogger(Restorer.class);
-
     private final RestoreJobs jobs;
     private final Key store;
-    private final Runnable wake;
-    private final Map<Job, Result> results = new EnumMap<>(Job.class);
-    private @Nullable Run run;
-    private boolean writing;
+    private final JobRunner<Job> runner;
+
+    /** The change of the key wakes the loop. */
+    private final ProgressWriter writer = new ProgressWriter(() -> {});
+
+    private volatile String progress = "";
 
     /** Writes the key by compare-and-set. */
     @FunctionalInterface
     public interface Key {
         Future<WriteOutcome> write(RestoreState seen, RestoreState next);
-    }
-
-    private static final class Run {
-        final Task task;
-        final Cancellation cancellation = new Cancellation();
-        volatile String progress = "";
-        volatile @Nullable Report report;
-
-        Run(Task task) {
-            this.task = task;
-        }
     }
 
     /**
@@ -71,7 +54,16 @@ public final class Restorer implements ProcedureDriver {
     public Restorer(RestoreJobs jobs, Key store, Runnable wake) {
         this.jobs = jobs;
         this.store = store;
-        this.wake = wake;
+        Consumer<String> shows =
+                activity -> {
+                    progress = activity;
+                    wake.run();
+                };
+        this.runner =
+                new JobRunner<>(
+                        (job, s, cancellation, ended) ->
+                                jobs.start(job, s, cancellation, shows, ended),
+                        wake);
     }
 
     /**
@@ -93,65 +85,22 @@ public final class Restorer implements ProcedureDriver {
     }
 
     private RestoreFacts facts() {
-        return new RestoreFacts(
-                jobs.disk(),
-                Optional.ofNullable(run).map(running -> running.task),
-                results,
-                run == null ? "" : run.progress);
+        return new RestoreFacts(jobs.disk(), runner.facts(), progress);
     }
 
     @Override
     public void afterTurn(Situation s) {
-        if (run != null && run.report != null) {
-            // this turn's observation may be older than the task's effects
-            results.put(run.task.job(), new Result(run.task.number(), run.report, s.nowNanos()));
-            run = null;
-            wake.run();
+        if (!runner.observe(s)) {
+            progress = "";
             return;
         }
         RestoreFacts facts = facts();
-        Optional<RestoreState> next = RestoreSteps.write(s, facts);
-        if (next.isPresent() && !writing) {
-            write(s.cluster().restore(), next.get());
+        RestoreSteps.write(s, facts)
+                .ifPresent(next -> writer.write(() -> store.write(s.cluster().restore(), next)));
+        if (facts.jobs().running().isEmpty()) {
+            RestoreSteps.task(s, facts).ifPresent(task -> runner.start(task, s));
+        } else if (RestoreSteps.cancels(s, facts, facts.jobs().running().get())) {
+            runner.cancel();
         }
-        if (run == null) {
-            RestoreSteps.task(s, facts).ifPresent(task -> start(task, s));
-        } else if (RestoreSteps.cancels(s, facts, run.task)) {
-            run.cancellation.cancel();
-        }
-    }
-
-    /** The change wakes the loop. After a failure, the next turn decides again. */
-    private void write(RestoreState seen, RestoreState next) {
-        writing = true;
-        store.write(seen, next)
-                .onComplete(outcome -> {
-                    writing = false;
-                    if (outcome.failed() || outcome.result() instanceof WriteOutcome.Unknown) {
-                        LOG.atWarn()
-                                .addKeyValue(
-                                        "error",
-                                        outcome.failed() ? outcome.cause() : outcome.result())
-                                .log(
-                                        "can't write the progress of the restore to etcd; trying again");
-                    }
-                });
-    }
-
-    private void start(Task task, Situation s) {
-        Run started = new Run(task);
-        run = started;
-        jobs.start(
-                task.job(),
-                s,
-                started.cancellation,
-                progress -> {
-                    started.progress = progress;
-                    wake.run();
-                },
-                report -> {
-                    started.report = report;
-                    wake.run();
-                });
     }
 }

@@ -40,6 +40,7 @@ public final class RollingRestarter implements Companion {
     private final HaLoop loop;
     private final ClusterStore store;
     private final JobRunner<String> jobs;
+    private final ProcedureStore procedures;
     private final ProgressWriter writer;
     private final Polling polling;
     private boolean requesting;
@@ -57,7 +58,8 @@ public final class RollingRestarter implements Companion {
         Runnable wake = () -> clock.execute(loop::wake);
         this.loop = loop;
         this.store = store;
-        this.writer = new ProgressWriter(procedures, wake);
+        this.procedures = procedures;
+        this.writer = new ProgressWriter(wake);
         this.polling = new Polling(clock, wake);
         this.jobs =
                 new JobRunner<>(
@@ -89,7 +91,9 @@ public final class RollingRestarter implements Companion {
         RollingSteps steps = new RollingSteps(s, run, jobs.facts());
         steps.next()
                 .ifPresent(next ->
-                        writer.write(s.cluster().procedures().with(next), Optional.empty()));
+                        writer.write(() ->
+                                procedures.putProcedure(
+                                        s.cluster().procedures().with(next), Optional.empty())));
         if (steps.startsJob()) {
             jobs.start(new JobFacts.Task<>(run.step(), run.number()), s);
         }

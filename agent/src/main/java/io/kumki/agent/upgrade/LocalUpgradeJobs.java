@@ -97,7 +97,7 @@ public final class LocalUpgradeJobs implements JobRunner.Port<UpgradeJob> {
         boolean takesBackups = node.get().backup().isPresent();
         Path dataDir = config.files().dataDir();
         JobThread.start(
-                ProcedureKind.UPGRADE,
+                ProcedureKind.UPGRADE.title(),
                 job,
                 () ->
                         perform(

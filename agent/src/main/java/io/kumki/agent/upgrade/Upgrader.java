@@ -25,6 +25,7 @@ public final class Upgrader implements ProcedureDriver {
     private static final String HOLD = "upgrade";
     private final Supplier<UpgradeDisk> disk;
     private final JobRunner<UpgradeJob> jobs;
+    private final ProcedureStore procedures;
     private final ProgressWriter writer;
     private final ClientHold clients;
     private boolean barredStart;
@@ -44,7 +45,8 @@ public final class Upgrader implements ProcedureDriver {
             Runnable wake) {
         this.disk = disk;
         this.clients = clients;
-        this.writer = new ProgressWriter(store, wake);
+        this.procedures = store;
+        this.writer = new ProgressWriter(wake);
         this.jobs =
                 new JobRunner<>(
                         (job, s, cancellation, ended) -> {
@@ -76,7 +78,9 @@ public final class Upgrader implements ProcedureDriver {
             return;
         }
         UpgradeFacts facts = facts();
-        UpgradeSteps.next(s, facts).ifPresent(next -> writer.write(next.state(), next.change()));
+        UpgradeSteps.next(s, facts)
+                .ifPresent(next ->
+                        writer.write(() -> procedures.putProcedure(next.state(), next.change())));
         if (facts.jobs().running().isEmpty()) {
             barredStart = facts.disk().barsStart();
             UpgradeTasks.next(s, facts).ifPresent(task -> jobs.start(task, s));

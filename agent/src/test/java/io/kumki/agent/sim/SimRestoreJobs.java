@@ -1,6 +1,7 @@
 package io.kumki.agent.sim;
 
 import io.kumki.agent.ha.model.Situation;
+import io.kumki.agent.ha.procedure.JobResult;
 import io.kumki.agent.ha.restore.RestoreFacts;
 import io.kumki.agent.ha.restore.RestoreFacts.Disk;
 import io.kumki.agent.ha.restore.RestoreFacts.Job;
@@ -8,7 +9,6 @@ import io.kumki.agent.postgres.programs.Cancellation;
 import io.kumki.agent.restore.RestoreJobs;
 import io.kumki.dcs.cluster.RestoreState;
 import io.kumki.dcs.cluster.RestoreState.Generation;
-import io.kumki.dcs.cluster.RestoreState.Report;
 import io.kumki.dcs.cluster.RestoreState.Request;
 import java.util.ArrayDeque;
 import java.util.Deque;
@@ -44,7 +44,7 @@ final class SimRestoreJobs implements RestoreJobs {
             Situation s,
             Cancellation cancellation,
             Consumer<String> progress,
-            Consumer<Report> ended) {
+            Consumer<JobResult> ended) {
         RestoreState key = s.cluster().restore();
         Deque<Runnable> steps = new ArrayDeque<>();
         boolean possible =
@@ -75,7 +75,8 @@ final class SimRestoreJobs implements RestoreJobs {
                                                     + (ok ? " done " : " failed ")
                                                     + shelf.names());
                             shelf.look();
-                            ended.accept(new Report(ok, ok ? "" : job + " failed"));
+                            ended.accept(
+                                    ok ? JobResult.done("") : JobResult.failed(job + " failed"));
                         });
     }
 

@@ -3,11 +3,11 @@ package io.kumki.agent.ha.restore;
 import io.kumki.agent.ha.model.LocalServer;
 import io.kumki.agent.ha.model.Operation;
 import io.kumki.agent.ha.model.Situation;
+import io.kumki.agent.ha.procedure.JobFacts;
 import io.kumki.dcs.cluster.RestoreState.Generation;
 import io.kumki.dcs.cluster.RestoreState.Report;
 import io.kumki.dcs.cluster.RestoreState.Stage;
 import java.util.List;
-import java.util.Map;
 import java.util.Optional;
 import java.util.OptionalLong;
 
@@ -15,16 +15,9 @@ import java.util.OptionalLong;
  * What a restore decides from, besides the loop's situation.
  *
  * @param disk empty if it can't be read
- * @param running the task whose effects the loop's observation may not show yet
- * @param results the last result of each job of this agent
  * @param progress what the running task is doing
  */
-public record RestoreFacts(
-        Optional<Disk> disk, Optional<Task> running, Map<Job, Result> results, String progress) {
-
-    public RestoreFacts {
-        results = Map.copyOf(results);
-    }
+public record RestoreFacts(Optional<Disk> disk, JobFacts<Job> jobs, String progress) {
 
     /** Work that runs beside the loop, one at a time. */
     public enum Job {
@@ -47,12 +40,6 @@ public record RestoreFacts(
             return this == INSTALL || this == FOLLOW;
         }
     }
-
-    /** A job for one generation. */
-    public record Task(Job job, long number) {}
-
-    /** How a task ended, and when on the loop's clock. */
-    public record Result(long number, Report report, long endedNanos) {}
 
     /**
      * @param live the generation in the data directory; empty without a control file
@@ -86,9 +73,7 @@ public record RestoreFacts(
     }
 
     Optional<Report> report(Job job, long number) {
-        return Optional.ofNullable(results.get(job))
-                .filter(result -> result.number == number)
-                .map(Result::report);
+        return jobs.result(job, number).map(result -> new Report(result.ok(), result.text()));
     }
 
     Optional<String> failure(Job job, long number) {

@@ -40,7 +40,7 @@ public record RestoreRules(RestoreFacts facts) implements Procedure {
 
     @Override
     public Optional<Decision> step(Situation s) {
-        if (facts.running().filter(task -> task.job().movesData()).isPresent()) {
+        if (facts.jobs().running().filter(task -> task.job().movesData()).isPresent()) {
             return Optional.of(
                     Decision.of(
                                     "restore.exchanges-data",

@@ -2,10 +2,10 @@ package io.kumki.agent.ha.restore;
 
 import io.kumki.agent.ha.model.LocalServer;
 import io.kumki.agent.ha.model.Situation;
+import io.kumki.agent.ha.procedure.JobFacts.Ended;
+import io.kumki.agent.ha.procedure.JobFacts.Task;
 import io.kumki.agent.ha.restore.RestoreFacts.Disk;
 import io.kumki.agent.ha.restore.RestoreFacts.Job;
-import io.kumki.agent.ha.restore.RestoreFacts.Result;
-import io.kumki.agent.ha.restore.RestoreFacts.Task;
 import io.kumki.dcs.cluster.MemberName;
 import io.kumki.dcs.cluster.RestoreState;
 import io.kumki.dcs.cluster.RestoreState.Generation;
@@ -35,7 +35,7 @@ public final class RestoreSteps {
     private RestoreSteps() {}
 
     /** The task that should run now. */
-    public static Optional<Task> task(Situation s, RestoreFacts facts) {
+    public static Optional<Task<Job>> task(Situation s, RestoreFacts facts) {
         if (s.etcdSilent() || s.endingAsked() || facts.disk().isEmpty()) {
             return Optional.empty();
         }
@@ -51,14 +51,14 @@ public final class RestoreSteps {
                 .findFirst();
     }
 
-    private static boolean isDue(Situation s, RestoreFacts facts, Task task) {
-        Result last = facts.results().get(task.job());
+    private static boolean isDue(Situation s, RestoreFacts facts, Task<Job> task) {
+        Ended last = facts.jobs().ended().get(task.job());
         return last == null
                 || last.number() != task.number()
-                || s.since(last.endedNanos()).compareTo(RETRY) >= 0;
+                || s.since(last.nanos()).compareTo(RETRY) >= 0;
     }
 
-    private static Optional<Task> forGeneration(
+    private static Optional<Task<Job>> forGeneration(
             Situation s, RestoreFacts facts, Generation current) {
         if (s.paused() || s.cluster().restore().requestIn(Phase.STOPPING).isPresent()) {
             return Optional.empty();
@@ -96,7 +96,7 @@ public final class RestoreSteps {
         return when(s.atRest() && s.otherLeads(), Job.FOLLOW, current.number());
     }
 
-    private static Optional<Task> discard(Situation s, RestoreFacts facts) {
+    private static Optional<Task<Job>> discard(Situation s, RestoreFacts facts) {
         RestoreState state = s.cluster().restore();
         boolean needed =
                 state.started().isPresent()
@@ -109,7 +109,8 @@ public final class RestoreSteps {
                 state.request().map(Request::number).orElse(0L));
     }
 
-    private static Optional<Task> forRequest(Situation s, RestoreFacts facts, Request request) {
+    private static Optional<Task<Job>> forRequest(
+            Situation s, RestoreFacts facts, Request request) {
         long number = request.number();
         if (!request.undoes() && request.member().equals(s.me()) && s.server().answer().isEmpty()) {
             return Optional.empty(); // both jobs need the server's timeline
@@ -132,12 +133,12 @@ public final class RestoreSteps {
         };
     }
 
-    private static Optional<Task> when(boolean due, Job job, long number) {
-        return due ? Optional.of(new Task(job, number)) : Optional.empty();
+    private static Optional<Task<Job>> when(boolean due, Job job, long number) {
+        return due ? Optional.of(new Task<>(job, number)) : Optional.empty();
     }
 
     /** Whether a running task is no longer needed, or must make room on the volume. */
-    public static boolean cancels(Situation s, RestoreFacts facts, Task task) {
+    public static boolean cancels(Situation s, RestoreFacts facts, Task<Job> task) {
         boolean requested =
                 s.cluster()
                         .restore()
@@ -194,7 +195,7 @@ public final class RestoreSteps {
                                     .orElseGet(
                                             () -> request.at(Phase.PREPARING, facts.progress()))));
         }
-        return s.iHoldKey() && s.atRest() && facts.running().isEmpty()
+        return s.iHoldKey() && s.atRest() && facts.jobs().running().isEmpty()
                 ? origin(s, facts, request)
                         .map(origin ->
                                 state.withoutRequest()
@@ -347,9 +348,9 @@ public final class RestoreSteps {
         if (!RestoreFacts.reusesKept(current) || !facts.disk().orElseThrow().historyPending()) {
             return Optional.of(open);
         }
-        Result installed = facts.results().get(Job.INSTALL);
+        Ended installed = facts.jobs().ended().get(Job.INSTALL);
         boolean patient =
-                installed != null && s.since(installed.endedNanos()).compareTo(ARCHIVE_WAIT) < 0;
+                installed != null && s.since(installed.nanos()).compareTo(ARCHIVE_WAIT) < 0;
         return patient ? Optional.empty() : Optional.of(open.withoutReuse());
     }
 

@@ -14,16 +14,17 @@ import io.kumki.agent.ha.model.LocalServer;
 import io.kumki.agent.ha.model.Operation;
 import io.kumki.agent.ha.model.OperatorCommand;
 import io.kumki.agent.ha.model.Situation;
+import io.kumki.agent.ha.procedure.JobFacts;
+import io.kumki.agent.ha.procedure.JobFacts.Ended;
+import io.kumki.agent.ha.procedure.JobFacts.Task;
+import io.kumki.agent.ha.procedure.JobResult;
 import io.kumki.agent.ha.restore.RestoreFacts.Disk;
 import io.kumki.agent.ha.restore.RestoreFacts.Job;
-import io.kumki.agent.ha.restore.RestoreFacts.Result;
-import io.kumki.agent.ha.restore.RestoreFacts.Task;
 import io.kumki.dcs.cluster.MemberName;
 import io.kumki.dcs.cluster.RestoreState;
 import io.kumki.dcs.cluster.RestoreState.Generation;
 import io.kumki.dcs.cluster.RestoreState.Origin;
 import io.kumki.dcs.cluster.RestoreState.Phase;
-import io.kumki.dcs.cluster.RestoreState.Report;
 import io.kumki.dcs.cluster.RestoreState.Request;
 import io.kumki.dcs.cluster.RestoreState.Stage;
 import java.time.Duration;
@@ -52,11 +53,11 @@ public class RestoreDecisionsTest {
     /** A member with data from before the restore, unless a row says otherwise. */
     static final class Given {
         final Situation s;
-        final Map<Job, Result> results = new TreeMap<>();
+        final Map<Job, Ended> results = new TreeMap<>();
         MemberName member;
         Optional<Instant> target = Optional.of(Instant.EPOCH);
         RestoreState state = RestoreState.NONE;
-        Optional<Task> running = Optional.empty();
+        Optional<Task<Job>> running = Optional.empty();
         Optional<Disk> disk = Optional.empty();
 
         Given(Situations situation) {
@@ -145,15 +146,15 @@ public class RestoreDecisionsTest {
         Given ended(Job job, boolean ok) {
             results.put(
                     job,
-                    new Result(
+                    new Ended(
                             state.request().map(Request::number).orElse(NEW),
-                            new Report(ok, "text"),
+                            new JobResult(ok, "text", Map.of()),
                             s.nowNanos()));
             return this;
         }
 
         Given runs(Job job) {
-            running = Optional.of(new Task(job, NEW));
+            running = Optional.of(new Task<>(job, NEW));
             return this;
         }
 
@@ -163,7 +164,7 @@ public class RestoreDecisionsTest {
         }
 
         RestoreFacts facts() {
-            return new RestoreFacts(disk, running, results, "");
+            return new RestoreFacts(disk, new JobFacts<>(running, results, 0), "");
         }
     }
 
