@@ -39,7 +39,7 @@ public class Bench {
         System.exit(0);
     }
 
-    private static int count(String variable, int standard) {
+    static int count(String variable, int standard) {
         String value = System.getenv().getOrDefault(variable, "" + standard);
         if (!value.matches("[1-9][0-9]{0,5}")) {
             System.err.println("bench: " + variable + " is '" + value + "'; set it to a positive whole number");

@@ -35,7 +35,7 @@ final class Figures {
         return samples.stream().sorted().toList().get(Math.max(0, Math.ceilDiv(samples.size() * percent, 100) - 1));
     }
 
-    private static String cell(List<Double> samples) {
+    static String cell(List<Double> samples) {
         return switch (samples.size()) {
             case 0 -> "";
             case 1 -> number(samples.getFirst());

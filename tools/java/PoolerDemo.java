@@ -51,8 +51,8 @@ final class PoolerDemo {
             statement.execute("CREATE ROLE app LOGIN PASSWORD '" + LocalCluster.PASSWORD + "'");
             statement.execute("CREATE TABLE ticks (at timestamptz); GRANT ALL ON ticks TO app");
         }
-        cluster.await("pooler on each node", LIMIT, () -> cluster.nodes.stream().allMatch(this::runs));
-        noteProcesses();
+        cluster.await("pooler on each node", LIMIT, () -> cluster.nodes.stream().allMatch(node -> runs(cluster, node)));
+        processes.addAll(processes(cluster));
         cluster.nodes.forEach(node -> Thread.ofPlatform().daemon().start(() -> write(node)));
         awaitMoreStatements();
     }
@@ -66,7 +66,7 @@ final class PoolerDemo {
         cluster.await(
                 "statements through the poolers",
                 LIMIT,
-                () -> statements.get() >= goal && cluster.nodes.stream().allMatch(this::runs));
+                () -> statements.get() >= goal && cluster.nodes.stream().allMatch(node -> runs(cluster, node)));
     }
 
     long errors() {
@@ -80,19 +80,19 @@ final class PoolerDemo {
 
     /** A pooler outlives its agent by one ttl, so the demonstration ends it itself. */
     void endAfter(Runnable endOfAgents) {
-        noteProcesses();
+        processes.addAll(processes(cluster));
         endOfAgents.run();
         processes.forEach(ProcessHandle::destroyForcibly);
     }
 
-    private void noteProcesses() {
-        cluster.nodes.stream()
+    static List<ProcessHandle> processes(LocalCluster cluster) {
+        return cluster.nodes.stream()
                 .flatMap(node -> node.agent()[0].children())
                 .filter(child -> child.info().commandLine().orElse("").endsWith("pgbouncer.ini"))
-                .forEach(processes::add);
+                .toList();
     }
 
-    private boolean runs(LocalCluster.Node node) {
+    static boolean runs(LocalCluster cluster, LocalCluster.Node node) {
         return cluster.get(node.rest() + "/patroni")
                 .filter(status -> status.at("/pooler/primary/state").asText().equals("running"))
                 .isPresent();

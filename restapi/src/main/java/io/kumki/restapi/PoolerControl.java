@@ -6,6 +6,12 @@ import java.util.Optional;
 /** What the API asks of the member's pooler. Calls and completions may happen on any thread. */
 public interface PoolerControl {
 
+    enum Reconnect {
+        DONE,
+        OFF,
+        DOWN
+    }
+
     /** As of the last {@link #refresh}. Empty without a pooler. */
     Optional<PoolerStatus> status();
 
@@ -19,6 +25,12 @@ public interface PoolerControl {
      */
     Future<Integer> hold();
 
-    /** True as soon as this member leads, takes writes and admits clients. False after a second. */
-    Future<Boolean> awaitServing();
+    /** Closes each server connection as soon as it is idle. The clients stay connected. */
+    Future<Reconnect> reconnect();
+
+    /**
+     * The timeline, as soon as this member leads, takes writes and admits clients. Empty after a
+     * second.
+     */
+    Future<Optional<Integer>> awaitServing();
 }

@@ -13,8 +13,10 @@ import java.util.TreeMap;
  * A member's pooler. It has only totals, because anyone may read it.
  *
  * @param ports {@code primary}, and {@code standby} if that is configured
+ * @param namedStatements whether named prepared statements outlast a transaction
  */
-public record PoolerStatus(SortedMap<String, Port> ports, List<String> problems) {
+public record PoolerStatus(
+        SortedMap<String, Port> ports, List<String> problems, Optional<Boolean> namedStatements) {
 
     public PoolerStatus {
         ports = Collections.unmodifiableSortedMap(new TreeMap<>(ports));
@@ -55,6 +57,7 @@ public record PoolerStatus(SortedMap<String, Port> ports, List<String> problems)
             fields.put("longest_wait_ms", port.counts().longestWaitMillis());
             document.put(name, fields);
         });
+        namedStatements.ifPresent(work -> document.put("named_statements", work));
         if (!problems.isEmpty()) {
             document.put("problems", problems);
         }

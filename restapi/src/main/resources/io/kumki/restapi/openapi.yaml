@@ -1305,19 +1305,19 @@ paths:
   /pooler:
     post:
       tags: [members]
-      summary: Hold the pooler's clients until a member serves as the primary, or wait up to a second for this member to do so
+      summary: Hold the pooler's clients until a member serves as the primary, wait up to a second for this member to do so, or replace the server connections
       security: [{basic: []}, {}]
       requestBody:
         required: true
         content:
           application/json:
-            schema: {type: object, required: [action], properties: {action: {type: string, enum: [hold, await]}}}
+            schema: {type: object, required: [action], properties: {action: {type: string, enum: [hold, await, reconnect]}}}
       responses:
         '200':
-          description: the transactions that outlasted the drain, or whether this member takes writes from clients
+          description: the transactions that outlasted the drain, whether this member takes writes from clients, or the result of the reconnect
           content:
             application/json:
-              schema: {type: object, properties: {open_transactions: {type: integer}, serving: {type: boolean}}}
+              schema: {type: object, properties: {open_transactions: {type: integer}, serving: {type: boolean}, timeline: {type: integer}, reconnect: {type: string, enum: [done, 'off', down]}}}
         '400': {$ref: '#/components/responses/BadBody'}
         '401': {$ref: '#/components/responses/Unauthorized'}
         '403': {$ref: '#/components/responses/Forbidden'}
@@ -1776,6 +1776,7 @@ components:
       properties:
         primary: {$ref: '#/components/schemas/PoolerPort'}
         standby: {$ref: '#/components/schemas/PoolerPort'}
+        named_statements: {type: boolean, description: whether named prepared statements outlast a transaction}
         problems: {type: array, items: {type: string}}
     PoolerPort:
       type: object

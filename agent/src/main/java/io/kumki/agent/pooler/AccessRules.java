@@ -8,8 +8,11 @@ import java.net.InterfaceAddress;
 import java.net.NetworkInterface;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 
 /**
  * Translates {@code pg_hba.conf} for PgBouncer, which skips the lines that it doesn't understand.
@@ -21,9 +24,12 @@ final class AccessRules {
 
     private static final String SCRAM = "scram-sha-256";
     private static final List<String> BY_PASSWORD = List.of(SCRAM, "md5", "password", "trust");
+    private static final String METHODS =
+            "trust|reject|scram-sha-256|md5|password|gss|sspi|ident|peer|ldap|radius|cert|pam|bsd|oauth";
     private static final List<String> ALL = List.of("all");
     private static final List<String> EVERYWHERE = List.of("0.0.0.0/0", "::/0");
 
+    private final Map<String, List<String>> members;
     private final StringBuilder text = new StringBuilder();
     private final List<String> untranslated = new ArrayList<>();
 
@@ -31,9 +37,11 @@ final class AccessRules {
     private boolean onlyScram;
 
     /**
+     * @param members of those {@link #groups} that are known
      * @throws IOException if a line is malformed, so that PostgreSQL wouldn't load the file either
      */
-    AccessRules(List<String> lines) throws IOException {
+    AccessRules(List<String> lines, Map<String, List<String>> members) throws IOException {
+        this.members = members;
         write("host", List.of("pgbouncer"), ALL, EVERYWHERE, "reject");
         write("host", ALL, List.of(LoginRole.NAME), EVERYWHERE, "reject");
         for (List<List<String>> rule : HeldOffAccess.fields(lines)) {
@@ -52,6 +60,16 @@ final class AccessRules {
         }
     }
 
+    /** The roles that rules for the network name with a plus sign. */
+    static Set<String> groups(List<String> lines) {
+        return HeldOffAccess.fields(lines).stream()
+                .filter(rule -> rule.size() > 2 && !rule.getFirst().contains("local"))
+                .flatMap(rule -> rule.get(2).stream())
+                .filter(token -> token.startsWith("+"))
+                .map(AccessRules::group)
+                .collect(Collectors.toSet());
+    }
+
     String text() {
         return text.toString();
     }
@@ -68,19 +86,23 @@ final class AccessRules {
         boolean separateMask = literal(word(rule, 4)).isPresent();
         int methodAt = separateMask ? 5 : 4;
         String method = word(rule, methodAt);
+        if (!method.matches(METHODS)) {
+            throw new IOException("pg_hba has a rule with an unknown method; correct it");
+        }
         List<String> given =
                 rule.get(1).stream().filter(name -> !name.equals("replication")).toList();
         if (given.isEmpty()) {
             return;
         }
         List<String> databases = names(given, "all|sameuser", "samerole|samegroup|@.*|\"?/.*");
-        List<String> roles = names(rule.get(2), "all", "[+@].*|\"?/.*");
+        List<String> givenRoles = rule.get(2).stream().flatMap(this::expand).toList();
+        List<String> roles = names(givenRoles, "all", "[+@].*|\"?/.*");
         List<String> networks =
                 separateMask
                         ? network(word(rule, 3), word(rule, 4))
                         : networks(rule.get(3).getFirst());
         boolean allDatabases = databases.size() == given.size();
-        boolean allRoles = roles.size() == rule.get(2).size();
+        boolean allRoles = roles.size() == givenRoles.size();
         boolean exact = allDatabases && allRoles && !networks.isEmpty();
         boolean admits = BY_PASSWORD.contains(method) && rule.size() == methodAt + 1;
         if (admits) {
@@ -107,6 +129,19 @@ final class AccessRules {
                             .map(field -> String.join(",", field))
                             .collect(Collectors.joining(" ")));
         }
+    }
+
+    /** The group stays in place of a member whose name PgBouncer's file can't hold. */
+    private Stream<String> expand(String token) {
+        List<String> roles = token.startsWith("+") ? members.get(group(token)) : null;
+        return roles == null
+                ? Stream.of(token)
+                : roles.stream()
+                        .map(role -> role.matches("[^\"\\p{Cntrl}]+") ? '"' + role + '"' : token);
+    }
+
+    private static String group(String token) {
+        return token.substring(1).replaceAll("\"(\"?)", "$1");
     }
 
     private void write(
@@ -149,10 +184,13 @@ final class AccessRules {
                 .toList();
     }
 
-    /** Empty for a host name. */
+    /** Empty for the name of another host. */
     private static List<String> networks(String address) throws IOException {
         if (address.equals("all")) {
             return EVERYWHERE;
+        }
+        if (address.equals("localhost")) {
+            return List.of("127.0.0.1/32", "::1/128");
         }
         if (address.equals("samehost") || address.equals("samenet")) {
             List<String> local = new ArrayList<>();

@@ -18,6 +18,8 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Set;
+import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /**
@@ -93,6 +95,22 @@ final class AdminConsole implements AutoCloseable {
     /** Of a row of {@code SHOW POOLS}, without those that are logging in. */
     static long servers(Map<String, String> pool) {
         return sum(pool, "sv_active", "sv_idle", "sv_used", "sv_tested");
+    }
+
+    /**
+     * The clients' pools among the rows of {@code SHOW SERVERS}, without connections that are about
+     * to close.
+     */
+    static Set<Privileges.Pool> pools(List<Map<String, String>> servers) {
+        return servers.stream()
+                .filter(row ->
+                        "0".equals(row.get("close_needed"))
+                                && !"new".equals(row.get("state"))
+                                && !LoginRole.NAME.equals(row.get("user")))
+                .map(row ->
+                        new Privileges.Pool(
+                                row.getOrDefault("database", ""), row.getOrDefault("user", "")))
+                .collect(Collectors.toUnmodifiableSet());
     }
 
     /** Returns when no server connection is logging in, or after {@code limit}. */

@@ -4,20 +4,19 @@ import io.kumki.agent.config.NodeConfig;
 import io.kumki.agent.config.PoolerSettings;
 import io.kumki.agent.config.PostgresConfig;
 import io.kumki.agent.ha.model.Situation;
-import io.kumki.agent.ha.procedure.Runs;
 import io.kumki.agent.time.LoopClock;
 import io.kumki.dcs.cluster.Member;
 import io.kumki.dcs.cluster.MemberName;
-import io.kumki.dcs.cluster.ProcedureKind;
-import io.kumki.dcs.cluster.ProcedureRun;
 import io.kumki.dcs.config.HostPort;
 import io.kumki.restapi.PoolerStatus;
 import io.vertx.core.Future;
 import java.nio.file.Path;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.UUID;
@@ -35,6 +34,7 @@ final class LocalPooler {
     private final Problems problems = new Problems();
     private final Holds holds;
     private final SharedFiles files;
+    private final FileUpdates updates;
     private final Port primaryPort;
     private final Port standbyPort;
     private final PrimarySearch search;
@@ -44,9 +44,8 @@ final class LocalPooler {
     private Optional<MemberName> leader = Optional.empty();
     private Optional<Target> primary = Optional.empty();
     private boolean confirmedInThisTurn;
-    private boolean updating;
-    private boolean updateAgain;
-    private SharedFiles.Revision revision = new SharedFiles.Revision(0, false);
+
+    private SharedFiles.Revision revision = new SharedFiles.Revision(0, false, 0);
 
     LocalPooler(Pooler.Parts parts, Path directory, Serving serving, Situation first) {
         this.parts = parts;
@@ -61,6 +60,7 @@ final class LocalPooler {
                         Optional.of(parts.node().get())
                                 .filter(NodeConfig::standalone)
                                 .map(_ -> UUID.randomUUID().toString()));
+        this.updates = new FileUpdates(parts, files, serving, holds, this::filesUpdated);
         this.primaryPort =
                 new Port(
                         directory.resolve("primary"),
@@ -107,11 +107,8 @@ final class LocalPooler {
                                         .member(known.member())
                                         .flatMap(Target::of)
                                         .orElse(known));
-        // while clients wait, nothing else competes for the server
-        if (!holds.has(Holds.FOR_PRIMARY)) {
-            updateFiles();
-        }
         steer();
+        updateFiles();
     }
 
     /** Replaces the turns after the loop has ended. */
@@ -168,11 +165,33 @@ final class LocalPooler {
         return holds.has(Holds.FOR_PRIMARY) && !holds.byProcedure() && !search.hopeless();
     }
 
+    /**
+     * Returns whether the port to the primary has done it. A held one does it before it continues.
+     */
+    Future<Boolean> reconnect() {
+        routes.renew();
+        return steer().map(_ ->
+                primaryPort
+                        .status()
+                        .filter(port -> port.state() != PoolerStatus.State.DOWN)
+                        .isPresent());
+    }
+
     PoolerStatus status() {
         SortedMap<String, PoolerStatus.Port> ports = new TreeMap<>();
         primaryPort.status().ifPresent(port -> ports.put("primary", port));
         standbyPort.status().ifPresent(port -> ports.put("standby", port));
-        return new PoolerStatus(ports, problems.all());
+        return new PoolerStatus(
+                ports,
+                problems.all(),
+                files.installed()
+                        .map(program ->
+                                program.hasPreparedStatements()
+                                        || parts.node()
+                                                .get()
+                                                .pooler()
+                                                .filter(PoolerSettings::sharesSessions)
+                                                .isEmpty()));
     }
 
     /**
@@ -286,52 +305,24 @@ final class LocalPooler {
     }
 
     private void updateFiles() {
-        Optional<PoolerSettings> settings = parts.node().get().pooler();
-        updateAgain = updating;
-        if (updating
-                || settings.isEmpty()
-                || SharedFiles.secretUndecided(
-                        settings.get().authPassword(),
-                        parts.postgres().get().replication(),
-                        parts.postgres().get().superuser())) {
-            return;
+        Set<Privileges.Pool> pools = new HashSet<>(primaryPort.pools());
+        pools.addAll(standbyPort.pools());
+        boolean serves =
+                !holds.byProcedure()
+                        && routes.toPrimary(last, primary, clock.nanos()).state()
+                                == Route.State.SERVES;
+        updates.request(last, new SharedFiles.Usage(primary.filter(_ -> serves), pools));
+    }
+
+    private void filesUpdated(SharedFiles.Revision written) {
+        if (written.revocations() != revision.revocations()) {
+            LOG.info(
+                    "a role may no longer connect to its database, so the pooler replaces its server connections");
+            routes.renew();
         }
-        updating = true;
-        // a new cluster's primary gets the login role once it leads, and the port opens after that
-        boolean settled =
-                serving.admitsClients(last)
-                        && !holds.byProcedure()
-                        && (serving.now() || last.server().standby() || last.paused());
-        SharedFiles.Inputs inputs =
-                new SharedFiles.Inputs(
-                        settings.get(),
-                        parts.postgres().get(),
-                        last.server()
-                                .answer()
-                                .filter(_ -> settled)
-                                .map(answer -> answer.info().postmasterStartTime()),
-                        serving.now()
-                                && last.server().primary()
-                                && !last.paused()
-                                && (last.cluster().procedure().isEmpty()
-                                        || Runs.open(last, ProcedureKind.PASSWORD_ROTATION)
-                                                .filter(ProcedureRun::active)
-                                                .isPresent()),
-                        last.cluster().reserve().equals(Optional.of(last.me())));
-        Thread.ofVirtual()
-                .name("pooler-files")
-                .start(() -> {
-                    SharedFiles.Revision written = files.update(inputs);
-                    clock.execute(() -> {
-                        updating = false;
-                        if (!written.equals(revision)) {
-                            revision = written;
-                            steer();
-                        }
-                        if (updateAgain) {
-                            updateFiles();
-                        }
-                    });
-                });
+        if (!written.equals(revision)) {
+            revision = written;
+            steer();
+        }
     }
 }

@@ -17,6 +17,8 @@ import java.util.HexFormat;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
+import java.util.SortedMap;
+import java.util.TreeMap;
 import org.postgresql.util.PasswordUtil;
 
 /**
@@ -53,6 +55,13 @@ final class LoginRole {
 
     String authFile() {
         return "\"%s\" \"%s\"\n".formatted(NAME, password);
+    }
+
+    /** With the same check of the server's certificate as PgBouncer. */
+    PostgresConfig.Credentials credentials(PostgresConfig config) {
+        SortedMap<String, String> options = new TreeMap<>(config.replication().options());
+        options.keySet().retainAll(Set.of("sslmode", "sslrootcert"));
+        return new PostgresConfig.Credentials(Optional.of(NAME), Optional.of(password), options);
     }
 
     /**

@@ -139,6 +139,11 @@ public final class Pooler implements Companion, RoleListener, ClientHold, Pooler
     }
 
     @Override
+    public Future<Void> beforeStandbyLeaderStop(Duration limit) {
+        return beforePlannedStop(limit);
+    }
+
+    @Override
     public Future<Void> beforeStandbyRestart() {
         serving.stops();
         return holdLocal(Holds.FOR_LOCAL_SERVER);
@@ -214,8 +219,19 @@ public final class Pooler implements Companion, RoleListener, ClientHold, Pooler
     }
 
     @Override
-    public Future<Boolean> awaitServing() {
-        return onLoop(serving::await);
+    public Future<Reconnect> reconnect() {
+        return onLoop(() ->
+                parts.node().get().pooler().isEmpty()
+                        ? Future.succeededFuture(Reconnect.OFF)
+                        : local.map(LocalPooler::reconnect)
+                                .orElse(Future.succeededFuture(false))
+                                .map(done -> done ? Reconnect.DONE : Reconnect.DOWN));
+    }
+
+    @Override
+    public Future<Optional<Integer>> awaitServing() {
+        return onLoop(() ->
+                serving.await().map(serves -> Optional.of(serving.timeline()).filter(_ -> serves)));
     }
 
     @Override
@@ -240,7 +256,8 @@ public final class Pooler implements Companion, RoleListener, ClientHold, Pooler
                                                                 .orElseGet(() ->
                                                                         new PoolerStatus(
                                                                                 new TreeMap<>(),
-                                                                                problems.all())),
+                                                                                problems.all(),
+                                                                                Optional.empty())),
                                                         clock.nanos()))));
     }
 

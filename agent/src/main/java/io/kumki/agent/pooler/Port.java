@@ -20,6 +20,7 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.OptionalLong;
+import java.util.Set;
 import java.util.concurrent.Executor;
 import java.util.concurrent.Executors;
 import java.util.concurrent.atomic.AtomicReference;
@@ -68,9 +69,10 @@ final class Port {
 
     /**
      * @param open the server connections that a hold still waits for
+     * @param pools those with connections that would be used again
      */
-    record Seen(State state, Counts counts, int open) {
-        static final Seen DOWN = new Seen(State.DOWN, Counts.NONE, 0);
+    record Seen(State state, Counts counts, int open, Set<Privileges.Pool> pools) {
+        static final Seen DOWN = new Seen(State.DOWN, Counts.NONE, 0, Set.of());
     }
 
     private record Loaded(
@@ -128,6 +130,10 @@ final class Port {
         goal = wanted;
         looked = true;
         return staysOff ? Future.succeededFuture(Seen.DOWN) : pass();
+    }
+
+    Set<Privileges.Pool> pools() {
+        return seen.pools();
     }
 
     Optional<PoolerStatus.Port> status() {
@@ -256,8 +262,8 @@ final class Port {
         List<Map<String, String>> servers = admin.run("SHOW SERVERS");
         dumps.check(admin, wanted.settings().resetsSessions() ? servers : List.of());
         return until == 0
-                ? new Seen(State.RUNNING, counts, 0)
-                : new Seen(State.HELD, counts, servers.size());
+                ? new Seen(State.RUNNING, counts, 0, AdminConsole.pools(servers))
+                : new Seen(State.HELD, counts, servers.size(), Set.of());
     }
 
     /** False until there are settings and a target. */

@@ -7,8 +7,10 @@ import io.kumki.dcs.cluster.Member;
 import io.kumki.dcs.cluster.MemberName;
 import io.vertx.core.Future;
 import java.time.Duration;
+import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.function.Consumer;
@@ -33,6 +35,7 @@ final class PrimarySearch {
     private final Set<MemberName> asked = new HashSet<>();
     private final Set<MemberName> silent = new HashSet<>();
     private final Set<MemberName> declined = new HashSet<>();
+    private final Map<MemberName, Integer> timelines = new HashMap<>();
     private List<Member> candidates = List.of();
     private Optional<MemberName> leader = Optional.empty();
     private Optional<MemberName> byKey = Optional.empty();
@@ -85,6 +88,11 @@ final class PrimarySearch {
         return declined.contains(name);
     }
 
+    /** Shows a promotion between two questions, even without etcd. */
+    int timeline(Member member) {
+        return Math.max(member.wal().timeline(), timelines.getOrDefault(member.name(), 0));
+    }
+
     private void ask(MemberName name, long inRound, long sinceNanos) {
         if (inRound != round) {
             return;
@@ -100,8 +108,7 @@ final class PrimarySearch {
         peers.callPooler(member, "await", LIMIT)
                 .compose(answer ->
                         answer.isPresent()
-                                ? Future.succeededFuture(
-                                        Boolean.TRUE.equals(answer.get().get("serving")))
+                                ? Future.succeededFuture(serves(name, answer.get()))
                                 : leadsAsPrimary(member))
                 .onComplete(serves -> {
                     if (inRound != round) {
@@ -125,6 +132,13 @@ final class PrimarySearch {
                                 () -> ask(name, inRound, sinceNanos));
                     }
                 });
+    }
+
+    private boolean serves(MemberName name, Map<String, ?> answer) {
+        if (answer.get("timeline") instanceof Number timeline) {
+            timelines.put(name, timeline.intValue());
+        }
+        return Boolean.TRUE.equals(answer.get("serving"));
     }
 
     private Future<Boolean> leadsAsPrimary(Member member) {

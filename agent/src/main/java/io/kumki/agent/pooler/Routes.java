@@ -64,7 +64,7 @@ final class Routes {
                                 ? "declined"
                                 : target.flatMap(known -> s.cluster().member(known.member()))
                                         .map(member ->
-                                                member.status().role() + member.wal().timeline())
+                                                member.status().role() + search.timeline(member))
                                         .orElse("");
         return new Route(
                 target,

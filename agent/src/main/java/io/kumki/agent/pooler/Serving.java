@@ -22,6 +22,7 @@ final class Serving {
     private final Set<Promise<Boolean>> waiting = new LinkedHashSet<>();
     private long stopBeganNanos;
     private long untilNanos;
+    private int timeline;
 
     Serving(LoopClock clock) {
         this.clock = clock;
@@ -42,7 +43,12 @@ final class Serving {
                 && !s.server().clientsHeldOff();
     }
 
+    int timeline() {
+        return timeline;
+    }
+
     void observe(Situation s) {
+        timeline = s.timeline();
         boolean serves =
                 s.leads() && admitsClients(s) && (s.server().primary() || s.followsRemote());
         untilNanos = s.nowNanos() + (serves ? s.leaseLeft().toNanos() : 0);

@@ -4,8 +4,6 @@ import io.kumki.agent.config.PasswordPair;
 import io.kumki.agent.config.PoolerSettings;
 import io.kumki.agent.config.PostgresConfig;
 import io.kumki.agent.postgres.files.AtomicFiles;
-import io.kumki.agent.postgres.files.ForeignText;
-import io.kumki.agent.postgres.settings.HeldOffAccess;
 import io.kumki.agent.postgres.sql.PgConnections;
 import io.kumki.agent.time.Deadline;
 import java.io.IOException;
@@ -18,6 +16,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -37,6 +36,16 @@ final class SharedFiles {
 
     /** How soon a database that wasn't made from {@code template1} gets the login function. */
     private static final Duration INTERVAL = Duration.ofMinutes(1);
+
+    /** How soon a revoked privilege or a changed group counts. */
+    private static final Duration PRIVILEGES_INTERVAL = Duration.ofSeconds(10);
+
+    /** Compares with the connections that ordinary roles may have. */
+    private static final String NEARLY_FULL =
+            """
+            SELECT 1 FROM pg_stat_activity WHERE backend_type = 'client backend'
+            HAVING count(*) >= 0.9 * (current_setting('max_connections')::int - current_setting('superuser_reserved_connections')::int)
+            """;
 
     private static final Duration AFTER_CHANGE = Duration.ofSeconds(2);
     private static final Duration QUERY_LIMIT = Duration.ofSeconds(10);
@@ -79,20 +88,31 @@ final class SharedFiles {
      * @param number changes whenever a file does
      * @param complete whether this agent has written all files. Those of an earlier one may be long
      *     out of date
+     * @param revocations grows when the pools must be renewed
      */
-    record Revision(int number, boolean complete) {}
+    record Revision(int number, boolean complete, int revocations) {}
+
+    /**
+     * @param primary empty unless it serves
+     * @param pools those that have server connections
+     */
+    record Usage(Optional<Target> primary, Set<Privileges.Pool> pools) {}
 
     private final Path directory;
     private final Problems problems;
     private final Optional<String> lastResortSecret;
     private final Map<String, String> written = new HashMap<>();
-    private final Map<String, String> server = new HashMap<>();
+    private final ServerParameters server = new ServerParameters();
+    private final RulesInForce rules;
     private Optional<Inputs> last = Optional.empty();
     private Deadline nextQuery = Deadline.in(Duration.ZERO);
-    private @Nullable PgBouncerProgram program;
+    private volatile @Nullable PgBouncerProgram program;
     private @Nullable LoginRole role;
     private List<String> translated = List.of();
-    private List<String> configured = List.of();
+    private Map<String, List<String>> members = Map.of();
+    private Deadline nextPrivileges = Deadline.in(Duration.ZERO);
+    private int revocations;
+    private boolean failedBefore;
     private int revision;
 
     /**
@@ -101,43 +121,61 @@ final class SharedFiles {
     SharedFiles(Path directory, Problems problems, Optional<String> lastResortSecret) {
         this.directory = directory;
         this.problems = problems;
+        this.rules = new RulesInForce(directory.resolve("pg_hba.loaded"));
         this.lastResortSecret = lastResortSecret;
     }
 
-    Revision update(Inputs in) {
-        problems.attempt(
-                "settings",
-                () -> {
-                    if (Files.notExists(directory.resolve(SETTINGS))) {
-                        written.clear();
-                        translated = List.of();
-                    }
-                    PgBouncerProgram installed = program(in.settings());
-                    boolean changed = !last.equals(Optional.of(in));
-                    LoginRole login = role == null || changed ? new LoginRole(secret(in)) : role;
-                    role = login;
-                    last = Optional.of(in);
-                    if (in.serverStart().isPresent() && (changed || nextQuery.passed())) {
-                        // the server may not have loaded a changed configuration yet
-                        nextQuery = Deadline.in(AFTER_CHANGE);
-                        if (problems.attempt("server", () -> query(in, installed, login))
-                                && !changed) {
-                            nextQuery = Deadline.in(INTERVAL);
-                        }
-                    }
-                    write("users.txt", login.authFile());
-                    problems.attempt("pg_hba", () -> writeRules(in));
-                    if (in.serverStart().isPresent()
-                            && !server.isEmpty()
-                            && written.containsKey("hba.conf")) {
-                        String settings = settings(in, installed);
-                        if (!settings.equals(written.get(SETTINGS))) {
-                            installed.check(settings, directory.resolve("check.ini"));
-                            write(SETTINGS, settings);
-                        }
-                    }
-                });
-        return new Revision(revision, written.containsKey(SETTINGS));
+    Revision update(Inputs in, Usage usage) {
+        problems.attempt("settings", () -> writeAll(in, usage));
+        return new Revision(revision, written.containsKey(SETTINGS), revocations);
+    }
+
+    /** On any thread. */
+    Optional<PgBouncerProgram> installed() {
+        return Optional.ofNullable(program);
+    }
+
+    static Connection connect(PostgresConfig postgres) throws SQLException {
+        return PgConnections.open(PgConnections.Target.local(postgres, "pooler"), QUERY_LIMIT);
+    }
+
+    private void writeAll(Inputs in, Usage usage) throws IOException {
+        if (Files.notExists(directory.resolve(SETTINGS))) {
+            written.clear();
+            translated = List.of();
+        }
+        PgBouncerProgram installed = program(in.settings());
+        boolean changed = !last.equals(Optional.of(in));
+        LoginRole login = role == null || changed ? new LoginRole(secret(in)) : role;
+        role = login;
+        last = Optional.of(in);
+        boolean runs = in.serverStart().isPresent();
+        if (runs && (changed || nextQuery.passed())) {
+            // the server may not have loaded a changed configuration yet
+            nextQuery = Deadline.in(AFTER_CHANGE);
+            if (problems.attempt("server", () -> query(in, installed, login)) && !changed) {
+                nextQuery = Deadline.in(INTERVAL);
+            }
+        } else if (!runs && usage.primary().isPresent()) {
+            server.readFilesIfUnknown(in.postgres());
+        }
+        write("users.txt", login.authFile());
+        problems.attempt("pg_hba", () -> readRules(in));
+        if (usage.primary().isPresent()
+                && (nextPrivileges.passed() || !rules.lines().equals(translated))) {
+            nextPrivileges = Deadline.in(PRIVILEGES_INTERVAL);
+            checkPrimary(in, usage, login);
+        }
+        writeRules(usage);
+        if ((runs || in.reserve() || !written.containsKey(SETTINGS))
+                && server.hbaFile().isPresent()
+                && written.containsKey("hba.conf")) {
+            String settings = settings(in, installed);
+            if (!settings.equals(written.get(SETTINGS))) {
+                installed.check(settings, directory.resolve("check.ini"));
+                write(SETTINGS, settings);
+            }
+        }
     }
 
     private PgBouncerProgram program(PoolerSettings settings) throws IOException {
@@ -163,13 +201,8 @@ final class SharedFiles {
     }
 
     private void query(Inputs in, PgBouncerProgram installed, LoginRole login) throws SQLException {
-        try (Connection connection =
-                PgConnections.open(
-                        PgConnections.Target.local(in.postgres(), "pooler"), QUERY_LIMIT)) {
-            PgConnections.rows(
-                            connection,
-                            "SELECT name, setting FROM pg_settings WHERE name = 'hba_file' OR name LIKE 'ssl%'")
-                    .forEach(row -> server.put(row.get(0).orElseThrow(), row.get(1).orElse("")));
+        try (Connection connection = connect(in.postgres())) {
+            server.query(connection);
             problems.list(
                     "some databases lack the pooler's login function",
                     in.writable()
@@ -178,27 +211,74 @@ final class SharedFiles {
         }
     }
 
-    /** While the server is down, its file may be outdated or another member's. */
-    private void writeRules(Inputs in) throws IOException {
-        String file = server.get("hba_file");
-        List<String> lines;
-        if ((in.serverStart().isPresent() || in.reserve()) && file != null) {
-            lines = ForeignText.read(Path.of(file)).lines().toList();
-        } else if (in.postgres().pgHba().equals(configured)
-                || in.postgres().parameters().containsKey("hba_file")) {
-            return;
+    private void checkPrimary(Inputs in, Usage usage, LoginRole login) {
+        problems.attempt(
+                "connections",
+                () -> {
+                    if (in.serverStart().isPresent()) {
+                        checkConnections(in.postgres());
+                    }
+                });
+        List<String> failures = List.of();
+        try {
+            Privileges now =
+                    Privileges.read(
+                            usage.primary().orElseThrow(),
+                            login,
+                            in.postgres(),
+                            AccessRules.groups(rules.lines()),
+                            usage.pools());
+            revocations += now.revoked() ? 1 : 0;
+            if (!members.equals(now.members())) {
+                members = now.members();
+                translated = List.of();
+            }
+        } catch (SQLException e) {
+            failures = List.of(String.valueOf(e.getMessage()));
+        }
+        // one failure is usual in a change of the primary or of the passwords
+        problems.list(
+                "the role kumki_pooler can't read groups and privileges from the primary",
+                failedBefore ? failures : List.of());
+        failedBefore = !failures.isEmpty();
+    }
+
+    private static void checkConnections(PostgresConfig postgres) throws SQLException {
+        try (Connection connection = connect(postgres)) {
+            if (!PgConnections.rows(connection, NEARLY_FULL).isEmpty()) {
+                throw new SQLException(
+                        "nearly all of max_connections are in use; raise it, or lower pgbouncer.default_pool_size");
+            }
+        }
+    }
+
+    private void readRules(Inputs in) throws IOException, SQLException {
+        Optional<Path> file = server.hbaFile();
+        if (in.serverStart().isPresent() && file.isPresent()) {
+            rules.ofRunningServer(in.postgres(), file.get());
         } else {
-            lines = in.postgres().pgHba();
+            rules.ofStoppedServer(in.postgres(), file, in.reserve());
         }
-        configured = in.postgres().pgHba();
-        if (!lines.isEmpty() && !lines.equals(translated) && !HeldOffAccess.narrowed(lines)) {
-            AccessRules rules = new AccessRules(lines);
-            write("hba.conf", rules.text());
-            translated = lines;
-            problems.list(
-                    "PgBouncer can't check some pg_hba rules, so it refuses the clients that depend on them",
-                    rules.untranslated());
+    }
+
+    private void writeRules(Usage usage) throws IOException {
+        List<String> lines = rules.lines();
+        if (lines.equals(translated)) {
+            return;
         }
+        // an earlier agent's file has the groups' members, which this one can't read yet
+        if (usage.primary().isEmpty()
+                && !written.containsKey("hba.conf")
+                && Files.exists(directory.resolve("hba.conf"))
+                && !AccessRules.groups(lines).isEmpty()) {
+            return;
+        }
+        AccessRules translation = new AccessRules(lines, members);
+        write("hba.conf", translation.text());
+        translated = lines;
+        problems.list(
+                "PgBouncer can't check some pg_hba rules, so it refuses the clients that depend on them",
+                translation.untranslated());
     }
 
     private String settings(Inputs in, PgBouncerProgram installed) {
@@ -213,7 +293,7 @@ final class SharedFiles {
         if (installed.hasPreparedStatements()) {
             values.put("max_prepared_statements", "200");
         }
-        putTls(values, in.postgres());
+        server.putTls(values, in.postgres());
         values.putAll(in.settings().parameters());
         StringBuilder text = new StringBuilder(DEFAULTS);
         for (Map.Entry<String, String> value : values.entrySet()) {
@@ -226,38 +306,6 @@ final class SharedFiles {
             }
         }
         return text.toString();
-    }
-
-    /** Clients get the server's certificate. The primary is verified as a standby verifies it. */
-    private void putTls(Map<String, String> values, PostgresConfig postgres) {
-        if ("on".equals(server.get("ssl"))) {
-            Path data = postgres.files().dataDir().toAbsolutePath();
-            values.put("client_tls_sslmode", "prefer");
-            values.put(
-                    "client_tls_cert_file",
-                    data.resolve(server.getOrDefault("ssl_cert_file", "")).toString());
-            values.put(
-                    "client_tls_key_file",
-                    data.resolve(server.getOrDefault("ssl_key_file", "")).toString());
-            // Without this file, each reload reads all of the system's CAs while clients wait.
-            String authority =
-                    server.getOrDefault("ssl_ca_file", "").isEmpty()
-                            ? "ssl_cert_file"
-                            : "ssl_ca_file";
-            values.put(
-                    "client_tls_ca_file",
-                    data.resolve(server.getOrDefault(authority, "")).toString());
-            if ("TLSv1.3".equals(server.get("ssl_min_protocol_version"))) {
-                values.put("client_tls_protocols", "tlsv1.3");
-            }
-        }
-        Map<String, String> options = postgres.replication().options();
-        values.put("server_tls_sslmode", options.getOrDefault("sslmode", "prefer"));
-        Optional.ofNullable(options.get("sslrootcert"))
-                .filter(file -> !file.equals("system"))
-                .ifPresent(file ->
-                        values.put(
-                                "server_tls_ca_file", Path.of(file).toAbsolutePath().toString()));
     }
 
     private void write(String name, String text) throws IOException {

@@ -30,8 +30,13 @@ public final class RoleAnnouncer implements Companion {
     private final List<Subscriber> subscribers;
     private final LoopClock clock;
 
-    /** The {@code ttl} while this member leads with a server that may take writes. */
+    /**
+     * The {@code ttl} while this member leads a standby cluster, or with a server that may take
+     * writes.
+     */
     private volatile Optional<Duration> leading = Optional.empty();
+
+    private volatile boolean couldWrite;
 
     /** On the loop's context only. */
     private static final class Subscriber {
@@ -52,7 +57,9 @@ public final class RoleAnnouncer implements Companion {
     @Override
     public void afterTurn(Situation s) {
         Duration ttl = s.settings().timing().ttl();
-        leading = Optional.of(ttl).filter(_ -> s.iHoldKey() && s.couldWrite());
+        couldWrite = s.couldWrite();
+        leading =
+                Optional.of(ttl).filter(_ -> s.iHoldKey() && (s.couldWrite() || s.followsRemote()));
         Optional<MemberName> primary = primary(s);
         for (Subscriber one : subscribers) {
             if (primary.isEmpty()) {
@@ -75,7 +82,9 @@ public final class RoleAnnouncer implements Companion {
                 wait,
                 one -> {
                     one.told = Optional.empty();
-                    return one.listener.beforePlannedStop(wait);
+                    return couldWrite
+                            ? one.listener.beforePlannedStop(wait)
+                            : one.listener.beforeStandbyLeaderStop(wait);
                 });
     }
 

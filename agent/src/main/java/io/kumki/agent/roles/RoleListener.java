@@ -16,6 +16,11 @@ public interface RoleListener {
      */
     Future<Void> beforePlannedStop(Duration limit);
 
+    /** Replaces {@link #beforePlannedStop} on the leader of a standby cluster. */
+    default Future<Void> beforeStandbyLeaderStop(Duration limit) {
+        return Future.succeededFuture();
+    }
+
     /** The local standby is about to restart. It stops when the future completes. */
     default Future<Void> beforeStandbyRestart() {
         return Future.succeededFuture();

@@ -6,7 +6,6 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import io.kumki.agent.host.RuntimeDirectory;
-import io.kumki.agent.postgres.TestKeys;
 import io.kumki.dcs.FreePort;
 import io.kumki.dcs.TimeLimit;
 import java.nio.file.Files;
@@ -15,108 +14,84 @@ import java.sql.SQLException;
 import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.FutureTask;
-import org.junit.jupiter.api.AfterEach;
-import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.MethodOrderer;
+import org.junit.jupiter.api.Order;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.TestMethodOrder;
 import org.junit.jupiter.api.Timeout;
 
-/**
- * Two members with a real PgBouncer each, and TLS on both of its sides. {@code -Dkumki.pgbouncer}
- * names another version.
- */
+/** Real poolers through changes and faults, after the scenarios of {@link EverydayPooling}. */
 @Timeout(600)
-@Tag("smoke")
-class PoolerIT {
+@TestMethodOrder(MethodOrderer.OrderAnnotation.class)
+class PoolerIT extends EverydayPooling {
 
-    private static final String PROGRAM =
-            "program: " + System.getProperty("kumki.pgbouncer", "/usr/sbin/pgbouncer");
+    private static final int LATER = Order.DEFAULT + 1;
 
-    private final TestCluster cluster = TestCluster.prepare(2, TestCluster.Settings.USUAL);
-    private final TestPoolers poolers = new TestPoolers(cluster);
-    private final TestKeys keys =
-            new TestKeys(cluster.home().resolve("keys"))
-                    .certificate("server", "localhost", "-newkey", "rsa:2048");
+    /** For the scenarios that leave other settings behind. */
+    private static final int LAST = LATER + 1;
 
-    @AfterEach
-    void end() {
-        cluster.close();
+    @Test
+    @Order(LATER)
+    void findsThePrimaryWithoutEtcd() throws Exception {
+        TestNode cutOff = leader();
+        TestNode next = standby();
+        toEtcd.get(cutOff).cut(true);
+        try {
+            until("a failover", next::leads);
+            until("a writable session", () -> writable(poolers.port(cutOff), "app"));
+            assertThat(next.stop()).isZero();
+            awaitProblem(cutOff, "the pooler is closed");
+            until(
+                    "a closed port",
+                    () -> refusal(poolers.port(cutOff), "app", "app", "").contains("refused"));
+            next.start();
+            until("a writable session", () -> writable(poolers.port(cutOff), "app"));
+        } finally {
+            toEtcd.get(cutOff).cut(false);
+        }
     }
 
     @Test
-    void clientsFollowThePrimary() throws Exception {
-        for (TestNode node : cluster.nodes) {
-            node.writeConfig(
-                    cluster.yaml(node)
-                            .replace(
-                                    "shared_buffers: 16MB",
-                                    "shared_buffers: 16MB\n    ssl: 'on'\n    ssl_cert_file: %s\n    ssl_key_file: %s"
-                                            .formatted(
-                                                    keys.file("server.crt"),
-                                                    keys.file("server.key")))
-                            .replace(
-                                    "username: replicator,",
-                                    "username: replicator, sslmode: verify-ca, sslrootcert: "
-                                            + keys.file("ca.crt")
-                                            + ",")
-                            .replaceFirst(
-                                    "( *)- host all all",
-                                    "$1- hostnossl all app 127.0.0.9/8 reject\n$0"));
-            poolers.enable(node, PROGRAM, "hold_timeout: 60");
-            node.start();
-        }
-        cluster.awaitHealthy();
-        poolers.createApplication();
-        admitsOnlyWhatTheServerAdmits(leader());
-        hidesPlannedStops();
-        TestNode standby = cluster.others(leader()).getFirst();
-        int readPort = FreePort.next();
-        hidesTheRestartOfAStandby(standby, readPort);
-        appliesAReload(standby, readPort);
-        restartsAfterACrash(standby);
-        resumesWithoutItsAgent(standby);
-        adoptsTheHoldOfAProcedure(standby);
-    }
-
-    private TestNode leader() {
-        return cluster.awaitLeader(TestCluster.HEALTHY);
-    }
-
-    private void admitsOnlyWhatTheServerAdmits(TestNode leader) throws Exception {
-        int port = poolers.port(cluster.others(leader).getFirst());
-        try (Connection client =
-                TestPoolers.connect(
-                        port,
-                        "app",
-                        "app",
-                        "&sslmode=verify-full&sslrootcert=" + keys.file("ca.crt"))) {
-            assertThat(
-                            query(
-                                    client,
-                                    "SELECT ssl AND NOT pg_is_in_recovery() FROM pg_stat_ssl WHERE pid = pg_backend_pid()"))
-                    .isEqualTo("t");
-        }
-        try (Connection client = TestPoolers.connect(port, "postgres", "app", "")) {
-            assertThatThrownBy(() -> query(client, "SELECT kumki_pooler.login('app')"))
-                    .hasMessageContaining("permission denied");
-        }
-        // the server would admit this one, because the pooler reaches it with TLS
-        assertThatThrownBy(() -> TestPoolers.connect(port, "app", "app", "&sslmode=disable"))
-                .hasMessageContaining("login rejected");
-        assertThatThrownBy(() -> TestPoolers.connect(port, "pgbouncer", "pgbouncer", ""))
-                .hasMessageContaining("FATAL");
-        leader.execute(
-                "CREATE ROLE expired LOGIN VALID UNTIL '2020-01-01' PASSWORD '"
-                        + TestNode.PASSWORD
-                        + "'; CREATE ROLE other LOGIN PASSWORD 'other'");
-        for (String role : List.of("postgres", "replicator", "expired", "other", "kumki_pooler")) {
-            assertThatThrownBy(() -> TestPoolers.connect(port, "app", role, ""))
-                    .as(role)
-                    .hasMessageMatching(".*(no such user|authentication failed|login rejected).*");
+    @Order(LATER)
+    void isWritableAgainAfterAnOutageOfEtcd() throws Exception {
+        TestNode leader = leader();
+        List<Integer> ports =
+                List.of(poolers.port(older), poolers.port(newer), readPorts.get(leader));
+        createRole("nightly");
+        toEtcd.values().forEach(proxy -> proxy.cut(true));
+        try {
+            until("a demotion", () -> leader.query("SELECT pg_is_in_recovery()").equals("t"));
+            for (int port : ports) {
+                awaitAdmitted(port, "app", "nightly", "");
+                assertThat(writable(port, "nightly")).isFalse();
+            }
+            toEtcd.get(leader).cut(false);
+            ports.forEach(port -> until("a writable session", () -> writable(port, "nightly")));
+        } finally {
+            toEtcd.values().forEach(proxy -> proxy.cut(false));
         }
     }
 
-    private void hidesPlannedStops() throws Exception {
+    /** libpq decides by what the pooler reports at the login. */
+    private static boolean writable(int port, String role) {
+        return run(
+                                port,
+                                "psql",
+                                "-Xc",
+                                "SELECT txid_current()",
+                                "dbname=app connect_timeout=5 target_session_attrs=read-write user="
+                                        + role)
+                        .exitCode()
+                == 0;
+    }
+
+    @Test
+    @Order(LATER)
+    void hidesPlannedStops() throws Exception {
         try (Pgbench load = poolers.pgbench(4)) {
+            for (int i = 0; i < 3; i++) {
+                new InProcessCtl(leader()).exits(0, "reconnect --force");
+            }
             TestNode leader = poolers.switchOver();
             try (Connection tooLong = poolers.connect(cluster.others(leader).getFirst())) {
                 query(tooLong, "BEGIN");
@@ -144,15 +119,15 @@ class PoolerIT {
         }
     }
 
-    private void hidesTheRestartOfAStandby(TestNode standby, int port) throws Exception {
-        poolers.enable(
-                standby,
-                PROGRAM,
-                "hold_timeout: 60",
-                "drain_timeout: 30",
-                "standby_listen: '127.0.0.1:" + port + "'");
+    @Test
+    @Order(LAST)
+    void hidesTheRestartOfAStandby() throws Exception {
+        TestNode standby = standby();
+        int port = FreePort.next();
+        readPorts.put(standby, port);
+        configure(standby, "hold_timeout: 60, drain_timeout: 30");
         standby.send("POST", "/reload", "");
-        awaitStandbyPort(standby, "running");
+        awaitAdmitted(port, "app", "app", "");
         String startTime = "SELECT pg_postmaster_start_time()";
         try (Connection client = TestPoolers.connect(port, "app", "app", "")) {
             query(client, "BEGIN");
@@ -177,13 +152,12 @@ class PoolerIT {
                 () -> node.json("/patroni").at("/pooler/standby/state").asText().equals(state));
     }
 
-    private void appliesAReload(TestNode standby, int port) throws Exception {
-        poolers.enable(
-                standby,
-                PROGRAM,
-                "hold_timeout: 3",
-                "standby_listen: '127.0.0.1:" + port + "'",
-                "parameters: {no_such_setting: 1}");
+    @Test
+    @Order(LAST + 1)
+    void keepsRunningWithARefusedParameter() throws Exception {
+        TestNode standby = standby();
+        int port = readPorts.get(standby);
+        configure(standby, "parameters: {no_such_setting: 1}");
         standby.send("POST", "/reload", "");
         poolers.until(
                 "the standby port, and a refused parameter",
@@ -197,7 +171,11 @@ class PoolerIT {
         }
     }
 
-    private void restartsAfterACrash(TestNode node) throws Exception {
+    @Test
+    @Order(LATER)
+    void restartsAfterACrash() throws Exception {
+        TestNode node = standby();
+        int logged = node.logText().length();
         long crashed = poolers.pid(node);
         TestNode.signal("KILL", crashed);
         poolers.until("a new pooler", () -> poolers.pid(node) != crashed);
@@ -206,7 +184,7 @@ class PoolerIT {
             node.send("POST", "/pooler", "{\"action\": \"hold\"}");
             assertThat(query(client, "SELECT pg_is_in_recovery()")).isEqualTo("f");
         }
-        assertThat(node.logText()).doesNotContain("no server was ready");
+        assertThat(node.logText().substring(logged)).doesNotContain("no server was ready");
     }
 
     private void adoptsTheHoldOfAProcedure(TestNode killed) throws Exception {
@@ -219,7 +197,14 @@ class PoolerIT {
         assertThat(poolers.pid(killed)).isEqualTo(pooler);
     }
 
-    private void resumesWithoutItsAgent(TestNode standby) throws Exception {
+    @Test
+    @Order(LAST + 2)
+    void resumesWithoutItsAgentAndIsAdoptedByTheNext() throws Exception {
+        TestNode standby = standby();
+        readPorts.put(standby, FreePort.next());
+        configure(standby, "hold_timeout: 3");
+        standby.send("POST", "/reload", "");
+        awaitAdmitted(readPorts.get(standby), "app", "app", "");
         TestNode leader = leader();
         try (Connection client = poolers.connect(standby)) {
             leader.freezeAgent();
@@ -236,5 +221,6 @@ class PoolerIT {
             assertThat(held).isGreaterThan(Duration.ofSeconds(3));
             TimeLimit.assertWithin("the hold", held, Duration.ofSeconds(5));
         }
+        adoptsTheHoldOfAProcedure(standby);
     }
 }

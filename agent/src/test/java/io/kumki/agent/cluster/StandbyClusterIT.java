@@ -4,8 +4,10 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import io.kumki.dcs.etcd.EtcdProcess;
+import java.sql.Connection;
 import java.time.Duration;
 import java.util.List;
+import java.util.concurrent.FutureTask;
 import org.junit.jupiter.api.Test;
 
 /** A cluster that follows another one: from its first copy to its promotion, and back. */
@@ -42,6 +44,7 @@ class StandbyClusterIT {
                 createsItselfFromTheRemote(primary, first);
                 cascades(primary, first, second);
                 lowersALimit(primary, first, second);
+                holdsThePoolers(primary, first, second);
                 switchesOver(primary, first, second);
                 failsOver(primary, first, second);
                 isDelayed(primary, first, second);
@@ -120,6 +123,41 @@ class StandbyClusterIT {
         for (TestNode node : List.of(primary, first, second)) {
             assertThat(node.query("SHOW max_connections")).isEqualTo("45");
         }
+    }
+
+    /** The source's pooler creates the login role, because a standby cluster can't. */
+    private void holdsThePoolers(TestNode primary, TestNode first, TestNode second)
+            throws Exception {
+        TestPoolers source = new TestPoolers(main);
+        source.enable(primary);
+        primary.send("POST", "/reload", "");
+        source.createApplication();
+        TestPoolers poolers = new TestPoolers(site);
+        for (TestNode node : site.nodes) {
+            poolers.enable(node, "hold_timeout: 60", "drain_timeout: 30");
+            node.send("POST", "/reload", "");
+        }
+        poolers.awaitLeadingTo(first);
+        poolers.until(
+                "the database",
+                () ->
+                        first.query("SELECT count(*) FROM pg_database WHERE datname = 'app'")
+                                .equals("1"));
+        String startTime = "SELECT pg_postmaster_start_time()";
+        try (Connection client = poolers.connect(second)) {
+            TestPoolers.query(client, "BEGIN");
+            String before = TestPoolers.query(client, startTime);
+            FutureTask<Integer> restart =
+                    new FutureTask<>(
+                            () -> first.send("POST", "/restart", "{}").orElseThrow().statusCode());
+            Thread.ofVirtual().start(restart);
+            poolers.await(second, "state", "held");
+            TestPoolers.query(client, "COMMIT");
+            assertThat(TestPoolers.query(client, startTime)).isNotEqualTo(before);
+            assertThat(restart.get()).isEqualTo(200);
+        }
+        leadsAndFollows(first, primary);
+        streams(second, first);
     }
 
     private void switchesOver(TestNode primary, TestNode first, TestNode second) throws Exception {

@@ -4,6 +4,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import io.kumki.agent.host.RuntimeDirectory;
+import io.kumki.agent.postgres.files.ProcessIdentity;
+import io.kumki.agent.postgres.rejoin.data.DataRemoval;
 import io.kumki.dcs.FreePort;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -130,6 +132,20 @@ public final class TestPoolers {
                                 RuntimeDirectory.of(node.dir, node.data())
                                         .resolve("pooler/primary/pgbouncer.pid"))
                         .strip());
+    }
+
+    /** Starts the agent again without its pooler and that pooler's files, as after a reboot. */
+    void reboot(TestNode node) throws IOException {
+        long pooler = pid(node);
+        assertThat(node.stop()).isZero();
+        DataRemoval.deleteTree(RuntimeDirectory.of(node.dir, node.data()).resolve("pooler"));
+        until("the timer to end the pooler", () -> ProcessIdentity.of(pooler).isEmpty());
+        node.start();
+        Await.until(
+                "the pooler of " + node.name,
+                TestCluster.HEALTHY,
+                () -> status(node).path("state").asText().equals("running"),
+                cluster::describe);
     }
 
     Connection connect(TestNode node) throws SQLException {

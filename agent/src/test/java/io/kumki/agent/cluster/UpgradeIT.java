@@ -74,8 +74,15 @@ class UpgradeIT {
                     .doesNotContain("n3 isn't running");
             assertThat(it.ctl.exits(1, "wait --member n3 --timeout 0"))
                     .contains("n3 is the upgrade's reserve");
-            it.confirm();
             rows = before + load.finish().assertNoClientNoticed().transactions();
+        }
+        it.poolers.reboot(it.reserve);
+        try (Connection client = it.poolers.connect(it.reserve)) {
+            assertThat(TestPoolers.query(client, "SHOW port")).isEqualTo("" + it.leader.pgPort);
+        }
+        try (Pgbench load = it.poolers.pgbench(6)) {
+            it.confirm();
+            rows += load.finish().assertNoClientNoticed().transactions();
         }
         it.cluster.nodes.forEach(it::awaitSlot);
         it.awaitAllOn(major, rows);

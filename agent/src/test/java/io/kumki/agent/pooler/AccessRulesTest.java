@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import java.io.IOException;
 import java.util.List;
+import java.util.Map;
 import java.util.stream.Collectors;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -31,11 +32,24 @@ class AccessRulesTest {
                     host all +x all scram-sha-256;host all all 10.0.0.0/8 md5 | host all all 10.0.0.0 255.0.0.0 scram-sha-256 | 1
                     hostssl all all 10.0.0.0/8 md5 clientcert=verify-ca | hostssl all all 10.0.0.0 255.0.0.0 reject | 1
                     host all all 10.0.0.0/8 ldap ldapbindpasswd=secret | host all all 10.0.0.0 255.0.0.0 reject | 1
+                    host all +staff localhost md5 | host all "a","all" 127.0.0.1/32 md5;host all "a","all" ::1/128 md5 | 0
+                    host all +"staff" 10.0.0.0/8 reject | host all "a","all" 10.0.0.0 255.0.0.0 reject | 0
+                    host all +empty all reject | '' | 0
+                    host all +odd 10.0.0.0/8 reject | host all all 10.0.0.0 255.0.0.0 reject | 1
                     include other.conf | host all all 0.0.0.0/0 reject;host all all ::/0 reject | 1
                     """)
     void admitsNoMoreThanTheServer(String original, String translated, int untranslated)
             throws IOException {
-        AccessRules rules = new AccessRules(List.of(original.split(";", -1)));
+        AccessRules rules =
+                new AccessRules(
+                        List.of(original.split(";", -1)),
+                        Map.of(
+                                "staff",
+                                List.of("a", "all"),
+                                "empty",
+                                List.of(),
+                                "odd",
+                                List.of("a", "b\nc")));
         assertThat(rules.text().lines().skip(4).collect(Collectors.joining(";")))
                 .isEqualTo(translated);
         assertThat(rules.untranslated())
@@ -44,14 +58,21 @@ class AccessRulesTest {
     }
 
     @ParameterizedTest
-    @ValueSource(strings = {"hots all all all reject", "host all all", ","})
+    @ValueSource(
+            strings = {
+                "hots all all all reject",
+                "host all all",
+                "host all all all scram-sha256",
+                ","
+            })
     void aMalformedFileIsRefused(String line) {
-        assertThatThrownBy(() -> new AccessRules(List.of(line))).isInstanceOf(IOException.class);
+        assertThatThrownBy(() -> new AccessRules(List.of(line), Map.of()))
+                .isInstanceOf(IOException.class);
     }
 
     @Test
     void samehostBecomesTheLocalAddresses() throws IOException {
-        assertThat(new AccessRules(List.of("host all all samehost md5")).text())
+        assertThat(new AccessRules(List.of("host all all samehost md5"), Map.of()).text())
                 .contains("127.0.0.1 255.255.255.255 md5");
     }
 }

@@ -28,6 +28,7 @@ public final class Commands {
         commands.put("reload", ReloadCommand::new);
         commands.put("restart", RestartCommand::new);
         commands.put("reinit", ReinitCommand::new);
+        commands.put("reconnect", ReconnectCommand::new);
         commands.put("backup", BackupCommand::new);
         commands.put("dump", DumpCommand::new);
         commands.put("restore", RestoreCommand::new);

@@ -38,6 +38,7 @@ public record Finding(Severity severity, Check check, String problem, String rem
         restarts,
         archiver,
         dumps,
+        pooler,
         disk,
         etcd,
         clocks,

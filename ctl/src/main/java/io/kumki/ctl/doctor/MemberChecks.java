@@ -52,6 +52,7 @@ final class MemberChecks {
         checks.replay();
         checks.volumes();
         checks.dumps();
+        checks.pooler();
         checks.clock();
         report.certificateEnd()
                 .flatMap(end ->
@@ -156,6 +157,30 @@ final class MemberChecks {
                     Check.dumps.warning(
                             "the dump filter of " + name + " matches no database",
                             "Correct dumps.filter, or BACKUP_ONLY_FILTER in a container."));
+        }
+    }
+
+    private void pooler() {
+        JsonNode pooler = report.status().path("pooler");
+        pooler.path("problems")
+                .forEach(problem ->
+                        findings.add(
+                                Check.pooler.warning(
+                                        "the pooler of " + name + ": " + problem.asText(),
+                                        "See docs/pooler.md.")));
+        if (!pooler.has("problems") && pooler.at("/primary/state").asText().equals("down")) {
+            findings.add(
+                    Check.pooler.warning(
+                            "the pooler of " + name + " isn't running",
+                            "It starts once there is a primary. Otherwise read that member's log."));
+        }
+        if (!pooler.path("named_statements").asBoolean(true)) {
+            findings.add(
+                    Check.pooler.note(
+                            "the PgBouncer of "
+                                    + name
+                                    + " is older than 1.21, so drivers that name their prepared statements get errors",
+                            "Install a newer one from Debian 13 or PostgreSQL's own package repository, or see docs/pooler.md."));
         }
     }
 

@@ -16,7 +16,7 @@ import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.locks.LockSupport;
 
 /** A TCP proxy in front of an etcd that can lose answers, delay them, or cut connections. */
-final class UnreliableProxy implements AutoCloseable {
+public final class UnreliableProxy implements AutoCloseable {
 
     private final ServerSocket server;
     private final InetSocketAddress target;
@@ -26,7 +26,7 @@ final class UnreliableProxy implements AutoCloseable {
     private final AtomicInteger held = new AtomicInteger();
     private volatile long delayMillis;
 
-    UnreliableProxy(URI target) {
+    public UnreliableProxy(URI target) {
         this(target, InetAddress.getLoopbackAddress(), 0);
     }
 
@@ -40,7 +40,7 @@ final class UnreliableProxy implements AutoCloseable {
         Thread.ofVirtual().start(this::accept);
     }
 
-    URI endpoint() {
+    public URI endpoint() {
         return URI.create(
                 "http://" + server.getInetAddress().getHostAddress() + ":" + server.getLocalPort());
     }
@@ -61,7 +61,7 @@ final class UnreliableProxy implements AutoCloseable {
     }
 
     /** Cuts all connections, and each new one at once. */
-    void cut(boolean cuts) {
+    public void cut(boolean cuts) {
         refuses = cuts;
         if (cuts) {
             sockets.forEach(UnreliableProxy::closeQuietly);
