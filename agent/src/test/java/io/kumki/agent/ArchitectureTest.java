@@ -14,6 +14,7 @@ import com.tngtech.archunit.core.domain.JavaClasses;
 import com.tngtech.archunit.core.importer.ClassFileImporter;
 import com.tngtech.archunit.core.importer.ImportOption;
 import java.io.IOException;
+import java.nio.file.CopyOption;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Clock;
@@ -172,6 +173,20 @@ class ArchitectureTest {
                 .should()
                 .dependOnClassesThat()
                 .resideInAPackage("io.kumki.agent.node..")
+                .check(KUMKI);
+    }
+
+    /** The others move across volumes, mustn't replace a file, or can't depend on that package. */
+    @Test
+    void filesAreRenamedInOnePlace() {
+        noClasses()
+                .that()
+                .resideInAPackage("io.kumki.agent..")
+                .and()
+                .haveNameNotMatching(
+                        ".*\\.(AtomicFiles|SetAside|ConfigFiles|LogFile|DynamicConfigCache)")
+                .should()
+                .callMethod(Files.class, "move", Path.class, Path.class, CopyOption[].class)
                 .check(KUMKI);
     }
 }

@@ -12,7 +12,6 @@ import java.io.IOException;
 import java.nio.channels.FileChannel;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.nio.file.StandardCopyOption;
 import java.nio.file.StandardOpenOption;
 import java.nio.file.attribute.PosixFilePermissions;
 import java.sql.Connection;
@@ -185,11 +184,7 @@ record DumpRun(
             try (FileChannel written = FileChannel.open(partial, StandardOpenOption.WRITE)) {
                 written.force(true);
             }
-            Files.move(
-                    partial,
-                    settings.directory().resolve(file.name()),
-                    StandardCopyOption.ATOMIC_MOVE);
-            AtomicFiles.syncDirectory(settings.directory());
+            AtomicFiles.rename(partial, settings.directory().resolve(file.name()));
         } finally {
             Files.deleteIfExists(partial);
         }

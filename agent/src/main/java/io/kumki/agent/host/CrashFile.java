@@ -1,12 +1,12 @@
 package io.kumki.agent.host;
 
 import io.kumki.agent.ha.model.Crashes;
+import io.kumki.agent.postgres.files.AtomicFiles;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
-import java.nio.file.StandardCopyOption;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
@@ -84,7 +84,7 @@ public final class CrashFile {
         Path fresh = file.resolveSibling(NAME + ".new");
         try {
             Files.writeString(fresh, text);
-            Files.move(fresh, file, StandardCopyOption.ATOMIC_MOVE);
+            AtomicFiles.renameWithoutFlush(fresh, file);
             written = text;
             warned = false;
         } catch (IOException e) {

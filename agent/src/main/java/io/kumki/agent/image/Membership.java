@@ -7,6 +7,7 @@ import io.kumki.agent.postgres.bootstrap.Bootstrapper;
 import io.kumki.agent.postgres.files.AtomicFiles;
 import io.kumki.agent.postgres.files.DataDirectories;
 import io.kumki.agent.postgres.files.GeneratedConf;
+import io.kumki.agent.postgres.files.KumkiFile;
 import io.kumki.agent.postgres.rejoin.data.UnfinishedMarker;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -17,14 +18,14 @@ import java.util.Optional;
 /**
  * Keeps a cluster member's volume from starting as a single writable server.
  *
- * <p>Data that an agent has managed starts without etcd only if it has the file {@value #SINGLE}.
+ * <p>Data that an agent has managed starts without etcd only if it has the file {@link #SINGLE}.
  * The absence counts, so Patroni's volumes and those of earlier versions are protected too.
  *
  * @param state the agent's directory in the volume
  */
 record Membership(Path dataDir, Path state) {
 
-    static final String SINGLE = "kumki.single";
+    static final String SINGLE = KumkiFile.SINGLE.text();
 
     private static final List<String> TRACES =
             List.of(DynamicConfigCache.FILE, "postgresql.base.conf", "standby.signal");

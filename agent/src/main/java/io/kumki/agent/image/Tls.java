@@ -3,6 +3,7 @@ package io.kumki.agent.image;
 import io.kumki.agent.config.ImageSetup;
 import io.kumki.agent.config.ImageSetup.Sourced;
 import io.kumki.agent.postgres.files.AtomicFiles;
+import io.kumki.agent.postgres.files.KumkiFile;
 import io.kumki.agent.postgres.programs.ProgramCall;
 import io.kumki.agent.postgres.programs.ProgramRun;
 import io.kumki.agent.postgres.programs.Programs;
@@ -158,8 +159,8 @@ final class Tls {
     static void ensureCertificate(Path directory, String host) throws IOException {
         Path certificate = directory.resolve(CERTIFICATE);
         Path key = directory.resolve(KEY);
-        Path newCertificate = directory.resolve(CERTIFICATE + ".kumki-new");
-        Path newKey = directory.resolve(KEY + ".kumki-new");
+        Path newCertificate = directory.resolve(CERTIFICATE + KumkiFile.NEW_CERTIFICATE.text());
+        Path newKey = directory.resolve(KEY + KumkiFile.NEW_CERTIFICATE.text());
         if (!Files.exists(certificate) && !Files.exists(key)) {
             Files.createDirectories(directory);
             String kind = host.matches("[\\d.]+|.*:.*") ? "IP:" : "DNS:";

@@ -1,5 +1,6 @@
 package io.kumki.agent.lease;
 
+import io.kumki.agent.postgres.files.AtomicFiles;
 import io.kumki.agent.time.LoopClock;
 import java.io.IOException;
 import java.nio.ByteBuffer;
@@ -8,7 +9,6 @@ import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
-import java.nio.file.StandardCopyOption;
 import java.nio.file.StandardOpenOption;
 import java.util.HexFormat;
 import java.util.Locale;
@@ -88,11 +88,7 @@ final class DeadlineFile {
         Path fresh = directory.resolve("deadline.new");
         try {
             Files.write(fresh, whole);
-            Files.move(
-                    fresh,
-                    file,
-                    StandardCopyOption.ATOMIC_MOVE,
-                    StandardCopyOption.REPLACE_EXISTING);
+            AtomicFiles.renameWithoutFlush(fresh, file);
         } catch (IOException e) {
             Files.deleteIfExists(fresh);
             throw e;

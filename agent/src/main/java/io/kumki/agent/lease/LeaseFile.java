@@ -1,11 +1,11 @@
 package io.kumki.agent.lease;
 
+import io.kumki.agent.postgres.files.AtomicFiles;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
-import java.nio.file.StandardCopyOption;
 import java.util.ArrayList;
 import java.util.List;
 import org.slf4j.Logger;
@@ -69,7 +69,7 @@ public final class LeaseFile implements LeaseNotes {
         Path fresh = file.resolveSibling(NAME + ".new");
         try {
             Files.write(fresh, lines, StandardCharsets.US_ASCII);
-            Files.move(fresh, file, StandardCopyOption.ATOMIC_MOVE);
+            AtomicFiles.renameWithoutFlush(fresh, file);
             warned = false;
         } catch (IOException e) {
             if (!warned) {

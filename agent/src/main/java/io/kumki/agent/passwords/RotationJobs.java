@@ -5,6 +5,7 @@ import io.kumki.agent.config.PostgresConfig.Credentials;
 import io.kumki.agent.ha.model.Upstream;
 import io.kumki.agent.ha.procedure.JobResult;
 import io.kumki.agent.postgres.files.AtomicFiles;
+import io.kumki.agent.postgres.files.KumkiFile;
 import io.kumki.agent.postgres.sql.PgConnections;
 import io.kumki.agent.postgres.sql.RoleSql;
 import io.kumki.dcs.cluster.ProcedureRun;
@@ -30,7 +31,7 @@ import java.util.stream.Collectors;
  */
 record RotationJobs(PostgresConfig config) {
     /** Base backups and pg_rewind skip files with this prefix. */
-    private static final String FILE = "pgsql_tmp.kumki-passwords";
+    private static final String FILE = KumkiFile.PASSWORD_OFFER.text();
 
     private static final String ROLES = "roles";
     private static final Duration LIMIT = Duration.ofSeconds(10);

@@ -1,10 +1,10 @@
 package io.kumki.agent.pooler;
 
+import io.kumki.agent.postgres.files.AtomicFiles;
 import java.net.URLEncoder;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.nio.file.StandardCopyOption;
 import java.util.Map;
 import java.util.SortedMap;
 import java.util.TreeMap;
@@ -95,7 +95,7 @@ final class Holds {
                                     deadlines.entrySet().stream()
                                             .map(hold -> hold.getKey() + " " + hold.getValue())
                                             .toList());
-                    Files.move(fresh, file, StandardCopyOption.ATOMIC_MOVE);
+                    AtomicFiles.renameWithoutFlush(fresh, file);
                 });
     }
 }

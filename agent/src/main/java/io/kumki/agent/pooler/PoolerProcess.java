@@ -1,6 +1,7 @@
 package io.kumki.agent.pooler;
 
 import io.kumki.agent.linux.SystemCalls;
+import io.kumki.agent.postgres.files.AtomicFiles;
 import io.kumki.agent.postgres.files.ForeignText;
 import io.kumki.agent.postgres.files.ProcessIdentity;
 import io.kumki.agent.postgres.programs.ProgramCall;
@@ -13,7 +14,6 @@ import java.net.ServerSocket;
 import java.nio.file.Files;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
-import java.nio.file.StandardCopyOption;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
@@ -100,7 +100,7 @@ final class PoolerProcess {
         Path fresh =
                 Files.writeString(
                         directory.resolve("deadlines.new"), resumeNanos + " " + endNanos + "\n");
-        Files.move(fresh, directory.resolve("deadlines"), StandardCopyOption.ATOMIC_MOVE);
+        AtomicFiles.renameWithoutFlush(fresh, directory.resolve("deadlines"));
         if (timer.filter(ProcessIdentity::alive).isPresent()) {
             return;
         }

@@ -5,6 +5,7 @@ import io.kumki.agent.postgres.files.AtomicFiles;
 import io.kumki.agent.postgres.files.ControlFile;
 import io.kumki.agent.postgres.files.CoveredServerMarker;
 import io.kumki.agent.postgres.files.DataDirectories;
+import io.kumki.agent.postgres.files.KumkiFile;
 import io.kumki.agent.postgres.files.PostmasterPid;
 import io.kumki.agent.postgres.rejoin.data.ClusterLinks;
 import io.kumki.agent.postgres.rejoin.data.DataRemoval;
@@ -14,7 +15,6 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.LinkOption;
 import java.nio.file.Path;
-import java.nio.file.StandardCopyOption;
 import java.nio.file.attribute.PosixFilePermissions;
 import java.util.List;
 import java.util.Optional;
@@ -35,7 +35,7 @@ import java.util.regex.Pattern;
 record DataShelf(Path dataDir, Path live, Path shelf) {
 
     /** An empty file. The number is in the name, so that no copy can have half of it. */
-    static final String MARK = "kumki.generation.";
+    static final String MARK = KumkiFile.GENERATION.text();
 
     private static final Pattern MARK_NAME = Pattern.compile(Pattern.quote(MARK) + "\\d{1,18}");
 
@@ -208,9 +208,8 @@ record DataShelf(Path dataDir, Path live, Path shelf) {
     /** Fails if {@code to} has any content. */
     void rename(Path from, Path to) throws IOException {
 
-        Files.move(from, to, StandardCopyOption.ATOMIC_MOVE);
-        AtomicFiles.syncDirectory(shelf);
-        AtomicFiles.syncDirectory(shelf.resolveSibling("."));
+        AtomicFiles.rename(from, to);
+        AtomicFiles.syncDirectory(shelf.resolveSibling(".")); // the shelf may be new
     }
 
     private static void mustBeStopped(Path data) throws IOException {

@@ -2,12 +2,12 @@ package io.kumki.agent.restore;
 
 import io.kumki.agent.ha.restore.RestoreFacts.Disk;
 import io.kumki.agent.postgres.files.AtomicFiles;
+import io.kumki.agent.postgres.files.KumkiFile;
 import io.kumki.agent.postgres.rejoin.data.ClusterLinks;
 import io.kumki.agent.postgres.rejoin.data.DataRemoval;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.nio.file.StandardCopyOption;
 import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
@@ -29,7 +29,8 @@ record SeparateWal(Path link, Path target, DataShelf home) {
     private static final String STATUS = "archive_status";
 
     /** The agent's own entries in a WAL directory. */
-    private static final List<String> OWN = List.of("kumki.owner", ".kumki-clone");
+    private static final List<String> OWN =
+            List.of(KumkiFile.OWNER.text(), KumkiFile.NEW_COPY.text());
 
     /** Empty if the WAL is inside {@code data}. */
     static Optional<SeparateWal> of(Path data) throws IOException {
@@ -115,9 +116,8 @@ record SeparateWal(Path link, Path target, DataShelf home) {
     }
 
     private void relink(Path to) throws IOException {
-        Path fresh = link.resolveSibling(".kumki-link");
+        Path fresh = link.resolveSibling(KumkiFile.NEW_LINK.text());
         Files.deleteIfExists(fresh);
-        Files.move(Files.createSymbolicLink(fresh, to), link, StandardCopyOption.ATOMIC_MOVE);
-        AtomicFiles.syncDirectory(link.resolveSibling("."));
+        AtomicFiles.rename(Files.createSymbolicLink(fresh, to), link);
     }
 }

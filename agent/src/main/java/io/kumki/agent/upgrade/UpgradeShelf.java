@@ -5,6 +5,7 @@ import io.kumki.agent.ha.upgrade.UpgradeDisk.Stage;
 import io.kumki.agent.postgres.files.AtomicFiles;
 import io.kumki.agent.postgres.files.ControlFile;
 import io.kumki.agent.postgres.files.DataDirectories;
+import io.kumki.agent.postgres.files.KumkiFile;
 import io.kumki.agent.postgres.files.PostmasterPid;
 import io.kumki.agent.postgres.rejoin.data.ClusterLinks;
 import io.kumki.agent.postgres.rejoin.data.DataRemoval;
@@ -15,7 +16,6 @@ import java.nio.channels.FileChannel;
 import java.nio.file.Files;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
-import java.nio.file.StandardCopyOption;
 import java.nio.file.attribute.PosixFilePermissions;
 import java.util.ArrayList;
 import java.util.List;
@@ -46,7 +46,8 @@ public record UpgradeShelf(Path live, Path shelf) {
 
     public static UpgradeShelf of(Path dataDir) throws IOException {
         Path live = Renames.behindLinks(dataDir);
-        return new UpgradeShelf(live, live.resolveSibling(live.getFileName() + ".kumki-upgrade"));
+        return new UpgradeShelf(
+                live, live.resolveSibling(live.getFileName() + KumkiFile.UPGRADE.text()));
     }
 
     static boolean isData(Path entry) {
@@ -266,9 +267,7 @@ public record UpgradeShelf(Path live, Path shelf) {
     }
 
     static void rename(Path from, Path to) throws IOException {
-        Files.move(from, to, StandardCopyOption.ATOMIC_MOVE);
-        AtomicFiles.syncDirectory(to.resolveSibling("."));
-        AtomicFiles.syncDirectory(from.resolveSibling("."));
+        AtomicFiles.rename(from, to);
     }
 
     private Optional<String> read(String marker) throws IOException {

@@ -2,6 +2,7 @@ package io.kumki.agent.upgrade;
 
 import io.kumki.agent.postgres.files.AtomicFiles;
 import io.kumki.agent.postgres.files.ControlFile;
+import io.kumki.agent.postgres.files.KumkiFile;
 import io.kumki.agent.postgres.rejoin.data.ClusterLinks;
 import io.kumki.agent.postgres.rejoin.data.DataRemoval;
 import io.kumki.agent.postgres.rejoin.data.Renames;
@@ -33,7 +34,7 @@ public record VolumeShelf(UpgradeShelf files) {
     /**
      * pg_basebackup and pgBackRest skip names with this prefix. PostgreSQL doesn't delete it here.
      */
-    private static final String NAME = "pgsql_tmp.kumki-upgrade";
+    private static final String NAME = KumkiFile.VOLUME_UPGRADE.text();
 
     private static final String VERSION = "PG_VERSION";
     private static final String GLOBAL = "global";

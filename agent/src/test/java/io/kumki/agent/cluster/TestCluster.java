@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import io.kumki.agent.postgres.InstalledPostgres;
+import io.kumki.agent.postgres.files.UnlistedFiles;
 import io.kumki.dcs.TimeLimit;
 import io.kumki.dcs.etcd.EtcdProcess;
 import java.io.IOException;
@@ -301,6 +302,10 @@ final class TestCluster implements AutoCloseable {
     public void close() {
         nodes.forEach(TestNode::end);
         etcd.close();
+        nodes.forEach(node ->
+                assertThat(UnlistedFiles.around(node.data()))
+                        .as("files that KumkiFile must list")
+                        .isEmpty());
         if (Boolean.getBoolean("kumki.it.keep")) {
             return;
         }

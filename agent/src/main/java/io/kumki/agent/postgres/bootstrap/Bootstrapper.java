@@ -6,6 +6,7 @@ import io.kumki.agent.config.PostgresConfig.Credentials;
 import io.kumki.agent.postgres.files.AtomicFiles;
 import io.kumki.agent.postgres.files.DataDirectories;
 import io.kumki.agent.postgres.files.ForeignText;
+import io.kumki.agent.postgres.files.KumkiFile;
 import io.kumki.agent.postgres.process.ServerHooks;
 import io.kumki.agent.postgres.process.ServerStarter;
 import io.kumki.agent.postgres.programs.Cancellation;
@@ -48,7 +49,7 @@ public final class Bootstrapper {
      * UnfinishedMarker}, it stays with a volume that is mounted there. A backup may contain it too,
      * so it never justifies deleting data.
      */
-    public static final String INCOMPLETE = "kumki.first-start";
+    public static final String INCOMPLETE = KumkiFile.FIRST_START.text();
 
     /** initdb on a slow disk with fsync. */
     private static final Duration INITDB_LIMIT = Duration.ofMinutes(30);

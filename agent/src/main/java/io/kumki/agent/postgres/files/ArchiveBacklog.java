@@ -20,7 +20,7 @@ import java.util.stream.Stream;
  */
 public final class ArchiveBacklog {
 
-    public static final String DIRECTORY = "kumki_unarchived";
+    public static final String DIRECTORY = KumkiFile.UNARCHIVED.text();
 
     private static final String STATUS = "archive_status";
     private static final String READY = ".ready";
@@ -86,8 +86,7 @@ public final class ArchiveBacklog {
         }
         // a segment is renamed before it is overwritten
         if (Files.exists(original)) {
-            Files.move(part, backlog.resolve(name), StandardCopyOption.ATOMIC_MOVE);
-            AtomicFiles.syncDirectory(backlog);
+            AtomicFiles.rename(part, backlog.resolve(name));
         }
     }
 
@@ -119,10 +118,8 @@ public final class ArchiveBacklog {
         for (String name : pending()) {
             if (Files.notExists(wal.resolve(name)) && Files.exists(backlog.resolve(name))) {
                 Files.write(marker(wal, name), new byte[0]);
-                Files.move(
-                        backlog.resolve(name), wal.resolve(name), StandardCopyOption.ATOMIC_MOVE);
+                AtomicFiles.rename(backlog.resolve(name), wal.resolve(name));
                 AtomicFiles.syncDirectory(wal.resolve(STATUS));
-                AtomicFiles.syncDirectory(wal);
             }
         }
     }

@@ -12,6 +12,7 @@ import java.nio.file.attribute.FileAttribute;
 import java.nio.file.attribute.PosixFilePermission;
 import java.nio.file.attribute.PosixFilePermissions;
 import java.util.Arrays;
+import java.util.Objects;
 import java.util.Set;
 
 /**
@@ -89,6 +90,26 @@ public final class AtomicFiles {
         }
         syncDirectory(directory);
         return true;
+    }
+
+    /**
+     * Renames a file or a directory in one step that survives a crash. It replaces a file, and
+     * never copies to another volume.
+     */
+    public static void rename(Path from, Path to) throws IOException {
+        renameWithoutFlush(from, to);
+        syncDirectory(to.resolveSibling("."));
+        if (!Objects.equals(from.getParent(), to.getParent())) {
+            syncDirectory(from.resolveSibling("."));
+        }
+    }
+
+    /**
+     * For a file that needn't survive a crash of the machine, or a caller that flushes several
+     * renames together.
+     */
+    public static Path renameWithoutFlush(Path from, Path to) throws IOException {
+        return Files.move(from, to, StandardCopyOption.ATOMIC_MOVE);
     }
 
     /** Makes creations, renames and deletions in a directory survive a crash. */

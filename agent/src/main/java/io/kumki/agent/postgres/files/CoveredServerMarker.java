@@ -10,7 +10,7 @@ import java.nio.file.Path;
  */
 public final class CoveredServerMarker {
 
-    public static final String NAME = "kumki.covered-server";
+    public static final String NAME = KumkiFile.COVERED_SERVER.text();
 
     /** Why marked data isn't used, and what to do. */
     public static final String REFUSAL =

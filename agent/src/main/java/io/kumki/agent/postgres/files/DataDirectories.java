@@ -75,4 +75,19 @@ public final class DataDirectories {
     public static boolean backupLabel(Path dataDir) {
         return Files.exists(dataDir.resolve("backup_label"));
     }
+
+    /**
+     * Removes from a new copy what described only its source. The work that makes the copy removes
+     * its own marker last.
+     */
+    public static void removeSourceMarkers(Path copy) throws IOException {
+        for (String name :
+                List.of(
+                        "promote",
+                        "recovery.signal",
+                        EarlierCopyMarker.NAME,
+                        CoveredServerMarker.NAME)) {
+            Files.deleteIfExists(copy.resolve(name));
+        }
+    }
 }

@@ -10,7 +10,7 @@ import java.nio.file.Path;
  */
 public final class EarlierCopyMarker {
 
-    public static final String NAME = "kumki.earlier-copy";
+    public static final String NAME = KumkiFile.EARLIER_COPY.text();
 
     private static final String TEXT =
             """

@@ -14,7 +14,7 @@ import java.nio.file.Path;
  */
 public final class PromotionMarker {
 
-    public static final String NAME = "kumki.promoting";
+    public static final String NAME = KumkiFile.PROMOTING.text();
 
     private PromotionMarker() {}
 

@@ -38,7 +38,7 @@ import java.util.stream.Stream;
  */
 public final class VolumeLock {
 
-    private static final String BESIDE = ".kumki-agent";
+    private static final String BESIDE = KumkiFile.LOCK.text();
 
     /** An exit code that no other program uses. */
     private static final int TAKEN = 75;

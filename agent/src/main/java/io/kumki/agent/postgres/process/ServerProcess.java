@@ -2,6 +2,7 @@ package io.kumki.agent.postgres.process;
 
 import io.kumki.agent.linux.SystemCallException;
 import io.kumki.agent.linux.SystemCalls;
+import io.kumki.agent.postgres.files.KumkiFile;
 import io.kumki.agent.postgres.files.PostmasterPid;
 import io.kumki.agent.postgres.files.ProcessIdentity;
 import io.kumki.agent.postgres.files.VolumeLock;
@@ -24,7 +25,7 @@ import org.slf4j.LoggerFactory;
 public final class ServerProcess {
 
     /** What the server printed before its own logging began; rewritten at each start. */
-    public static final String START_LOG = "kumki-start.log";
+    public static final String START_LOG = KumkiFile.START_LOG.text();
 
     private static final Logger LOG = LoggerFactory.getLogger(ServerProcess.class);
 

@@ -3,6 +3,7 @@ package io.kumki.agent.postgres.settings;
 import io.kumki.agent.config.PostgresConfig;
 import io.kumki.agent.postgres.files.AtomicFiles;
 import io.kumki.agent.postgres.files.ForeignText;
+import io.kumki.agent.postgres.files.KumkiFile;
 import io.kumki.agent.postgres.sql.RoleSql;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -26,7 +27,7 @@ public final class BootstrapAccess {
     private static final Logger LOG = LoggerFactory.getLogger(BootstrapAccess.class);
 
     private static final String FILE = "pg_hba.conf";
-    private static final String SAVED = "pg_hba.conf.kumki-saved";
+    private static final String SAVED = KumkiFile.SAVED_ACCESS.text();
 
     private final Installation installation;
 

@@ -4,6 +4,7 @@ import io.kumki.agent.config.PostgresConfig;
 import io.kumki.agent.config.PostgresConfig.Credentials;
 import io.kumki.agent.postgres.files.AtomicFiles;
 import io.kumki.agent.postgres.files.ForeignText;
+import io.kumki.agent.postgres.files.KumkiFile;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -21,7 +22,7 @@ import java.util.TreeSet;
 final class ClientGate {
 
     /** The original {@code pg_hba.conf}. */
-    private static final String ASIDE = "pg_hba.conf.kumki-open";
+    private static final String ASIDE = KumkiFile.OPEN_ACCESS.text();
 
     /**
      * Rejects all other clients. It also keeps the file from being empty, which PostgreSQL refuses.

@@ -1,6 +1,7 @@
 package io.kumki.agent.postgres.settings;
 
 import io.kumki.agent.postgres.files.AtomicFiles;
+import io.kumki.agent.postgres.files.KumkiFile;
 import java.io.IOException;
 import java.io.InputStream;
 import java.nio.charset.StandardCharsets;
@@ -23,7 +24,7 @@ import java.util.regex.Pattern;
 public final class LimitedFetch {
 
     private static final String SETTING = "restore_command";
-    private static final String SCRIPT = "kumki-fetch-wal.sh";
+    private static final String SCRIPT = KumkiFile.FETCH_SCRIPT.text();
     private static final String QUOTE = "'\\''";
     private static final Pattern WRAPPED =
             Pattern.compile(

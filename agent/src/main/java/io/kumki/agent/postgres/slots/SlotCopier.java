@@ -2,6 +2,8 @@ package io.kumki.agent.postgres.slots;
 
 import io.kumki.agent.ha.model.PermanentSlot;
 import io.kumki.agent.ha.model.Upstream;
+import io.kumki.agent.postgres.files.AtomicFiles;
+import io.kumki.agent.postgres.files.KumkiFile;
 import io.kumki.agent.postgres.settings.Installation;
 import io.kumki.agent.postgres.sql.PgConnections;
 import io.kumki.dcs.cluster.Lsn;
@@ -10,7 +12,6 @@ import java.nio.ByteBuffer;
 import java.nio.channels.FileChannel;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.nio.file.StandardCopyOption;
 import java.nio.file.StandardOpenOption;
 import java.sql.Connection;
 import java.sql.PreparedStatement;
@@ -235,8 +236,7 @@ final class SlotCopier {
             Files.setPosixFilePermissions(draft, Files.getPosixFilePermissions(slots));
             write(dataDir, draft.resolve("state"), copy.getValue().state());
             sync(draft);
-            Files.move(draft, directory, StandardCopyOption.ATOMIC_MOVE);
-            sync(slots);
+            AtomicFiles.rename(draft, directory);
         }
     }
 
@@ -245,10 +245,9 @@ final class SlotCopier {
      */
     private static void write(Path dataDir, DecodingSnapshot snapshot) throws IOException {
         Path snapshots = dataDir.resolve("pg_logical").resolve("snapshots");
-        Path draft = snapshots.resolve(snapshot.file() + ".kumki.tmp");
+        Path draft = snapshots.resolve(snapshot.file() + KumkiFile.NEW_SNAPSHOT.text());
         write(dataDir, draft, snapshot.content());
-        Files.move(draft, snapshots.resolve(snapshot.file()), StandardCopyOption.ATOMIC_MOVE);
-        sync(snapshots);
+        AtomicFiles.rename(draft, snapshots.resolve(snapshot.file()));
     }
 
     private static void write(Path dataDir, Path file, ByteBuffer content) throws IOException {

@@ -2,6 +2,7 @@ package io.kumki.agent.postgres.sql;
 
 import io.kumki.agent.config.PostgresConfig.Credentials;
 import io.kumki.agent.postgres.files.AtomicFiles;
+import io.kumki.agent.postgres.files.KumkiFile;
 import io.kumki.agent.postgres.programs.ProgramCall;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -66,7 +67,7 @@ public final class PgPass {
                             + ": its directory doesn't exist; make it, or set postgresql.pgpass to a"
                             + " file in one that does");
         }
-        Path file = Files.createTempFile(directory, ".kumki-pgpass-", "");
+        Path file = Files.createTempFile(directory, KumkiFile.PASSWORD_FILE.text(), "");
         write(file, lines);
         return new Temporary(file, !lines.isEmpty());
     }

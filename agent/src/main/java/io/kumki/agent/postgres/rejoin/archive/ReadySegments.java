@@ -14,7 +14,6 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
-import java.nio.file.StandardCopyOption;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -142,11 +141,7 @@ public final class ReadySegments {
 
     private static void markDone(Path dataDir, String segment) throws IOException {
         Path status = status(dataDir);
-        Files.move(
-                status.resolve(segment + READY),
-                status.resolve(segment + ".done"),
-                StandardCopyOption.ATOMIC_MOVE);
-        AtomicFiles.syncDirectory(status);
+        AtomicFiles.rename(status.resolve(segment + READY), status.resolve(segment + ".done"));
     }
 
     private static Path status(Path dataDir) {

@@ -235,9 +235,8 @@ final class CopyBeside {
      * A copy is a standby whatever happens next. Otherwise it would be started as a second primary.
      */
     private static void standby(Path copy) throws IOException {
-        for (String name : List.of("promote", "recovery.signal", UnfinishedMarker.NAME)) {
-            Files.deleteIfExists(copy.resolve(name));
-        }
+        DataDirectories.removeSourceMarkers(copy);
+        Files.deleteIfExists(UnfinishedMarker.inside(copy));
         AtomicFiles.replace(copy.resolve("standby.signal"), "", AtomicFiles.Access.in(copy));
     }
 

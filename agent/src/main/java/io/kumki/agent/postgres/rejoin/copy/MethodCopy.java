@@ -4,8 +4,7 @@ import io.kumki.agent.config.PostgresConfig;
 import io.kumki.agent.ha.model.Upstream;
 import io.kumki.agent.ha.standby.RejoinStep;
 import io.kumki.agent.postgres.files.AtomicFiles;
-import io.kumki.agent.postgres.files.CoveredServerMarker;
-import io.kumki.agent.postgres.files.EarlierCopyMarker;
+import io.kumki.agent.postgres.files.DataDirectories;
 import io.kumki.agent.postgres.programs.Cancellation;
 import io.kumki.agent.postgres.programs.PgPrograms;
 import io.kumki.agent.postgres.programs.ProgramCall;
@@ -21,7 +20,6 @@ import io.kumki.agent.postgres.rejoin.data.UnfinishedMarker;
 import io.kumki.agent.postgres.rejoin.data.WorkPlace;
 import io.kumki.agent.postgres.sql.PgPass;
 import java.io.IOException;
-import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Optional;
@@ -203,14 +201,7 @@ final class MethodCopy {
     private void complete() throws IOException {
         Path dataDir = config.files().dataDir();
         ConfigBackups.restore(config);
-        for (String name :
-                List.of(
-                        "promote",
-                        "recovery.signal",
-                        EarlierCopyMarker.NAME,
-                        CoveredServerMarker.NAME)) {
-            Files.deleteIfExists(dataDir.resolve(name));
-        }
+        DataDirectories.removeSourceMarkers(dataDir);
         AtomicFiles.replace(dataDir.resolve("standby.signal"), "", AtomicFiles.Access.in(dataDir));
     }
 }

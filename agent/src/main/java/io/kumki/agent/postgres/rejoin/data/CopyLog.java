@@ -1,12 +1,12 @@
 package io.kumki.agent.postgres.rejoin.data;
 
 import io.kumki.agent.postgres.files.AtomicFiles;
+import io.kumki.agent.postgres.files.KumkiFile;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.LinkOption;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
-import java.nio.file.StandardCopyOption;
 import java.util.ArrayList;
 import java.util.LinkedHashSet;
 import java.util.List;
@@ -26,10 +26,10 @@ public record CopyLog(
         boolean whole, List<Path> leftovers, List<Rename> renames, List<Path> formerTablespaces) {
 
     /** Holds a copy until it is complete, in the data directory and at each place outside. */
-    public static final String STAGING = ".kumki-clone";
+    public static final String STAGING = KumkiFile.NEW_COPY.text();
 
     /** Holds what the copy replaces, until the copy is in its place. */
-    public static final String OLD = ".kumki-old";
+    public static final String OLD = KumkiFile.REPLACED_DATA.text();
 
     private static final String WHOLE = "whole";
     private static final String HALF = "clone";
@@ -170,7 +170,7 @@ public record CopyLog(
     private static void move(Path from, Path to) throws IOException {
         if (Files.exists(from, LinkOption.NOFOLLOW_LINKS)
                 && !Files.exists(to, LinkOption.NOFOLLOW_LINKS)) {
-            Files.move(from, to, StandardCopyOption.ATOMIC_MOVE);
+            AtomicFiles.renameWithoutFlush(from, to);
         }
     }
 

@@ -3,6 +3,7 @@ package io.kumki.agent.postgres.rejoin.data;
 import io.kumki.agent.config.PostgresConfig;
 import io.kumki.agent.postgres.files.AtomicFiles;
 import io.kumki.agent.postgres.files.DataDirectories;
+import io.kumki.agent.postgres.files.KumkiFile;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.LinkOption;
@@ -24,7 +25,7 @@ import org.slf4j.LoggerFactory;
  */
 public final class OutsidePlaces {
 
-    public static final String NOTE = "kumki.owner";
+    public static final String NOTE = KumkiFile.OWNER.text();
 
     /** PostgreSQL makes it once in each WAL directory. */
     private static final String WAL_MARK = "archive_status";

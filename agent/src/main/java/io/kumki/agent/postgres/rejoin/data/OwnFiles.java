@@ -2,6 +2,7 @@ package io.kumki.agent.postgres.rejoin.data;
 
 import io.kumki.agent.config.PostgresConfig;
 import io.kumki.agent.postgres.files.AtomicFiles;
+import io.kumki.agent.postgres.files.KumkiFile;
 import io.kumki.agent.postgres.programs.PgPrograms;
 import io.kumki.agent.postgres.rejoin.ServerSettings;
 import java.io.IOException;
@@ -33,10 +34,10 @@ public final class OwnFiles {
 
     private static final Logger LOG = LoggerFactory.getLogger(OwnFiles.class);
 
-    private static final String SUFFIX = ".kumki-own";
+    private static final String SUFFIX = KumkiFile.OWN_FILES.text();
 
     /** A file that is still being copied. */
-    private static final String PART = ".kumki-part";
+    private static final String PART = KumkiFile.PART.text();
 
     private static final List<String> KEY_SETTINGS =
             List.of("ssl_key_file", "ssl_cert_file", "ssl_ca_file", "ssl_crl_file");

@@ -1,11 +1,11 @@
 package io.kumki.agent.postgres.rejoin.data;
 
+import io.kumki.agent.postgres.files.AtomicFiles;
 import java.io.IOException;
 import java.nio.file.AtomicMoveNotSupportedException;
 import java.nio.file.FileSystemException;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.nio.file.StandardCopyOption;
 
 /** What a procedure needs to exchange a whole directory by renaming it. */
 public final class Renames {
@@ -36,10 +36,8 @@ public final class Renames {
         Path probe = Files.write(live.resolve(".kumki-probe"), new byte[0]);
         try {
             Files.delete(
-                    Files.move(
-                            probe,
-                            live.resolveSibling(live.getFileName() + ".kumki-probe"),
-                            StandardCopyOption.ATOMIC_MOVE));
+                    AtomicFiles.renameWithoutFlush(
+                            probe, live.resolveSibling(live.getFileName() + ".kumki-probe")));
         } catch (AtomicMoveNotSupportedException e) {
             throw new IOException(
                     live

@@ -1,12 +1,13 @@
 package io.kumki.agent.postgres.rejoin.data;
 
+import io.kumki.agent.postgres.files.AtomicFiles;
 import io.kumki.agent.postgres.files.CoveredServerMarker;
+import io.kumki.agent.postgres.files.KumkiFile;
 import java.io.IOException;
 import java.nio.file.FileAlreadyExistsException;
 import java.nio.file.Files;
 import java.nio.file.LinkOption;
 import java.nio.file.Path;
-import java.nio.file.StandardCopyOption;
 import java.nio.file.attribute.PosixFilePermission;
 import java.nio.file.attribute.PosixFilePermissions;
 import java.util.Map;
@@ -22,7 +23,7 @@ import java.util.stream.IntStream;
  */
 public final class SetAside {
 
-    private static final String SUFFIX = ".failed";
+    private static final String SUFFIX = KumkiFile.FAILED.text();
 
     /** Without a limit, an agent that is restarted after each failure would fill the disk. */
     private static final int KEPT_ATTEMPTS = 3;
@@ -108,9 +109,7 @@ public final class SetAside {
         mustBeRenamable(real, aside);
         if (links.wal().isPresent()) {
             Path wal = links.wal().get();
-            relink(
-                    real.resolve("pg_wal"),
-                    Files.move(wal, free(wal), StandardCopyOption.ATOMIC_MOVE));
+            relink(real.resolve("pg_wal"), AtomicFiles.renameWithoutFlush(wal, free(wal)));
         }
         for (Map.Entry<Path, Path> link : links.tablespaces().entrySet()) {
             Path away = Files.createDirectory(free(link.getValue().resolve("kumki")));
@@ -120,7 +119,7 @@ public final class SetAside {
             relink(link.getKey(), away);
         }
         Set<PosixFilePermission> mode = Files.getPosixFilePermissions(real);
-        Files.move(real, aside, StandardCopyOption.ATOMIC_MOVE);
+        AtomicFiles.renameWithoutFlush(real, aside);
         if (Files.isSymbolicLink(dataDir)) {
             Files.createDirectory(real, PosixFilePermissions.asFileAttribute(mode));
         }

@@ -2,6 +2,7 @@ package io.kumki.agent.postgres.rejoin.data;
 
 import io.kumki.agent.ha.model.LocalServer.UnfinishedWork;
 import io.kumki.agent.postgres.files.AtomicFiles;
+import io.kumki.agent.postgres.files.KumkiFile;
 import io.kumki.agent.postgres.programs.ProgramCall;
 import io.kumki.agent.postgres.programs.ProgramRun;
 import io.kumki.agent.postgres.programs.Programs;
@@ -41,7 +42,7 @@ import java.util.Optional;
 public final class UnfinishedMarker {
 
     /** Its name inside the data directory. */
-    public static final String NAME = "kumki.unfinished";
+    public static final String NAME = KumkiFile.UNFINISHED.text();
 
     private static final String BOOTSTRAP = "bootstrap\n";
 
@@ -249,7 +250,7 @@ public final class UnfinishedMarker {
 
     static Path beside(Path dataDir) {
         Path absolute = dataDir.toAbsolutePath();
-        return absolute.resolveSibling(absolute.getFileName() + ".kumki-unfinished");
+        return absolute.resolveSibling(absolute.getFileName() + KumkiFile.UNFINISHED_BESIDE.text());
     }
 
     private static Optional<BasicFileAttributes> attributes(Path file) throws IOException {

@@ -1,0 +1,200 @@
+package io.kumki.agent.postgres.files;
+
+/**
+ * Every file and directory that Kumki creates in or beside a data directory. The names are stored
+ * formats. It generates docs/files.md.
+ */
+public enum KumkiFile {
+    UNFINISHED(
+            "kumki.unfinished",
+            Place.INSIDE,
+            "A copy, a rewind or a bootstrap hasn't finished, so this data is never started.",
+            "no. Use `kumkictl reinit`"),
+    EARLIER_COPY(
+            "kumki.earlier-copy",
+            Place.INSIDE,
+            "This data is an old snapshot that ran as a primary, so it is never started.",
+            "only as its text says"),
+    COVERED_SERVER(
+            "kumki.covered-server",
+            Place.INSIDE,
+            "This data was mounted over a running server, so it is never started.",
+            "only as its text says"),
+    FIRST_START(
+            "kumki.first-start", Place.INSIDE, "The setup of a new cluster hasn't finished.", "no"),
+    PROMOTING(
+            "kumki.promoting",
+            Place.INSIDE,
+            "The running server was asked for a promotion.",
+            "yes, while the server is stopped"),
+    GENERATION(
+            "kumki.generation.*",
+            Place.INSIDE,
+            "Its number says which restore this data belongs to.",
+            "no"),
+    SINGLE(
+            "kumki.single",
+            Place.INSIDE,
+            "A container's server may run without etcd.",
+            "no. The server would then need a cluster"),
+    START_LOG(
+            "kumki-start.log",
+            Place.INSIDE,
+            "What the server printed before its own logging began.",
+            "yes"),
+    FETCH_SCRIPT(
+            "kumki-fetch-wal.sh",
+            Place.INSIDE,
+            "Limits how long a standby's `restore_command` may wait.",
+            "yes, while the server is stopped"),
+    DYNAMIC_CONFIGURATION(
+            "patroni.dynamic.json",
+            Place.INSIDE,
+            "The last dynamic configuration, for the case that etcd loses it.",
+            "yes, while etcd has the configuration"),
+    BASE_CONFIGURATION(
+            "postgresql.base.conf",
+            Place.INSIDE,
+            "Your own `postgresql.conf`, which the generated one includes.",
+            "no"),
+    CONFIGURATION_COPY(
+            "*.conf.backup",
+            Place.INSIDE,
+            "The last configuration with which the server started. New members get it too.",
+            "no"),
+    OPEN_ACCESS(
+            "pg_hba.conf.kumki-open",
+            Place.INSIDE,
+            "Your access rules, while the agent blocks clients.",
+            "no"),
+    SAVED_ACCESS(
+            "pg_hba.conf.kumki-saved",
+            Place.INSIDE,
+            "Your access rules, during a custom bootstrap.",
+            "no"),
+    PASSWORD_OFFER(
+            "pgsql_tmp.kumki-passwords",
+            Place.INSIDE,
+            "Lets the members compare their next passwords.",
+            "yes, unless a rotation is running"),
+    VOLUME_UPGRADE(
+            "pgsql_tmp.kumki-upgrade",
+            Place.INSIDE,
+            "The old or the new data of a container's major upgrade.",
+            "no. Use `kumkictl upgrade --confirm`"),
+    NEW_COPY(
+            ".kumki-clone",
+            Place.INSIDE,
+            "A base backup that is being made.",
+            "no. The next attempt removes it"),
+    REPLACED_DATA(
+            ".kumki-old",
+            Place.INSIDE,
+            "The data that a base backup is replacing. It may be the only complete copy.",
+            "no"),
+    OWNER(
+            "kumki.owner",
+            Place.OUTSIDE,
+            "Says which member this WAL directory or tablespace belongs to.",
+            "only with the whole directory"),
+    UNARCHIVED(
+            "kumki_unarchived",
+            Place.OUTSIDE,
+            "WAL that a former primary hasn't archived yet.",
+            "no. The archive would have a gap"),
+    LOCK(
+            ".kumki-agent",
+            Place.BESIDE,
+            "Keeps a second agent away from this data.",
+            "yes, while the agent is stopped"),
+    UNFINISHED_BESIDE(
+            ".kumki-unfinished",
+            Place.BESIDE,
+            "Work that owns the whole data directory, such as a replica method, hasn't finished.",
+            "only after you have replaced the data yourself"),
+    OWN_FILES(
+            ".kumki-own",
+            Place.BESIDE,
+            "This member's keys, certificates and logs, during a rewind or a copy.",
+            "no"),
+    RESTORE(
+            ".kumki-restore",
+            Place.BESIDE,
+            "The data that a restore has prepared or replaced.",
+            "no. Use `kumkictl restore --confirm`"),
+    UPGRADE(
+            ".kumki-upgrade",
+            Place.BESIDE,
+            "The old or the new data of a major upgrade.",
+            "no. Use `kumkictl upgrade --confirm`"),
+    FAILED(
+            ".failed*",
+            Place.BESIDE,
+            "The data of a bootstrap that failed. The agent never removes it.",
+            "yes, if you don't need it"),
+    PROBE(
+            "*kumki-probe*",
+            Place.TEMPORARY,
+            "A test of the volume, or of a configuration.",
+            "yes, while the agent is stopped"),
+    DRAFT(
+            ".kumki-*.new",
+            Place.TEMPORARY,
+            "A file that is being written.",
+            "yes, while the agent is stopped"),
+    PART(
+            "*.kumki-part",
+            Place.TEMPORARY,
+            "A file that is being copied.",
+            "yes, while the agent is stopped"),
+    NEW_CERTIFICATE(
+            "*.kumki-new",
+            Place.TEMPORARY,
+            "A certificate or a key that is being created.",
+            "yes, while the agent is stopped"),
+    NEW_SNAPSHOT(
+            "*.kumki.tmp",
+            Place.TEMPORARY,
+            "A part of a logical slot that is being copied.",
+            "yes, while the agent is stopped"),
+    NEW_LINK(
+            ".kumki-link",
+            Place.TEMPORARY,
+            "The next link to the WAL directory.",
+            "yes, while the agent is stopped"),
+    PASSWORD_FILE(
+            ".kumki-pgpass-*",
+            Place.TEMPORARY,
+            "The password for one run of a program.",
+            "yes, while the agent is stopped");
+
+    /** Where a file is. */
+    public enum Place {
+        INSIDE,
+        /** In the WAL directory or in a tablespace. */
+        OUTSIDE,
+        /** Its name is appended to that of the data directory. */
+        BESIDE,
+        TEMPORARY
+    }
+
+    final String pattern;
+    final Place place;
+    final String meaning;
+    final String mayBeDeleted;
+
+    /**
+     * @param pattern the name, where an asterisk stands for any text
+     */
+    KumkiFile(String pattern, Place place, String meaning, String mayBeDeleted) {
+        this.pattern = pattern;
+        this.place = place;
+        this.meaning = meaning;
+        this.mayBeDeleted = mayBeDeleted;
+    }
+
+    /** The name, without the part that varies. */
+    public String text() {
+        return pattern.replace("*", "");
+    }
+}
