@@ -1,6 +1,6 @@
 package io.kumki.agent.pooler;
 
-import io.kumki.agent.postgres.settings.HeldOffAccess;
+import io.kumki.dcs.cluster.HbaLine;
 import java.io.IOException;
 import java.net.Inet4Address;
 import java.net.InetAddress;
@@ -44,7 +44,7 @@ final class AccessRules {
         this.members = members;
         write("host", List.of("pgbouncer"), ALL, EVERYWHERE, "reject");
         write("host", ALL, List.of(LoginRole.NAME), EVERYWHERE, "reject");
-        for (List<List<String>> rule : HeldOffAccess.fields(lines)) {
+        for (HbaLine rule : HbaLine.parse(lines)) {
             String type = word(rule, 0);
             switch (type) {
                 case "local", "hostgssenc" -> {}
@@ -62,9 +62,9 @@ final class AccessRules {
 
     /** The roles that rules for the network name with a plus sign. */
     static Set<String> groups(List<String> lines) {
-        return HeldOffAccess.fields(lines).stream()
-                .filter(rule -> rule.size() > 2 && !rule.getFirst().contains("local"))
-                .flatMap(rule -> rule.get(2).stream())
+        return HbaLine.parse(lines).stream()
+                .filter(rule -> !rule.type().equals("local"))
+                .flatMap(rule -> rule.roles().stream())
                 .filter(token -> token.startsWith("+"))
                 .map(AccessRules::group)
                 .collect(Collectors.toSet());
@@ -82,7 +82,7 @@ final class AccessRules {
         return List.copyOf(untranslated);
     }
 
-    private void translate(String type, List<List<String>> rule) throws IOException {
+    private void translate(String type, HbaLine rule) throws IOException {
         boolean separateMask = literal(word(rule, 4)).isPresent();
         int methodAt = separateMask ? 5 : 4;
         String method = word(rule, methodAt);
@@ -90,17 +90,17 @@ final class AccessRules {
             throw new IOException("pg_hba has a rule with an unknown method; correct it");
         }
         List<String> given =
-                rule.get(1).stream().filter(name -> !name.equals("replication")).toList();
+                rule.databases().stream().filter(name -> !name.equals("replication")).toList();
         if (given.isEmpty()) {
             return;
         }
         List<String> databases = names(given, "all|sameuser", "samerole|samegroup|@.*|\"?/.*");
-        List<String> givenRoles = rule.get(2).stream().flatMap(this::expand).toList();
+        List<String> givenRoles = rule.roles().stream().flatMap(this::expand).toList();
         List<String> roles = names(givenRoles, "all", "[+@].*|\"?/.*");
         List<String> networks =
                 separateMask
                         ? network(word(rule, 3), word(rule, 4))
-                        : networks(rule.get(3).getFirst());
+                        : networks(rule.tokens(3).getFirst());
         boolean allDatabases = databases.size() == given.size();
         boolean allRoles = roles.size() == givenRoles.size();
         boolean exact = allDatabases && allRoles && !networks.isEmpty();
@@ -124,7 +124,7 @@ final class AccessRules {
         }
         if (!exact || !(admits || method.equals("reject"))) {
             untranslated.add(
-                    rule.stream()
+                    rule.fields().stream()
                             .limit(methodAt + 1L)
                             .map(field -> String.join(",", field))
                             .collect(Collectors.joining(" ")));
@@ -166,11 +166,11 @@ final class AccessRules {
         }
     }
 
-    private static String word(List<List<String>> rule, int index) throws IOException {
-        if (index >= rule.size() || rule.get(index).size() != 1) {
+    private static String word(HbaLine rule, int index) throws IOException {
+        if (rule.tokens(index).size() != 1) {
             throw new IOException("pg_hba has an incomplete rule; correct it");
         }
-        return rule.get(index).getFirst().replace("\"", "");
+        return rule.tokens(index).getFirst().replace("\"", "");
     }
 
     /** Those that PgBouncer reads as PostgreSQL does. */

@@ -5,6 +5,7 @@ import io.kumki.agent.postgres.files.AtomicFiles;
 import io.kumki.agent.postgres.files.ForeignText;
 import io.kumki.agent.postgres.settings.HeldOffAccess;
 import io.kumki.agent.postgres.sql.PgConnections;
+import io.kumki.dcs.cluster.HbaLine;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -109,7 +110,7 @@ final class RulesInForce {
 
     /** PostgreSQL refuses a file without rules. */
     private static boolean usable(List<String> lines) {
-        return !HeldOffAccess.fields(lines).isEmpty() && !HeldOffAccess.narrowed(lines);
+        return !HbaLine.parse(lines).isEmpty() && !HeldOffAccess.narrowed(lines);
     }
 
     private static List<String> read(Path file) throws IOException {

@@ -1,14 +1,11 @@
 package io.kumki.dcs.cluster;
 
 import java.util.ArrayList;
-import java.util.Arrays;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
 import java.util.TreeSet;
 import java.util.function.Function;
-import java.util.regex.MatchResult;
-import java.util.regex.Pattern;
 
 /**
  * Finds {@code pg_hba} rules that certainly lock a role out. Where the answer depends on something
@@ -16,10 +13,6 @@ import java.util.regex.Pattern;
  * admitted.
  */
 public final class HbaRules {
-
-    /** A comment, or a field: quoted and plain parts, where a comma continues a list. */
-    private static final Pattern FIELD =
-            Pattern.compile("#.*|(?:\"[^\"]*+\"|,\\s*+|[^\\s\",#]++)++");
 
     private static final String REPLICATION = "replication";
 
@@ -94,28 +87,26 @@ public final class HbaRules {
         if (transport == Transport.TCP) {
             rejected.add("local");
         }
-        for (String line : lines.stream().map(String::valueOf).flatMap(String::lines).toList()) {
-            List<String> rule = fields(line);
-            if (rule.isEmpty()) {
-                continue;
+        for (HbaLine rule :
+                HbaLine.parse(
+                        lines.stream().map(String::valueOf).flatMap(String::lines).toList())) {
+            if (rule.size() < 4) {
+                return false; // an include, or an error that PostgreSQL reports
             }
-            if (rule.size() < 4 || line.endsWith("\\")) {
-                return false; // an include, a continued line, or an error that PostgreSQL reports
-            }
-            Match databases = best(rule.get(1), database);
-            Match roles = best(rule.get(2), name -> named(name, role));
+            Match databases = best(rule.databases(), database);
+            Match roles = best(rule.roles(), name -> named(name, role));
             if (databases == Match.NO || roles == Match.NO) {
                 continue;
             }
-            String address = rule.getFirst().equals("local") ? "local" : rule.get(3);
-            if (!rule.getLast().equals("reject")) {
+            String address = rule.type().equals("local") ? "local" : rule.field(3);
+            if (!rule.field(rule.size() - 1).equals("reject")) {
                 if (!covered(address, rejected)) {
                     return false;
                 }
             } else if (databases == Match.YES
                     && roles == Match.YES
-                    && (rule.getFirst().equals("local")
-                            || (rule.getFirst().equals("host") && rule.size() == 5))) {
+                    && (rule.type().equals("local")
+                            || (rule.type().equals("host") && rule.size() == 5))) {
                 rejected.add(address);
             }
         }
@@ -129,16 +120,8 @@ public final class HbaRules {
                 || (address.matches("[0-9./]+") && rejected.contains("0.0.0.0/0"));
     }
 
-    private static List<String> fields(String line) {
-        return FIELD.matcher(line)
-                .results()
-                .map(MatchResult::group)
-                .filter(field -> !field.startsWith("#"))
-                .toList();
-    }
-
-    private static Match best(String list, Function<String, Match> match) {
-        return Arrays.stream(list.split(",\\s*", -1)).map(match).max(Enum::compareTo).orElseThrow();
+    private static Match best(List<String> tokens, Function<String, Match> match) {
+        return tokens.stream().map(match).max(Enum::compareTo).orElse(Match.MAYBE);
     }
 
     private static Match named(String entry, Optional<String> wanted) {
@@ -146,12 +129,8 @@ public final class HbaRules {
         if (entry.equals("all") || wanted.filter(name::equals).isPresent()) {
             return Match.YES;
         }
-        // a group, a file, a regular expression, or a part of a quoted name with a comma
-        boolean indirect =
-                name.startsWith("+")
-                        || name.startsWith("@")
-                        || name.startsWith("/")
-                        || entry.startsWith("\"") != entry.endsWith("\"");
+        // a group, a file, or a regular expression
+        boolean indirect = name.startsWith("+") || name.startsWith("@") || name.startsWith("/");
         return indirect || wanted.isEmpty() ? Match.MAYBE : Match.NO;
     }
 }

@@ -238,7 +238,7 @@ public final class OwnFiles {
     }
 
     private static void install(Path part, Path to) throws IOException {
-        Files.move(part, to, StandardCopyOption.ATOMIC_MOVE);
+        AtomicFiles.renameWithoutFlush(part, to);
         Files.deleteIfExists(part); // a rename does nothing if both are links to one file
         AtomicFiles.syncDirectory(to.resolveSibling("."));
     }
