@@ -5,6 +5,7 @@ import io.kumki.agent.config.PostgresConfig;
 import io.kumki.agent.ha.model.Situation;
 import io.kumki.agent.ha.restore.RestoreSteps;
 import io.kumki.agent.postgres.files.ControlFile;
+import io.kumki.agent.postgres.programs.PgPrograms;
 import io.kumki.agent.postgres.rejoin.HistoryFile;
 import io.kumki.agent.postgres.rejoin.data.ClusterLinks;
 import io.kumki.agent.postgres.sql.PgConnections;
@@ -99,7 +100,7 @@ record RestoreCheck(Situation s, PostgresConfig postgres, DataShelf shelf, PgBac
         if (!whole) {
             return "has no data from before the restore, and gets a base backup";
         }
-        ControlFile control = new PrivateServer(postgres, data).control();
+        ControlFile control = ControlFile.read(new PgPrograms(postgres::files), data);
         return "has data from before the restore in "
                 + data
                 + ", at least up to "

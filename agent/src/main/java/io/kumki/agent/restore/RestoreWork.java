@@ -12,19 +12,25 @@ import io.kumki.agent.ha.model.Situation;
 import io.kumki.agent.ha.restore.RestoreFacts;
 import io.kumki.agent.ha.restore.RestoreFacts.Disk;
 import io.kumki.agent.ha.restore.RestoreFacts.Job;
+import io.kumki.agent.linux.MarkedProcesses;
 import io.kumki.agent.postgres.files.ControlFile;
+import io.kumki.agent.postgres.isolated.IsolatedServer;
+import io.kumki.agent.postgres.isolated.ServerHome;
 import io.kumki.agent.postgres.programs.Cancellation;
+import io.kumki.agent.postgres.programs.PgPrograms;
 import io.kumki.agent.postgres.programs.ProgramCall;
 import io.kumki.agent.postgres.programs.ProgramRun;
 import io.kumki.agent.postgres.programs.Programs;
 import io.kumki.agent.postgres.rejoin.HistoryFile;
-import io.kumki.agent.postgres.rejoin.data.StrayCopies;
+import io.kumki.agent.postgres.settings.Installation;
+import io.kumki.agent.postgres.sql.ConfiguredRoles;
 import io.kumki.agent.postgres.sql.PgConnections;
 import io.kumki.dcs.cluster.RestoreState.Generation;
 import io.kumki.dcs.cluster.RestoreState.Request;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.sql.Connection;
 import java.sql.SQLException;
 import java.time.Duration;
 import java.time.Instant;
@@ -48,9 +54,16 @@ record RestoreWork(
         Consumer<String> progress) {
 
     private static final Duration RESTORE_LIMIT = Duration.ofDays(3);
+    private static final Duration STATEMENT_LIMIT = Duration.ofMinutes(1);
     private static final DateTimeFormatter TARGET =
             DateTimeFormatter.ofPattern("uuuu-MM-dd HH:mm:ss.SSSSSSxxx", Locale.ROOT)
                     .withZone(ZoneOffset.UTC);
+
+    /** Work on the promoted server. */
+    @FunctionalInterface
+    private interface Visitor {
+        void visit(PgConnections.Target server) throws SQLException;
+    }
 
     /** Returns a text for the operator. */
     String perform(Job job) throws IOException, SQLException, InterruptedException {
@@ -127,18 +140,17 @@ record RestoreWork(
         CarriedFiles.copyHistories(shelf.live(), data);
 
         progress.accept("replaying WAL");
-        PrivateServer server = new PrivateServer(postgres, data);
         Optional<String> lastCommit =
-                server.promote(
+                promote(
+                        data,
                         List.of(
                                 restoreCommand(data),
                                 "recovery_target_timeline=" + s.timeline(),
                                 node.citus().isPresent()
                                         ? "recovery_target_name=" + RestorePoints.name(target)
                                         : "recovery_target_time=" + TARGET.format(target)),
-                        catalog::visit,
-                        cancellation);
-        verify(data, server.control());
+                        catalog::visit);
+        verify(data, ControlFile.read(new PgPrograms(postgres::files), data));
         String result = catalog.verdict(lastCommit);
         shelf.mustBeMovable();
         CarriedFiles.copyConfiguration(shelf.live(), data);
@@ -168,12 +180,42 @@ record RestoreWork(
                                                 "--reset-db-include",
                                                 "--reset-db-exclude",
                                                 "restore"))
-                                .with(StrayCopies.VARIABLE, data.toString())
+                                .with(MarkedProcesses.OF_COPY.variable(), data.toString())
                                 .within(RESTORE_LIMIT)
                                 .cancelledBy(cancellation));
         new Warnings().logFrom(run.output());
         if (!run.succeeded()) {
             throw new IOException("pgbackrest restore failed: " + run.summary());
+        }
+    }
+
+    /** Begins a new timeline, and returns the time of the last commit that was replayed. */
+    private Optional<String> promote(Path data, List<String> recovery, Visitor visitor)
+            throws IOException, SQLException, InterruptedException {
+        try (ServerHome home = ServerHome.create("kumki-restore")) {
+            PgConnections.Target target =
+                    home.target(
+                            postgres.superuser().username(),
+                            postgres.listen().database(),
+                            "restore");
+            return IsolatedServer.of(new Installation(postgres), data, home)
+                    .recover(
+                            recovery,
+                            cancellation,
+                            () -> {
+                                setPasswords(target);
+                                visitor.visit(target);
+                            });
+        }
+    }
+
+    /** A password that was changed after the target would lock out the agents and the standbys. */
+    private void setPasswords(PgConnections.Target target) throws SQLException {
+        try (Connection connection = PgConnections.openPatiently(target, STATEMENT_LIMIT)) {
+            ConfiguredRoles.repair(
+                    connection,
+                    postgres,
+                    List.of(postgres.superuser(), postgres.replication(), postgres.rewind()));
         }
     }
 
@@ -216,16 +258,15 @@ record RestoreWork(
         Path data = current.undoes() ? original(shelf) : shelf.prepared();
         if (current.undoes() && ControlFile.exists(data) && !DataShelf.is(data, current.number())) {
             // "latest" must never again mean the abandoned timeline
-            PrivateServer server = new PrivateServer(postgres, data);
-            server.stopLeftover();
+            IsolatedServer.stopLeftover(new Installation(postgres), data);
             CarriedFiles.copyHistories(shelf.live(), data);
             if (ControlFile.exists(shelf.live())) {
                 CarriedFiles.copyConfiguration(shelf.live(), data);
             }
-            server.promote(
+            promote(
+                    data,
                     List.of(restoreCommand(data), "recovery_target_timeline=current"),
-                    _ -> {},
-                    cancellation);
+                    _ -> {});
             DataShelf.mark(data, current.number());
         }
         if (!DataShelf.is(data, current.number())) {
@@ -275,8 +316,8 @@ record RestoreWork(
     }
 
     private String discard(DataShelf shelf) throws IOException {
-        StrayCopies.end(shelf.prepared());
-        new PrivateServer(postgres, shelf.prepared()).stopLeftover();
+        MarkedProcesses.OF_COPY.kill(shelf.prepared());
+        IsolatedServer.stopLeftover(new Installation(postgres), shelf.prepared());
         shelf.delete(Disk.PREPARED);
         return "the unused restored data is deleted";
     }

@@ -3,6 +3,7 @@ package io.kumki.agent.upgrade;
 import io.kumki.agent.config.PostgresConfig;
 import io.kumki.agent.postgres.files.DataDirectories;
 import io.kumki.agent.postgres.files.PostmasterPid;
+import io.kumki.agent.postgres.isolated.ServerHome;
 import io.kumki.agent.postgres.programs.ProgramCall;
 import io.kumki.agent.postgres.programs.ProgramRun;
 import io.kumki.agent.postgres.programs.Programs;
@@ -81,7 +82,9 @@ public final class PgUpgrade {
                         "--check",
                         "--old-port=" + server.port(),
                         "--new-port="
-                                + (server.port() == Sandbox.PORT ? Sandbox.PORT + 1 : Sandbox.PORT),
+                                + (server.port() == ServerHome.PORT
+                                        ? ServerHome.PORT + 1
+                                        : ServerHome.PORT),
                         // pg_upgrade would start a server that has stopped meanwhile, behind the
                         // loop's back
                         "--old-options=--config_file=" + sandbox.home().resolve("must-not-start"));

@@ -1,62 +1,37 @@
 package io.kumki.agent.upgrade;
 
 import io.kumki.agent.config.PostgresConfig;
-import io.kumki.agent.config.ShellQuotes;
+import io.kumki.agent.linux.MarkedProcesses;
 import io.kumki.agent.postgres.files.DataDirectories;
-import io.kumki.agent.postgres.files.ForeignText;
 import io.kumki.agent.postgres.files.GeneratedConf;
 import io.kumki.agent.postgres.files.PostmasterPid;
+import io.kumki.agent.postgres.isolated.IsolatedServer;
+import io.kumki.agent.postgres.isolated.ServerHome;
 import io.kumki.agent.postgres.programs.Cancellation;
 import io.kumki.agent.postgres.programs.ProgramCall;
 import io.kumki.agent.postgres.programs.ProgramRun;
 import io.kumki.agent.postgres.programs.Programs;
-import io.kumki.agent.postgres.rejoin.data.DataRemoval;
 import io.kumki.agent.postgres.settings.ConfigFiles;
 import io.kumki.agent.postgres.settings.Installation;
-import io.kumki.agent.postgres.settings.ServerParameters;
-import io.kumki.agent.postgres.sql.PgConnections;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.sql.SQLException;
 import java.time.Duration;
-import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.SortedMap;
-import java.util.TreeMap;
-import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /**
- * Runs PostgreSQL's programs for an upgrade. Its servers have the member's configuration, but no
- * client reaches them, and they archive nothing. Calls block.
+ * Runs PostgreSQL's programs for an upgrade. Each of its servers is an {@link IsolatedServer} with
+ * the member's configuration files. Calls block.
  */
 public final class Sandbox implements AutoCloseable {
-    /** Only part of a socket's name. */
-    static final int PORT = 50432;
 
     private static final Duration LIMIT = Duration.ofDays(1);
-
-    /** With an empty {@code archive_command}, WAL waits until the data is in use. */
-    private static final List<String> ISOLATION =
-            List.of(
-                    "listen_addresses=",
-                    "ssl=off",
-                    "archive_command=",
-                    "synchronous_standby_names=",
-                    "max_worker_processes=0",
-                    "max_logical_replication_workers=0",
-                    "autovacuum=off",
-                    "shared_buffers=64MB",
-                    "huge_pages=off",
-                    "logging_collector=off",
-                    "log_destination=stderr",
-                    "log_statement=none",
-                    "log_min_duration_statement=-1",
-                    "lc_messages=C");
 
     private static final String SESSION =
             "-c default_transaction_read_only=off -c statement_timeout=0 -c lock_timeout=0";
@@ -65,8 +40,7 @@ public final class Sandbox implements AutoCloseable {
     private final String superuser;
     private final Cancellation cancellation;
 
-    /** Private to this user, and short enough for the path of a socket. */
-    private final Path home;
+    private final ServerHome home;
 
     private final Map<Integer, Installation> installations = new HashMap<>();
 
@@ -77,13 +51,7 @@ public final class Sandbox implements AutoCloseable {
         this.shelf = shelf;
         this.superuser = superuser;
         this.cancellation = cancellation;
-        // a container may have a read-only root
-        Path usual = Path.of(System.getProperty("java.io.tmpdir"));
-        this.home =
-                Files.createTempDirectory(
-                        Files.isWritable(usual) ? usual : Path.of("/dev/shm"),
-                        PostmasterPid.UPGRADE_SOCKETS);
-        Files.writeString(home.resolve("hba"), "local all all trust\n");
+        this.home = ServerHome.create(PostmasterPid.UPGRADE_SOCKETS);
     }
 
     /** Work on a running server. */
@@ -97,7 +65,7 @@ public final class Sandbox implements AutoCloseable {
     }
 
     Path home() {
-        return home;
+        return home.path();
     }
 
     /** Creates an empty cluster that is like the old one. */
@@ -118,56 +86,15 @@ public final class Sandbox implements AutoCloseable {
                         .plus(major >= 17 ? List.of("--sync-method=syncfs") : List.of()));
     }
 
-    /** Starts a server with these further options, and stops it cleanly after the visit. */
+    /** Starts a server with these further settings, and stops it cleanly after the visit. */
     public void visit(Path data, List<String> more, Visitor visitor)
             throws IOException, SQLException {
-        int major = DataDirectories.major(data);
-        Path log = home.resolve("log");
-        Files.deleteIfExists(log);
-        ProgramCall control =
-                call(major, "pg_ctl", "--pgdata=" + data, "--timeout=" + LIMIT.toSeconds());
-        ProgramRun start =
-                Programs.run(
-                        control.plus(
-                                List.of(
-                                        "start",
-                                        "--log=" + log,
-                                        "--options="
-                                                + options(data)
-                                                + " -p "
-                                                + PORT
-                                                + " -k "
-                                                + home
-                                                + " "
-                                                + more.stream()
-                                                        .map(ShellQuotes::added)
-                                                        .collect(Collectors.joining(" ")))));
-        if (!start.succeeded()) {
-            throw new IOException(
-                    "PostgreSQL "
-                            + major
-                            + " doesn't start with this member's configuration: "
-                            + (Files.exists(log)
-                                    ? ForeignText.read(log).strip()
-                                    : start.summary()));
-        }
-        try {
-            visitor.visit(
-                    new Queries(
-                            PgConnections.Target.of(
-                                    home.toString(),
-                                    PORT,
-                                    "template1",
-                                    new PostgresConfig.Credentials(
-                                            Optional.of(superuser),
-                                            Optional.empty(),
-                                            new TreeMap<>()),
-                                    "upgrade")));
-        } finally {
-            run(
-                    "pg_ctl stop",
-                    control.plus(List.of("stop", "--mode=fast")).cancelledBy(new Cancellation()));
-        }
+        Queries queries = new Queries(home.target(Optional.of(superuser), "template1", "upgrade"));
+        server(data)
+                .visit(
+                        Stream.concat(settings(data).stream(), more.stream()).toList(),
+                        cancellation,
+                        () -> visitor.visit(queries));
     }
 
     /** The value that a stopped cluster would start with outside the sandbox. */
@@ -182,16 +109,16 @@ public final class Sandbox implements AutoCloseable {
                                 name,
                                 "-D",
                                 data.toString(),
-                                "--config_file=" + configFile(data)))
+                                "--config_file=" + server(data).configFile()))
                 .stdout()
                 .strip();
     }
 
-    private Path configFile(Path data) throws IOException {
+    private IsolatedServer server(Path data) throws IOException {
         int major = DataDirectories.major(data);
         SortedMap<String, String> parameters = of(major).parameters();
         parameters.keySet().removeAll(List.of("listen_addresses", "port", "cluster_name"));
-        parameters.put("data_directory", data.toString());
+
         // the volume of another image still has its original file
         Path original = of(major).confFile();
         boolean foreign = Files.exists(original) && !GeneratedConf.isGenerated(original);
@@ -202,39 +129,21 @@ public final class Sandbox implements AutoCloseable {
                                 .orElse(foreign ? include(original) : "")
                         + GeneratedConf.lines(parameters)
                         + include(shelf.live().resolve("postgresql.auto.conf"));
-        return Files.writeString(home.resolve(major + ".conf"), text);
+        return new IsolatedServer(
+                of(major),
+                data,
+                home,
+                text,
+                Map.of(MarkedProcesses.OF_UPGRADE.variable(), shelf.shelf().toString()));
     }
 
-    /**
-     * The options of a server on that directory, for a shell. They override {@code ALTER SYSTEM}.
-     */
+    /** For the servers that pg_upgrade starts. */
     String options(Path data) throws IOException {
-        int major = DataDirectories.major(data);
-        SortedMap<String, String> parameters = of(major).parameters();
-        parameters.keySet().removeAll(List.of("listen_addresses", "port", "cluster_name"));
-        List<String> settings = new ArrayList<>(ISOLATION);
-        settings.addAll(
-                List.of(
-                        "config_file=" + configFile(data),
-                        "hba_file=" + home.resolve("hba"),
-                        "ident_file=/dev/null",
-                        "external_pid_file=" + home.resolve("pid"),
-                        major >= 15 ? "archive_library=" : "stats_temp_directory=pg_stat_tmp"));
-        if (major >= 17) {
-            // a login trigger could write to a table whose file is linked
-            settings.addAll(
-                    List.of(
-                            "event_triggers=off",
-                            "synchronized_standby_slots=",
-                            "max_slot_wal_keep_size=-1"));
-        }
-        if (!data.equals(shelf.live())) {
-            settings.addAll(List.of("archive_mode=off", "fsync=off"));
-        }
-        return Stream.concat(
-                        ServerParameters.commandLine(parameters).stream(),
-                        settings.stream().map(setting -> "--" + setting))
-                .collect(Collectors.joining(" "));
+        return server(data).options(settings(data));
+    }
+
+    private List<String> settings(Path data) {
+        return data.equals(shelf.live()) ? List.of() : List.of("archive_mode=off", "fsync=off");
     }
 
     private static String include(Path file) {
@@ -246,9 +155,9 @@ public final class Sandbox implements AutoCloseable {
         return of(major)
                 .programs()
                 .call(program, arguments)
-                .with(Leftovers.VARIABLE, shelf.shelf().toString())
-                .with("PGHOST", home.toString())
-                .with("PGPORT", Integer.toString(PORT))
+                .with(MarkedProcesses.OF_UPGRADE.variable(), shelf.shelf().toString())
+                .with("PGHOST", home.path().toString())
+                .with("PGPORT", Integer.toString(ServerHome.PORT))
                 .with("PGUSER", superuser)
                 .with("PGOPTIONS", SESSION)
                 .in(shelf.shelf())
@@ -266,6 +175,6 @@ public final class Sandbox implements AutoCloseable {
 
     @Override
     public void close() throws IOException {
-        DataRemoval.deleteTree(home);
+        home.close();
     }
 }

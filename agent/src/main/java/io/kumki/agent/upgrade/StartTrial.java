@@ -62,7 +62,7 @@ final class StartTrial {
         SortedMap<String, String> tls = new TreeMap<>();
         sandbox.visit(
                 shelf.next(),
-                List.of("--ident_file=" + access.ident),
+                List.of("ident_file=" + access.ident),
                 empty -> {
                     tls.putAll(tlsInLiveDirectory(empty));
                     // the server would start, but without any user map
@@ -88,7 +88,7 @@ final class StartTrial {
         try {
             sandbox.visit(
                     shelf.next(),
-                    List.of("--hba_file=" + access.hba, "--ssl=" + setting("ssl")),
+                    List.of("hba_file=" + access.hba, "ssl=" + setting("ssl")),
                     _ -> {});
         } catch (IOException e) {
             obstacles.add(String.valueOf(e.getMessage()));

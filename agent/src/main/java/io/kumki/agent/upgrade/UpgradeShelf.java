@@ -2,14 +2,18 @@ package io.kumki.agent.upgrade;
 
 import io.kumki.agent.ha.upgrade.UpgradeDisk;
 import io.kumki.agent.ha.upgrade.UpgradeDisk.Stage;
+import io.kumki.agent.linux.MarkedProcesses;
 import io.kumki.agent.postgres.files.AtomicFiles;
 import io.kumki.agent.postgres.files.ControlFile;
 import io.kumki.agent.postgres.files.DataDirectories;
 import io.kumki.agent.postgres.files.KumkiFile;
 import io.kumki.agent.postgres.files.PostmasterPid;
+import io.kumki.agent.postgres.files.ProcessIdentity;
+import io.kumki.agent.postgres.isolated.IsolatedServer;
 import io.kumki.agent.postgres.rejoin.data.ClusterLinks;
 import io.kumki.agent.postgres.rejoin.data.DataRemoval;
 import io.kumki.agent.postgres.rejoin.data.Renames;
+import io.kumki.agent.time.Deadline;
 import io.kumki.dcs.cluster.Lsn;
 import java.io.IOException;
 import java.nio.channels.FileChannel;
@@ -17,10 +21,12 @@ import java.nio.file.Files;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.nio.file.attribute.PosixFilePermissions;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.regex.Pattern;
+import java.util.stream.Stream;
 
 /**
  * A data directory, and the directory {@code NAME.kumki-upgrade} beside it, in which the new one is
@@ -43,6 +49,8 @@ public record UpgradeShelf(Path live, Path shelf) {
     private static final String STAGE = "stage";
     private static final String LINKED = "linked";
     private static final String MAJOR = "major";
+    private static final Duration STOP_LIMIT = Duration.ofMinutes(1);
+    private static final Duration STEP = Duration.ofMillis(50);
 
     public static UpgradeShelf of(Path dataDir) throws IOException {
         Path live = Renames.behindLinks(dataDir);
@@ -207,7 +215,7 @@ public record UpgradeShelf(Path live, Path shelf) {
         if (look().stage() == Stage.INSTALLING) {
             throw new IOException(shelf + " holds data that is being installed");
         }
-        Leftovers.end(this);
+        endProcesses();
         // a reserve without its links would wait for an operator
         if (look().stage() == Stage.KEPT) {
             write(STAGE, Stage.TOUCHED.name());
@@ -222,6 +230,39 @@ public record UpgradeShelf(Path live, Path shelf) {
         }
         forget(MAJOR, STAGE);
         DataRemoval.deleteTree(shelf);
+    }
+
+    /**
+     * Ends what outlived a killed agent. Servers stop cleanly, because a crash would empty the
+     * unlogged tables.
+     */
+    void endProcesses() throws IOException, InterruptedException {
+        Deadline deadline = Deadline.in(STOP_LIMIT);
+        while (true) {
+            List<ProcessHandle> marked = MarkedProcesses.OF_UPGRADE.killExceptServers(shelf);
+            List<ProcessIdentity> servers =
+                    Stream.concat(Stream.of(live), ClusterLinks.entries(shelf).stream())
+                            .flatMap(data ->
+                                    PostmasterPid.read(data)
+                                            .filter(PostmasterPid::ofUpgrade)
+                                            .flatMap(file -> file.postmaster(data))
+                                            .stream())
+                            .toList();
+            if (marked.isEmpty() && servers.isEmpty()) {
+                return;
+            }
+            if (deadline.passed()) {
+                throw new IOException(
+                        "these processes of the upgrade don't end; kill them: "
+                                + marked
+                                + " "
+                                + servers);
+            }
+            for (ProcessIdentity server : servers) {
+                IsolatedServer.askToStop(server);
+            }
+            deadline.pause(STEP);
+        }
     }
 
     /** The directories of the version that the data directory doesn't have. */

@@ -79,7 +79,7 @@ public final class VolumeUpgrade {
             return false;
         }
         LOG.info("continuing an interrupted upgrade, which had passed its point of no return");
-        Leftovers.end(shelf.files());
+        shelf.files().endProcesses();
         makeStartable();
         complete();
         return true;
@@ -275,7 +275,7 @@ public final class VolumeUpgrade {
         try {
             visit(server -> AfterUpgrade.run(server, from, major).forEach(VolumeUpgrade::warn));
         } catch (IOException | SQLException e) {
-            Leftovers.end(shelf.files());
+            shelf.files().endProcesses();
             if (cancellation.cancelled()) {
                 throw new IOException(
                         "the container was stopped. Its next start completes the upgrade", e);

@@ -1,8 +1,8 @@
 package io.kumki.agent.postgres.process;
 
+import io.kumki.agent.linux.DirectoryIdentity;
 import io.kumki.agent.postgres.files.ControlFile;
 import io.kumki.agent.postgres.files.CoveredServerMarker;
-import io.kumki.agent.postgres.files.DirectoryIdentity;
 import io.kumki.agent.postgres.files.PostmasterPid;
 import io.kumki.agent.postgres.files.ProcessIdentity;
 import io.kumki.agent.postgres.settings.Installation;

@@ -1,6 +1,6 @@
 package io.kumki.agent.postgres.process;
 
-import io.kumki.agent.postgres.files.DirectoryIdentity;
+import io.kumki.agent.linux.DirectoryIdentity;
 import io.kumki.agent.postgres.files.ProcessIdentity;
 import io.kumki.agent.postgres.settings.Installation;
 import io.kumki.agent.time.Deadline;

@@ -1,11 +1,11 @@
 package io.kumki.agent.postgres.process;
 
 import io.kumki.agent.ha.model.LocalServer.UnfinishedWork;
+import io.kumki.agent.linux.DirectoryIdentity;
 import io.kumki.agent.postgres.files.ControlFile;
 import io.kumki.agent.postgres.files.CoveredServerMarker;
 import io.kumki.agent.postgres.files.DataDirectories;
 import io.kumki.agent.postgres.files.DataModes;
-import io.kumki.agent.postgres.files.DirectoryIdentity;
 import io.kumki.agent.postgres.files.PostmasterPid;
 import io.kumki.agent.postgres.files.ProcessIdentity;
 import io.kumki.agent.postgres.files.SocketLock;

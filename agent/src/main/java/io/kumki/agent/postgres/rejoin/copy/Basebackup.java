@@ -3,6 +3,7 @@ package io.kumki.agent.postgres.rejoin.copy;
 import io.kumki.agent.config.PostgresConfig;
 import io.kumki.agent.ha.model.Upstream;
 import io.kumki.agent.ha.standby.RejoinStep;
+import io.kumki.agent.linux.MarkedProcesses;
 import io.kumki.agent.postgres.programs.Cancellation;
 import io.kumki.agent.postgres.programs.PgPrograms;
 import io.kumki.agent.postgres.programs.ProgramCall;
@@ -11,7 +12,6 @@ import io.kumki.agent.postgres.programs.Programs;
 import io.kumki.agent.postgres.rejoin.Source;
 import io.kumki.agent.postgres.rejoin.data.ClusterLinks;
 import io.kumki.agent.postgres.rejoin.data.IdleData;
-import io.kumki.agent.postgres.rejoin.data.StrayCopies;
 import io.kumki.agent.postgres.rejoin.data.UnfinishedMarker;
 import io.kumki.agent.postgres.rejoin.data.WorkPlace;
 import io.kumki.agent.postgres.sql.PgPass;
@@ -132,7 +132,9 @@ final class Basebackup {
                                         "--no-password",
                                         "--dbname=" + source.replicationConnInfo(major))
                                 .plus(arguments))
-                .with(StrayCopies.VARIABLE, config.files().dataDir().toAbsolutePath().toString())
+                .with(
+                        MarkedProcesses.OF_COPY.variable(),
+                        config.files().dataDir().toAbsolutePath().toString())
                 .within(RejoinStep.Limits.COPY)
                 .cancelledBy(cancellation);
     }

@@ -3,6 +3,7 @@ package io.kumki.agent.postgres.rejoin.copy;
 import io.kumki.agent.config.PostgresConfig;
 import io.kumki.agent.ha.model.ClonePurpose;
 import io.kumki.agent.ha.model.Upstream;
+import io.kumki.agent.linux.MarkedProcesses;
 import io.kumki.agent.postgres.programs.Cancellation;
 import io.kumki.agent.postgres.programs.OperationResult;
 import io.kumki.agent.postgres.programs.PgPrograms;
@@ -15,7 +16,6 @@ import io.kumki.agent.postgres.rejoin.data.IdleData;
 import io.kumki.agent.postgres.rejoin.data.KeptData;
 import io.kumki.agent.postgres.rejoin.data.MountPoints;
 import io.kumki.agent.postgres.rejoin.data.OwnFiles;
-import io.kumki.agent.postgres.rejoin.data.StrayCopies;
 import io.kumki.agent.postgres.rejoin.data.UnfinishedMarker;
 import io.kumki.agent.postgres.rejoin.data.WorkPlace;
 import java.io.IOException;
@@ -189,7 +189,7 @@ public final class Clone {
                 basebackupOnly ? List.of(Basebackup.NAME) : current.createReplicaMethods();
         List<String> failures = new ArrayList<>();
         copied = Optional.empty();
-        StrayCopies.end(dataDir);
+        MarkedProcesses.OF_COPY.kill(dataDir);
         settle();
         IdleData old = new IdleData(dataDir, cancellation);
         if (waitsForArchive(current, cancellation) && !cancellation.cancelled()) {

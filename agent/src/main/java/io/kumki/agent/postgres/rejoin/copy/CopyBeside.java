@@ -1,6 +1,7 @@
 package io.kumki.agent.postgres.rejoin.copy;
 
 import io.kumki.agent.config.PostgresConfig;
+import io.kumki.agent.linux.MarkedProcesses;
 import io.kumki.agent.postgres.files.AtomicFiles;
 import io.kumki.agent.postgres.files.DataDirectories;
 import io.kumki.agent.postgres.rejoin.data.ClusterLinks;
@@ -9,7 +10,6 @@ import io.kumki.agent.postgres.rejoin.data.CopyLog;
 import io.kumki.agent.postgres.rejoin.data.CopyLog.Rename;
 import io.kumki.agent.postgres.rejoin.data.DataRemoval;
 import io.kumki.agent.postgres.rejoin.data.OutsidePlaces;
-import io.kumki.agent.postgres.rejoin.data.StrayCopies;
 import io.kumki.agent.postgres.rejoin.data.UnfinishedMarker;
 import io.kumki.agent.postgres.rejoin.data.WorkPlace;
 import java.io.IOException;
@@ -325,7 +325,7 @@ final class CopyBeside {
         if (found.isEmpty() || !found.get().whole() && found.get().renames().isEmpty()) {
             return false;
         }
-        StrayCopies.end(dataDir);
+        MarkedProcesses.OF_COPY.kill(dataDir);
         CopyLog log = found.get();
         if (!log.renames().isEmpty() && oldDataIsStartable(dataDir, log)) {
             log = undo(dataDir, log);

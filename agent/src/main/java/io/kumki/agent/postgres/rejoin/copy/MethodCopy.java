@@ -3,6 +3,7 @@ package io.kumki.agent.postgres.rejoin.copy;
 import io.kumki.agent.config.PostgresConfig;
 import io.kumki.agent.ha.model.Upstream;
 import io.kumki.agent.ha.standby.RejoinStep;
+import io.kumki.agent.linux.MarkedProcesses;
 import io.kumki.agent.postgres.files.AtomicFiles;
 import io.kumki.agent.postgres.files.DataDirectories;
 import io.kumki.agent.postgres.programs.Cancellation;
@@ -15,7 +16,6 @@ import io.kumki.agent.postgres.rejoin.data.ConfigBackups;
 import io.kumki.agent.postgres.rejoin.data.CopyLog;
 import io.kumki.agent.postgres.rejoin.data.IdleData;
 import io.kumki.agent.postgres.rejoin.data.KeptData;
-import io.kumki.agent.postgres.rejoin.data.StrayCopies;
 import io.kumki.agent.postgres.rejoin.data.UnfinishedMarker;
 import io.kumki.agent.postgres.rejoin.data.WorkPlace;
 import io.kumki.agent.postgres.sql.PgPass;
@@ -141,7 +141,7 @@ final class MethodCopy {
             try {
                 CopyBeside.mustBeCopyOf(cluster, dataDir);
             } catch (IOException e) {
-                StrayCopies.end(dataDir);
+                MarkedProcesses.OF_COPY.kill(dataDir);
                 throw e;
             }
             complete();
@@ -178,7 +178,9 @@ final class MethodCopy {
                 ProgramCall.of(
                                 method.commandLine(
                                         config.clusterName(), dataDir.toString(), connInfo))
-                        .with(StrayCopies.VARIABLE, dataDir.toAbsolutePath().toString())
+                        .with(
+                                MarkedProcesses.OF_COPY.variable(),
+                                dataDir.toAbsolutePath().toString())
                         .within(RejoinStep.Limits.COPY)
                         .cancelledBy(cancellation);
         ProgramRun run;
@@ -190,7 +192,7 @@ final class MethodCopy {
             run = Programs.run(call);
         }
         if (!run.succeeded()) {
-            StrayCopies.end(dataDir);
+            MarkedProcesses.OF_COPY.kill(dataDir);
         }
         return run;
     }

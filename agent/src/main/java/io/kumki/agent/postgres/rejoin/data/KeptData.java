@@ -1,5 +1,6 @@
 package io.kumki.agent.postgres.rejoin.data;
 
+import io.kumki.agent.linux.MarkedProcesses;
 import io.kumki.agent.postgres.rejoin.data.CopyLog.Rename;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -208,7 +209,7 @@ public final class KeptData {
             return false;
         }
         if (log.get().whole()) {
-            StrayCopies.end(dataDir);
+            MarkedProcesses.OF_COPY.kill(dataDir);
         }
         mustHoldNoUnknownCluster(dataDir, log.get());
         if (!log.get().whole()) {

@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import io.kumki.agent.config.PostgresConfig;
 import io.kumki.agent.ha.model.ClonePurpose;
 import io.kumki.agent.ha.model.Upstream;
+import io.kumki.agent.linux.MarkedProcesses;
 import io.kumki.agent.postgres.files.CoveredServerMarker;
 import io.kumki.agent.postgres.files.EarlierCopyMarker;
 import io.kumki.agent.postgres.programs.Cancellation;
@@ -15,7 +16,6 @@ import io.kumki.agent.postgres.rejoin.TestServer;
 import io.kumki.agent.postgres.rejoin.data.CopyLog;
 import io.kumki.agent.postgres.rejoin.data.DataRemoval;
 import io.kumki.agent.postgres.rejoin.data.IdleData;
-import io.kumki.agent.postgres.rejoin.data.StrayCopies;
 import io.kumki.agent.postgres.rejoin.data.UnfinishedMarker;
 import io.kumki.agent.postgres.rejoin.data.WorkPlace;
 import java.io.IOException;
@@ -404,7 +404,8 @@ class ReplicaMethodsIT {
         try (TestServer a = TestServer.at(base, "a").create();
                 TestServer b = TestServer.at(base, "b")) {
             ProcessBuilder builder = new ProcessBuilder("sleep", "597");
-            builder.environment().put(StrayCopies.VARIABLE, b.dataDir.toAbsolutePath().toString());
+            builder.environment()
+                    .put(MarkedProcesses.OF_COPY.variable(), b.dataDir.toAbsolutePath().toString());
             Process stray = builder.start();
             Process other = new ProcessBuilder("sleep", "596").start();
             try {

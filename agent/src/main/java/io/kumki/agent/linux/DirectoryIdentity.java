@@ -1,4 +1,4 @@
-package io.kumki.agent.postgres.files;
+package io.kumki.agent.linux;
 
 import java.io.IOException;
 import java.nio.file.Files;

@@ -1,0 +1,50 @@
+package io.kumki.agent.postgres.isolated;
+
+import io.kumki.agent.config.PostgresConfig;
+import io.kumki.agent.postgres.rejoin.data.DataRemoval;
+import io.kumki.agent.postgres.sql.PgConnections;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.Optional;
+import java.util.TreeMap;
+
+/**
+ * A temporary directory for the socket, the configuration and the log of an {@link IsolatedServer}.
+ * It is private to this user, and short enough for the path of a socket.
+ */
+public record ServerHome(Path path) implements AutoCloseable {
+    /** Only part of the socket's name. */
+    public static final int PORT = 50432;
+
+    public static ServerHome create(String prefix) throws IOException {
+        // a container may have a read-only root
+        Path usual = Path.of(System.getProperty("java.io.tmpdir"));
+        return new ServerHome(
+                Files.createTempDirectory(
+                        Files.isWritable(usual) ? usual : Path.of("/dev/shm"), prefix));
+    }
+
+    /** The server that runs here. It asks for no password. */
+    public PgConnections.Target target(Optional<String> role, String database, String purpose) {
+        return PgConnections.Target.of(
+                path.toString(),
+                PORT,
+                database,
+                new PostgresConfig.Credentials(role, Optional.empty(), new TreeMap<>()),
+                purpose);
+    }
+
+    Path write(String name, String text) throws IOException {
+        return Files.writeString(path.resolve(name), text);
+    }
+
+    Path log() {
+        return path.resolve("log");
+    }
+
+    @Override
+    public void close() throws IOException {
+        DataRemoval.deleteTree(path);
+    }
+}
