@@ -115,9 +115,10 @@ class VolumeUpgradeIT {
             db.start("PG_VERSION=15").awaitPrimary();
             fill(db);
             db.sql("CREATE TABLE obstacle (function regproc)");
-            Path ident = Files.writeString(db.data.resolve("pg_ident.conf"), "incomplete\n");
-            assertThat(db.start("AUTO_UPGRADE=true").exits(1)).contains("pg_ident.conf, line 1");
-            Files.writeString(ident, "");
+            String wrongMap =
+                    "KUMKI_CONFIGURATION={\"postgresql\":{\"pg_ident\":[\"incomplete\"]}}";
+            assertThat(db.start("AUTO_UPGRADE=true " + wrongMap).exits(1))
+                    .contains("pg_ident.conf, line");
             assertThat(db.start("AUTO_UPGRADE=true").exits(1))
                     .contains("public.obstacle.function", "Set PG_VERSION=15");
             assertThat(db.data.resolve(SHELF)).doesNotExist();
