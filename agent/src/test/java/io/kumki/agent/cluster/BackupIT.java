@@ -155,6 +155,9 @@ class BackupIT {
             byte[] page = Files.readAllBytes(table);
             page[page.length / 2] ^= 1;
             Files.write(table, page);
+            // a cleanly stopped primary would keep its timeline
+            Files.writeString(node.data().resolve("standby.signal"), "");
+            node.pgCtl("start");
 
             node.start();
             Await.until(
