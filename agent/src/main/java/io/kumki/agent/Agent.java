@@ -1,7 +1,6 @@
 package io.kumki.agent;
 
 import io.kumki.agent.citus.CitusNode;
-import io.kumki.agent.config.InvalidConfigException;
 import io.kumki.agent.config.NodeConfig;
 import io.kumki.agent.config.RefusedConfigException;
 import io.kumki.agent.config.reader.NodeConfigReader;
@@ -19,6 +18,7 @@ import io.kumki.agent.time.LagMeter;
 import io.kumki.agent.time.Within;
 import io.kumki.dcs.cluster.ClusterView;
 import io.kumki.dcs.cluster.DynamicConfig;
+import io.kumki.dcs.config.InvalidConfigException;
 import io.kumki.dcs.etcd.EtcdClusterStore;
 import io.kumki.restapi.NodeSnapshot;
 import io.kumki.restapi.RestConfig;

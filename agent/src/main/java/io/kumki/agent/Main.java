@@ -1,7 +1,5 @@
 package io.kumki.agent;
 
-import io.kumki.agent.config.InvalidConfigException;
-import io.kumki.agent.config.Problem;
 import io.kumki.agent.config.RefusedConfigException;
 import io.kumki.agent.config.check.StrictValidator;
 import io.kumki.agent.config.merge.ResultingConfig;
@@ -9,6 +7,8 @@ import io.kumki.agent.config.reader.NodeConfigReader;
 import io.kumki.agent.config.source.LocalConfig;
 import io.kumki.agent.config.source.LocalConfigLoader;
 import io.kumki.agent.image.ImageConventions;
+import io.kumki.dcs.config.InvalidConfigException;
+import io.kumki.dcs.config.Problem;
 import io.kumki.dcs.logging.FieldLogging;
 import java.io.IOException;
 import java.nio.file.Path;

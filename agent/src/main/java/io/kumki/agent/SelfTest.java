@@ -1,6 +1,5 @@
 package io.kumki.agent;
 
-import io.kumki.agent.config.InvalidConfigException;
 import io.kumki.agent.config.NodeConfig;
 import io.kumki.agent.config.RefusedConfigException;
 import io.kumki.agent.config.reader.NodeConfigReader;
@@ -14,6 +13,7 @@ import io.kumki.agent.peers.HttpPeers;
 import io.kumki.agent.postgres.LocalPostgres;
 import io.kumki.agent.time.LoopClock;
 import io.kumki.agent.time.VertxClock;
+import io.kumki.dcs.config.InvalidConfigException;
 import io.kumki.dcs.etcd.EtcdClusterStore;
 import io.kumki.restapi.RestConfig;
 import io.kumki.restapi.server.RestServer;

@@ -2,10 +2,10 @@ package io.kumki.agent.image;
 
 import io.kumki.agent.config.ImageSetup;
 import io.kumki.agent.config.ImageSetup.Sourced;
-import io.kumki.agent.config.Problem;
-import io.kumki.agent.config.Section;
 import io.kumki.agent.config.source.LocalConfig;
 import io.kumki.dcs.cluster.LenientValues;
+import io.kumki.dcs.config.Problem;
+import io.kumki.dcs.config.Section;
 import io.kumki.dcs.environment.OwnVariables;
 import io.kumki.dcs.json.ConfigPatch;
 import java.nio.file.Path;

@@ -2,11 +2,11 @@ package io.kumki.agent.image;
 
 import io.kumki.agent.config.ImageSetup;
 import io.kumki.agent.config.ImageSetup.Sourced;
-import io.kumki.agent.config.Problem;
-import io.kumki.agent.config.Section;
 import io.kumki.agent.config.source.LocalConfig;
 import io.kumki.agent.config.source.LocalConfigLoader;
 import io.kumki.dcs.cluster.LenientValues;
+import io.kumki.dcs.config.Problem;
+import io.kumki.dcs.config.Section;
 import io.kumki.dcs.environment.OwnVariables;
 import java.io.IOException;
 import java.nio.file.Path;

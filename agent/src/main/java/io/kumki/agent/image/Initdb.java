@@ -1,11 +1,11 @@
 package io.kumki.agent.image;
 
 import io.kumki.agent.config.ImageSetup.Sourced;
-import io.kumki.agent.config.Section;
 import io.kumki.agent.postgres.programs.ProgramCall;
 import io.kumki.agent.postgres.programs.ProgramRun;
 import io.kumki.agent.postgres.programs.Programs;
 import io.kumki.agent.postgres.programs.ShellWords;
+import io.kumki.dcs.config.Section;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;

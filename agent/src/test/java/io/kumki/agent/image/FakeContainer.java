@@ -1,6 +1,5 @@
 package io.kumki.agent.image;
 
-import io.kumki.agent.config.InvalidConfigException;
 import io.kumki.agent.config.NodeConfig;
 import io.kumki.agent.config.PostgresConfig;
 import io.kumki.agent.config.RefusedConfigException;
@@ -9,6 +8,7 @@ import io.kumki.agent.config.merge.ResultingConfig;
 import io.kumki.agent.config.reader.NodeConfigReader;
 import io.kumki.agent.config.source.LocalConfig;
 import io.kumki.agent.config.source.LocalConfigLoader;
+import io.kumki.dcs.config.InvalidConfigException;
 import io.kumki.dcs.environment.OwnVariables;
 import java.io.IOException;
 import java.nio.file.Files;

@@ -2,17 +2,19 @@ package io.kumki.ctl.config;
 
 import io.kumki.ctl.console.CtlException;
 import io.kumki.ctl.output.YamlText;
+import io.kumki.dcs.config.InvalidConfigException;
+import io.kumki.dcs.config.Problem;
+import io.kumki.dcs.config.source.ConfigSources;
+import io.kumki.dcs.config.source.EnvironmentConfig;
 import io.kumki.dcs.environment.ImageFiles;
 import io.kumki.dcs.environment.OwnVariables;
-import java.io.IOException;
-import java.nio.charset.CharacterCodingException;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.util.LinkedHashMap;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
-import java.util.Optional;
-import java.util.stream.Stream;
+import java.util.TreeMap;
+import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -37,17 +39,18 @@ public final class ConfigSource {
     public static Map<String, @Nullable Object> load(
             @Nullable String named, Map<String, String> variables) {
         Path path = named == null ? defaultPath(variables) : Path.of(named);
-        OwnVariables own = OwnVariables.of(variables);
-        own.warnings().forEach(warning -> LOG.atWarn().log(warning));
+        EnvironmentConfig environment = EnvironmentConfig.of(variables);
+        environment.warnings().forEach(warning -> LOG.atWarn().log(warning));
         // most likely a secret of the server that this user may not read and the client doesn't
         // need
-        own.problems()
+        environment
+                .problems()
                 .forEach(problem ->
                         LOG.atWarn()
-                                .addKeyValue("variable", problem.variable())
-                                .addKeyValue("value", problem.value())
+                                .addKeyValue("variable", problem.path())
+                                .addKeyValue("value", problem.shown())
                                 .log(problem.message()));
-        Map<String, String> environment = own.values();
+
         boolean readable = Files.isReadable(path);
         if (named != null && !readable) {
             throw new CtlException(
@@ -61,15 +64,12 @@ public final class ConfigSource {
                     variables.containsKey(OwnVariables.IMAGE)
                             ? inImage(read(path), variables, environment)
                             : read(path);
-            return ConfigTree.merge(file, EnvironmentConfig.read(environment));
+            return ConfigTree.merge(file, environment.tree());
         }
-        Optional<String> whole =
-                Optional.ofNullable(environment.get("PATRONI_CONFIGURATION"))
-                        .filter(text -> !text.isEmpty());
-        if (whole.isPresent()) {
-            return YamlText.parseMapping(whole.get(), "PATRONI_CONFIGURATION");
-        }
-        return EnvironmentConfig.read(environment);
+        return environment
+                .whole()
+                .map(text -> YamlText.parseMapping(text, EnvironmentConfig.WHOLE))
+                .orElse(environment.tree());
     }
 
     /**
@@ -78,11 +78,11 @@ public final class ConfigSource {
     private static Map<String, @Nullable Object> inImage(
             Map<String, @Nullable Object> file,
             Map<String, String> variables,
-            Map<String, String> own) {
+            EnvironmentConfig own) {
         Path defaults = Path.of(ImageFiles.CLIENT_DEFAULTS);
         Map<String, @Nullable Object> tree =
-                Files.isReadable(defaults) ? ConfigTree.merge(readFile(defaults), file) : file;
-        String whole = own.getOrDefault("PATRONI_CONFIGURATION", "");
+                Files.isReadable(defaults) ? ConfigTree.merge(read(defaults), file) : file;
+        String whole = own.whole().orElse("");
         if (!whole.isBlank()) {
             tree = ConfigTree.merge(tree, YamlText.parseMapping(whole, "KUMKI_CONFIGURATION"));
         }
@@ -104,8 +104,7 @@ public final class ConfigSource {
                             + file
                             + ". Run kumkictl as the agent's user (sudo -u postgres kumkictl ...), or name another file with -c");
         }
-        return ConfigTree.merge(
-                read(file), EnvironmentConfig.read(OwnVariables.of(variables).values()));
+        return ConfigTree.merge(read(file), EnvironmentConfig.of(variables).tree());
     }
 
     private static Path defaultPath(Map<String, String> environment) {
@@ -118,37 +117,18 @@ public final class ConfigSource {
     }
 
     private static Map<String, @Nullable Object> read(Path path) {
-        if (Files.isRegularFile(path)) {
-            return readFile(path);
-        }
-        if (!Files.isDirectory(path)) {
-            throw new CtlException("config path " + path + " is neither directory nor file");
-        }
-        Map<String, @Nullable Object> merged = new LinkedHashMap<>();
-        for (Path file : yamlFiles(path)) {
-            merged = ConfigTree.merge(merged, readFile(file));
-        }
-        return merged;
-    }
-
-    private static List<Path> yamlFiles(Path directory) {
-        try (Stream<Path> files = Files.list(directory)) {
-            return files.filter(file -> file.toString().matches(".*\\.ya?ml"))
-                    .filter(Files::isRegularFile)
-                    .sorted()
-                    .toList();
-        } catch (IOException e) {
-            throw new CtlException("cannot list " + directory + ": " + e.getMessage(), e);
-        }
-    }
-
-    private static Map<String, @Nullable Object> readFile(Path file) {
+        List<Problem> mistakes = new ArrayList<>();
         try {
-            return YamlText.parseMapping(Files.readString(file), file.toString());
-        } catch (CharacterCodingException e) {
-            throw new CtlException(file + " is not UTF-8 text: save it as UTF-8", e);
-        } catch (IOException e) {
-            throw new CtlException("cannot read " + file + ": " + e.getMessage(), e);
+            Map<String, @Nullable Object> tree =
+                    ConfigSources.files(path, new TreeMap<>(), mistakes);
+            mistakes.forEach(mistake -> LOG.atWarn().log(mistake.sentence()));
+            return tree;
+        } catch (InvalidConfigException e) {
+            throw new CtlException(
+                    e.problems().stream()
+                            .map(problem -> problem.path() + " " + problem.message())
+                            .collect(Collectors.joining("\n")),
+                    e);
         }
     }
 }

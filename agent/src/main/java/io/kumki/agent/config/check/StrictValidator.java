@@ -1,18 +1,18 @@
 package io.kumki.agent.config.check;
 
-import io.kumki.agent.config.Problem;
-import io.kumki.agent.config.Section;
-import io.kumki.agent.config.schema.EtcdKey;
-import io.kumki.agent.config.schema.Form;
-import io.kumki.agent.config.schema.KnownKeys;
-import io.kumki.agent.config.schema.Secrets;
-import io.kumki.agent.config.schema.Setting;
-import io.kumki.agent.config.schema.Setting.Need;
-import io.kumki.agent.config.schema.Settings;
 import io.kumki.agent.config.source.ImageDefaults;
 import io.kumki.agent.config.source.LocalConfig;
 import io.kumki.agent.config.source.OldLayouts;
 import io.kumki.dcs.cluster.LenientValues;
+import io.kumki.dcs.config.Problem;
+import io.kumki.dcs.config.Section;
+import io.kumki.dcs.config.schema.EtcdKey;
+import io.kumki.dcs.config.schema.Form;
+import io.kumki.dcs.config.schema.KnownKeys;
+import io.kumki.dcs.config.schema.Secrets;
+import io.kumki.dcs.config.schema.Setting;
+import io.kumki.dcs.config.schema.Setting.Need;
+import io.kumki.dcs.config.schema.Settings;
 import io.kumki.dcs.json.TagSize;
 import java.io.File;
 import java.util.ArrayList;

@@ -1,19 +1,19 @@
 package io.kumki.agent.config.merge;
 
 import io.kumki.agent.config.ImageSetup;
-import io.kumki.agent.config.InvalidConfigException;
 import io.kumki.agent.config.NodeConfig;
 import io.kumki.agent.config.PostgresConfig;
 import io.kumki.agent.config.RefusedConfigException;
-import io.kumki.agent.config.Section;
 import io.kumki.agent.config.reader.NodeConfigReader;
-import io.kumki.agent.config.schema.RestKey;
-import io.kumki.agent.config.schema.Secrets;
-import io.kumki.agent.config.schema.Setting;
-import io.kumki.agent.config.schema.Settings;
 import io.kumki.agent.config.source.LocalConfig;
-import io.kumki.agent.config.source.YamlText;
 import io.kumki.dcs.cluster.ClusterSettings;
+import io.kumki.dcs.config.InvalidConfigException;
+import io.kumki.dcs.config.Section;
+import io.kumki.dcs.config.schema.RestKey;
+import io.kumki.dcs.config.schema.Secrets;
+import io.kumki.dcs.config.schema.Setting;
+import io.kumki.dcs.config.schema.Settings;
+import io.kumki.dcs.config.source.YamlText;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;

@@ -1,10 +1,10 @@
 package io.kumki.agent.config.reader;
 
 import io.kumki.agent.config.BackupSettings;
-import io.kumki.agent.config.Section;
-import io.kumki.agent.config.schema.BackupKey;
-import io.kumki.agent.config.schema.CitusKey;
-import io.kumki.agent.config.schema.NodeKey;
+import io.kumki.dcs.config.Section;
+import io.kumki.dcs.config.schema.BackupKey;
+import io.kumki.dcs.config.schema.CitusKey;
+import io.kumki.dcs.config.schema.NodeKey;
 import java.nio.file.Path;
 import java.util.Optional;
 

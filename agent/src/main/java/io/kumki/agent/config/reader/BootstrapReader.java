@@ -1,9 +1,9 @@
 package io.kumki.agent.config.reader;
 
 import io.kumki.agent.config.BootstrapConfig;
-import io.kumki.agent.config.Section;
-import io.kumki.agent.config.schema.BootstrapKey;
-import io.kumki.agent.config.schema.CitusKey;
+import io.kumki.dcs.config.Section;
+import io.kumki.dcs.config.schema.BootstrapKey;
+import io.kumki.dcs.config.schema.CitusKey;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;

@@ -1,8 +1,8 @@
 package io.kumki.agent.config.reader;
 
 import io.kumki.agent.config.DumpSettings;
-import io.kumki.agent.config.Section;
-import io.kumki.agent.config.schema.DumpKey;
+import io.kumki.dcs.config.Section;
+import io.kumki.dcs.config.schema.DumpKey;
 import java.time.Duration;
 import java.util.Optional;
 

@@ -1,10 +1,10 @@
 package io.kumki.agent.config.reader;
 
 import io.kumki.agent.config.PoolerSettings;
-import io.kumki.agent.config.Section;
-import io.kumki.agent.config.schema.Key;
-import io.kumki.agent.config.schema.PoolerKey;
 import io.kumki.dcs.config.HostPort;
+import io.kumki.dcs.config.Section;
+import io.kumki.dcs.config.schema.Key;
+import io.kumki.dcs.config.schema.PoolerKey;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;

@@ -1,8 +1,9 @@
 package io.kumki.agent.config.source;
 
-import io.kumki.agent.config.Problem;
-import io.kumki.agent.config.Section;
 import io.kumki.dcs.config.HostPort;
+import io.kumki.dcs.config.Problem;
+import io.kumki.dcs.config.Section;
+import io.kumki.dcs.config.source.EnvironmentVariables;
 import io.kumki.dcs.environment.OwnVariables;
 import java.io.IOException;
 import java.nio.file.Files;

@@ -1,27 +1,20 @@
 package io.kumki.agent.config.source;
 
-import io.kumki.agent.config.InvalidConfigException;
-import io.kumki.agent.config.Problem;
-import io.kumki.agent.config.Section;
-import io.kumki.dcs.config.YamlReader;
+import io.kumki.dcs.config.InvalidConfigException;
+import io.kumki.dcs.config.Problem;
+import io.kumki.dcs.config.source.ConfigSources;
+import io.kumki.dcs.config.source.EnvironmentConfig;
 import io.kumki.dcs.environment.OwnVariables;
 import io.kumki.dcs.json.ConfigPatch;
-import java.io.IOException;
-import java.nio.charset.CharacterCodingException;
-import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
-import java.util.Arrays;
-import java.util.Comparator;
-import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.SortedMap;
 import java.util.TreeMap;
-import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -91,15 +84,15 @@ public final class LocalConfigLoader {
         List<Problem> mistakes = new ArrayList<>();
         if (path.isPresent() && (hadFile || Files.exists(path.get()))) {
             SortedMap<String, String> origins = new TreeMap<>();
-            Map<String, @Nullable Object> tree = files(path.get(), origins, mistakes);
+            Map<String, @Nullable Object> tree = ConfigSources.files(path.get(), origins, mistakes);
             hadFile = true;
             if (environment.whole().isPresent() && variables.containsKey(OwnVariables.IMAGE)) {
                 // the image always has a file
                 String name = "KUMKI_CONFIGURATION";
                 Map<String, @Nullable Object> whole =
-                        mapping(environment.whole().get(), name, mistakes);
+                        ConfigSources.mapping(environment.whole().get(), name, mistakes);
                 tree = ConfigPatch.apply(tree, whole);
-                trace("", whole, name, origins);
+                ConfigSources.trace("", whole, name, origins);
             }
             warnings.addAll(environment.warnings());
             origins.putAll(environment.origins());
@@ -116,7 +109,8 @@ public final class LocalConfigLoader {
                 absent -> warnings.add(absent + " does not exist: only the environment is used"));
         if (environment.whole().isPresent()) {
             String name = EnvironmentConfig.WHOLE;
-            Map<String, @Nullable Object> tree = mapping(environment.whole().get(), name, mistakes);
+            Map<String, @Nullable Object> tree =
+                    ConfigSources.mapping(environment.whole().get(), name, mistakes);
             return new LocalConfig(
                     name, tree, new TreeMap<>(), List.of(), mistakes, warnings, Optional.empty());
         }
@@ -129,111 +123,5 @@ public final class LocalConfigLoader {
                 mistakes,
                 warnings,
                 Optional.empty());
-    }
-
-    /**
-     * @param origins receives the file of each value of a directory's files
-     */
-    private static Map<String, @Nullable Object> files(
-            Path path, SortedMap<String, String> origins, List<Problem> mistakes)
-            throws InvalidConfigException {
-        if (Files.isRegularFile(path)) {
-            return mapping(read(path), path.toString(), mistakes);
-        }
-        if (!Files.isDirectory(path)) {
-            throw new InvalidConfigException(
-                    path.toString(),
-                    path.toString(),
-                    Files.exists(path)
-                            ? "config path " + path + " is neither directory nor file"
-                            : "the file is gone; it was there before");
-        }
-        Map<String, @Nullable Object> tree = new LinkedHashMap<>();
-        long characters = 0;
-        for (Path file : yamlFiles(path)) {
-            String text = read(file);
-            characters += text.length();
-            refuseTooLarge(path, characters);
-            Map<String, @Nullable Object> content = mapping(text, file.toString(), mistakes);
-            tree = ConfigPatch.apply(tree, content);
-            if (YamlText.size(tree) > YamlReader.MAX_NODES) {
-                throw new InvalidConfigException(
-                        path.toString(), path.toString(), YamlReader.TOO_MANY_NODES);
-            }
-            trace("", content, file.toString(), origins);
-        }
-        return tree;
-    }
-
-    private static void trace(
-            String prefix, Map<?, ?> content, String file, SortedMap<String, String> origins) {
-        content.forEach((key, value) -> {
-            if (value instanceof Map<?, ?> inner && !inner.isEmpty()) {
-                trace(prefix + key + ".", inner, file, origins);
-            } else {
-                origins.put(prefix + key, file);
-            }
-        });
-    }
-
-    private static List<Path> yamlFiles(Path directory) throws InvalidConfigException {
-        try (Stream<Path> entries = Files.list(directory)) {
-            return entries.filter(Files::isRegularFile)
-                    .filter(file ->
-                            file.toString().endsWith(".yml") || file.toString().endsWith(".yaml"))
-                    .sorted(
-                            Comparator.comparing(
-                                    LocalConfigLoader::nameBytes, Arrays::compareUnsigned))
-                    .toList();
-        } catch (IOException e) {
-            throw unreadable(directory, e);
-        }
-    }
-
-    private static byte[] nameBytes(Path file) {
-        return String.valueOf(file.getFileName()).getBytes(StandardCharsets.UTF_8);
-    }
-
-    private static String read(Path file) throws InvalidConfigException {
-        try {
-            refuseTooLarge(file, Files.size(file));
-            return Files.readString(file);
-        } catch (CharacterCodingException e) {
-            throw new InvalidConfigException(
-                    file.toString(), file.toString(), "is not UTF-8 text: save it as UTF-8");
-        } catch (IOException e) {
-            throw unreadable(file, e);
-        }
-    }
-
-    private static void refuseTooLarge(Path path, long bytes) throws InvalidConfigException {
-        if (bytes > YamlReader.MAX_CHARACTERS) {
-            throw new InvalidConfigException(
-                    path.toString(),
-                    path.toString(),
-                    "is too large: an agent takes at most %,d bytes of configuration"
-                            .formatted(YamlReader.MAX_CHARACTERS));
-        }
-    }
-
-    private static InvalidConfigException unreadable(Path path, IOException e) {
-        return new InvalidConfigException(
-                path.toString(),
-                path.toString(),
-                "can't be read: " + e + "; check that it exists and that this user may read it");
-    }
-
-    /** A text without any content is an empty mapping. */
-    private static Map<String, @Nullable Object> mapping(
-            String text, String source, List<Problem> mistakes) throws InvalidConfigException {
-        Object value = YamlText.parse(text, source, mistakes);
-        if (value != null && !(value instanceof Map<?, ?>)) {
-            throw new InvalidConfigException(
-                    source,
-                    source,
-                    "does not contain a dict: its top level must be \"key: value\" lines, such as"
-                            + " \"scope: main\"");
-        }
-        return new LinkedHashMap<>(Section.of(value).values());
     }
 }

@@ -3,15 +3,15 @@ package io.kumki.agent.config.check;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.kumki.agent.config.Configs;
-import io.kumki.agent.config.InvalidConfigException;
 import io.kumki.agent.config.NodeConfig;
 import io.kumki.agent.config.RefusedConfigException;
-import io.kumki.agent.config.Section;
 import io.kumki.agent.config.merge.EffectiveConfig;
 import io.kumki.agent.config.reader.NodeConfigReader;
-import io.kumki.agent.config.schema.Settings;
 import io.kumki.agent.config.source.LocalConfig;
 import io.kumki.dcs.config.HostPort;
+import io.kumki.dcs.config.InvalidConfigException;
+import io.kumki.dcs.config.Section;
+import io.kumki.dcs.config.schema.Settings;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;

@@ -3,8 +3,8 @@ package io.kumki.agent.config.check;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.kumki.agent.config.Configs;
-import io.kumki.agent.config.Problem;
 import io.kumki.agent.postgres.InstalledPostgres;
+import io.kumki.dcs.config.Problem;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 

@@ -4,10 +4,10 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.kumki.agent.config.Configs;
 import io.kumki.agent.config.NodeConfig;
-import io.kumki.agent.config.Section;
 import io.kumki.agent.config.reader.NodeConfigReader;
 import io.kumki.dcs.cluster.ControlledParameters;
 import io.kumki.dcs.cluster.SettingsCheck;
+import io.kumki.dcs.config.Section;
 import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.Test;

@@ -4,11 +4,11 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.kumki.agent.config.Configs;
-import io.kumki.agent.config.InvalidConfigException;
-import io.kumki.agent.config.Section;
 import io.kumki.agent.config.source.LocalConfig;
 import io.kumki.agent.config.source.LocalConfigLoader;
-import io.kumki.agent.config.source.YamlText;
+import io.kumki.dcs.config.InvalidConfigException;
+import io.kumki.dcs.config.Section;
+import io.kumki.dcs.config.source.YamlText;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Map;

@@ -6,15 +6,15 @@ import static org.assertj.core.api.Assertions.catchThrowableOfType;
 
 import io.kumki.agent.config.BootstrapConfig;
 import io.kumki.agent.config.Configs;
-import io.kumki.agent.config.InvalidConfigException;
 import io.kumki.agent.config.NodeConfig;
 import io.kumki.agent.config.PostgresConfig;
-import io.kumki.agent.config.Problem;
 import io.kumki.agent.config.RestSettings;
 import io.kumki.agent.config.WatchdogSettings;
 import io.kumki.agent.config.merge.EffectiveConfig;
 import io.kumki.dcs.config.EtcdSettings;
 import io.kumki.dcs.config.HostPort;
+import io.kumki.dcs.config.InvalidConfigException;
+import io.kumki.dcs.config.Problem;
 import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.Test;

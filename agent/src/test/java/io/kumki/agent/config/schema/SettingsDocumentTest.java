@@ -3,13 +3,16 @@ package io.kumki.agent.config.schema;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.kumki.agent.config.Configs;
-import io.kumki.agent.config.Section;
 import io.kumki.agent.config.merge.ResultingConfig;
 import io.kumki.agent.config.reader.NodeConfigReader;
 import io.kumki.agent.config.source.LocalConfig;
 import io.kumki.agent.config.source.LocalConfigLoader;
-import io.kumki.agent.config.source.YamlText;
 import io.kumki.dcs.cluster.DynamicKeys;
+import io.kumki.dcs.config.Section;
+import io.kumki.dcs.config.schema.KnownKeys;
+import io.kumki.dcs.config.schema.Setting;
+import io.kumki.dcs.config.schema.Settings;
+import io.kumki.dcs.config.source.YamlText;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;

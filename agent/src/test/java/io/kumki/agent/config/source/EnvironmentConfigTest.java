@@ -2,9 +2,10 @@ package io.kumki.agent.config.source;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.kumki.agent.config.Problem;
-import io.kumki.agent.config.Section;
 import io.kumki.agent.config.check.ConfigValidator;
+import io.kumki.dcs.config.Problem;
+import io.kumki.dcs.config.Section;
+import io.kumki.dcs.config.source.EnvironmentConfig;
 import java.util.List;
 import java.util.Map;
 import java.util.stream.Stream;

@@ -4,9 +4,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.kumki.agent.config.Configs;
-import io.kumki.agent.config.InvalidConfigException;
-import io.kumki.agent.config.Problem;
 import io.kumki.agent.config.check.StrictValidator;
+import io.kumki.dcs.config.InvalidConfigException;
+import io.kumki.dcs.config.Problem;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;

@@ -1,0 +1,58 @@
+package io.kumki.dcs.config.schema;
+
+import static io.kumki.dcs.config.schema.Setting.key;
+
+/** The section {@code backup}. */
+@SuppressWarnings("ImmutableEnumChecker") // a Setting never changes
+public enum BackupKey implements Key {
+    SECTION(key("backup", Form.MAPPING)),
+    ENABLED(
+            key("backup.enabled", Form.BOOLEAN)
+                    .means(
+                            "scheduled [backups](backup.md) with pgBackRest; off without the"
+                                    + " section")
+                    .required("enabled: true")),
+    STANZA(
+            key("backup.stanza", Form.NAME)
+                    .means("the stanza; with Citus, `-GROUP` is appended")
+                    .derivedDefault("the scope")),
+    STANDBY(
+            key("backup.standby", Form.NAME)
+                    .means(
+                            "the member that takes the backups while it is a [streaming"
+                                    + " standby](backup.md)")),
+    CONFIG(
+            key("backup.config", Form.PATH)
+                    .means("pgBackRest's configuration file, if it isn't the default one")),
+    HOUR(
+            key("backup.hour", Form.yamlInteger(0, 23))
+                    .means("the hour in UTC at which backups become due")
+                    .byDefault(1)),
+    FULL_DAYS(
+            key("backup.full_days", Form.yamlInteger(1, 9999))
+                    .means("days between full backups")
+                    .byDefault(7)),
+    DIFFERENTIAL_DAYS(
+            key("backup.differential_days", Form.yamlInteger(1, 9999))
+                    .means("days between differential backups")
+                    .byDefault(1)),
+    KEEP_FULL(
+            key("backup.keep_full", Form.yamlInteger(1, 9999))
+                    .means("full backups to keep")
+                    .byDefault(2)),
+    KEEP_DIFFERENTIAL(
+            key("backup.keep_differential", Form.yamlInteger(1, 9999))
+                    .means("differential backups to keep")
+                    .byDefault(6));
+
+    private final Setting setting;
+
+    BackupKey(Setting setting) {
+        this.setting = setting;
+    }
+
+    @Override
+    public Setting setting() {
+        return setting;
+    }
+}
