@@ -10,6 +10,7 @@ import io.kumki.agent.ha.model.HistoryMemory;
 import io.kumki.agent.ha.model.LifecycleMemory;
 import io.kumki.agent.ha.model.Memory;
 import io.kumki.agent.ha.model.Situation;
+import io.kumki.agent.ha.procedure.ReplayWait;
 import io.kumki.agent.ha.slots.IdleSlots;
 import io.kumki.agent.ha.standby.StandbyWatch;
 import io.kumki.agent.ha.sync.SyncLeaveRules;
@@ -33,7 +34,9 @@ public final class MemoryUpdate {
                         .withSync(SyncLeaveRules.observe(s))
                         .withSlots(IdleSlots.observe(s))
                         .withElection(ElectionWatch.observe(s, history.storeTrust()))
-                        .withStandby(StandbyWatch.observe(s))
+                        .withStandby(
+                                StandbyWatch.observe(s)
+                                        .withAwaitedSinceNanos(ReplayWait.observe(s)))
                         .withLifecycle(lifecycle(s));
         return memory.withLeader(LeaderWatch.observe(s, memory));
     }

@@ -11,6 +11,7 @@ import io.kumki.agent.ha.model.LocalServer;
 import io.kumki.agent.ha.model.Memory;
 import io.kumki.agent.ha.model.Situation;
 import io.kumki.agent.ha.model.SlotChange;
+import io.kumki.agent.ha.procedure.ReplayWait;
 import io.kumki.agent.ha.slots.SlotPlan;
 import io.kumki.agent.ha.standby.StandbyWatch;
 import io.kumki.agent.ha.sync.StrictGate;
@@ -93,7 +94,7 @@ public final class Upkeep {
         if (free && replayStands(s)) {
             actions.add(new Action.ResumeReplay());
         }
-        if (free && StandbyWatch.replayIsOverdue(s)) {
+        if (free && (StandbyWatch.replayIsOverdue(s) || ReplayWait.endsReaders(s))) {
             actions.add(new Action.UnblockReplay());
         }
         if (s.server().answer().isPresent() && free) {

@@ -8,6 +8,7 @@ import io.kumki.dcs.cluster.ScheduledRestart;
 import io.kumki.restapi.NodeControl.RestartResult;
 import io.vertx.core.Future;
 import io.vertx.core.Promise;
+import java.util.Optional;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -25,7 +26,8 @@ final class RestartWait {
 
     private final CommandDesk commands;
     private @Nullable Request waiting;
-    private boolean logged;
+    private boolean delayed;
+    private boolean followed;
 
     RestartWait(CommandDesk commands) {
         this.commands = commands;
@@ -42,7 +44,8 @@ final class RestartWait {
         cancel("a later request replaced this one");
         Request request = new Request(conditions, nowNanos, Promise.promise());
         waiting = request;
-        logged = false;
+        delayed = false;
+        followed = false;
         return request.result().future();
     }
 
@@ -59,23 +62,40 @@ final class RestartWait {
         if (request == null) {
             return;
         }
-        switch (OperatorRules.momentOfRestart(
-                now.get(), request.conditions(), request.sinceNanos())) {
+        Situation s = now.get();
+        if (followed && s.iHoldKey()) {
+            cancel(
+                    s.me()
+                            + " became the leader while the restart waited. Repeat the command to restart it anyway");
+            return;
+        }
+        followed |= s.otherLeads();
+        switch (moment(s, request)) {
             case Moment.Now() -> {
                 waiting = null;
                 commands.restart(new OperatorCommand.RestartNow(request.conditions()))
                         .onComplete(request.result());
             }
             case Moment.Later(String why) -> {
-                if (!logged) {
+                if (!delayed) {
                     LOG.atInfo()
                             .addKeyValue("reason", why)
                             .log("the restart waits for open transactions");
                 }
-                logged = true;
+                delayed = true;
             }
             case Moment.Never(String why) -> cancel(why);
         }
+    }
+
+    /** A missing answer doesn't show that the transactions have ended. */
+    private Moment moment(Situation s, Request request) {
+        return delayed && s.server().running() && s.server().answer().isEmpty()
+                ? Moment.of(
+                        Optional.of("the server doesn't answer"),
+                        request.conditions().waitLimit(),
+                        s.since(request.sinceNanos()))
+                : OperatorRules.momentOfRestart(s, request.conditions(), request.sinceNanos());
     }
 
     boolean waits() {

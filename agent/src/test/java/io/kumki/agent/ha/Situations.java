@@ -188,6 +188,19 @@ public final class Situations {
         return new Situations("n2", standbyAnswer(1000, true), true);
     }
 
+    /** A streaming standby with a transaction that is a minute old. */
+    public static Situations standbyWithReader() {
+        LocalServer.ServerInfo info =
+                new LocalServer.ServerInfo(
+                        INFO.postmasterStartTime(),
+                        INFO.version(),
+                        List.of(),
+                        INFO.sync(),
+                        "",
+                        Optional.of(Duration.ofMinutes(1)));
+        return standby().answers(standbyAnswer(1000, true).withInfo(info));
+    }
+
     public static Answer.Standby standbyAnswer(
             long position, boolean streams, LocalServer.Slot... slots) {
         Optional<LocalServer.Receiver> receiver =
@@ -495,6 +508,17 @@ public final class Situations {
                                                 NOW - waited.toNanos(),
                                                 ((Answer.Primary) answer.orElseThrow())
                                                         .flushedLsn())))));
+    }
+
+    public Situations requestedBy(String who) {
+        failover =
+                new FailoverRequest(
+                        failover.leader(),
+                        failover.candidate(),
+                        failover.scheduledAt(),
+                        REQUEST_REVISION,
+                        Optional.of(who));
+        return this;
     }
 
     public Situations requestedAt(long revision) {

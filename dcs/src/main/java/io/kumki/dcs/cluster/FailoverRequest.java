@@ -25,6 +25,9 @@ public record FailoverRequest(
 
     public static final String PREPARE_CANDIDATE = "prepare_candidate";
 
+    /** A value of {@link #requestedBy}. */
+    public static final String BY_ROLLING_RESTART = "a rolling restart";
+
     /** A plain request, with the default wait. */
     public FailoverRequest(
             Optional<MemberName> leader,

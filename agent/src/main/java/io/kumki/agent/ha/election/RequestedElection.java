@@ -13,10 +13,12 @@ import static io.kumki.agent.ha.keys.OtherMembers.formerLeader;
 import static io.kumki.agent.ha.keys.Requests.dueRequest;
 
 import io.kumki.agent.ha.fencing.FailsafeRules;
+import io.kumki.agent.ha.keys.EtcdRollback;
 import io.kumki.agent.ha.keys.SyncKey;
 import io.kumki.agent.ha.model.Decision;
 import io.kumki.agent.ha.model.PeerAnswer;
 import io.kumki.agent.ha.model.Situation;
+import io.kumki.dcs.cluster.ClusterSettings;
 import io.kumki.dcs.cluster.FailoverRequest;
 import io.kumki.dcs.cluster.Lsn;
 import io.kumki.dcs.cluster.Member;
@@ -74,6 +76,14 @@ final class RequestedElection {
         if (s.paused()) {
             return Optional.of(
                     no(s, "election.leaves-to-candidate", candidate + " is asked for").after(SOON));
+        }
+        if (request.leader().isPresent()
+                && SyncKey.syncActive(s)
+                && s.synchronousMode() == ClusterSettings.SynchronousMode.ON
+                && !EtcdRollback.commitsInDoubt(s)
+                && !s.cluster().sync().names(candidate)) {
+            // the leader ended before it made the candidate synchronous, so that one abstains
+            return Optional.empty();
         }
         Optional<Member> member = s.cluster().member(candidate);
         if (!withinFirstTtl(s) || member.isEmpty() || member.get().addresses().apiUrl().isEmpty()) {

@@ -47,8 +47,10 @@ record SwitchoverWait(Situation s, FailoverRequest request) {
 
     /** No member can take over now. The request waits if time may change that. */
     Decision forCandidate(List<Member> asked, String why) {
-        boolean mayBecomeReady =
-                request.preparesCandidate() && asked.stream().anyMatch(this::onlyNeedsTime);
+        // a request that waits is checked many times, and one burst of writes must not end it
+        boolean patient =
+                request.preparesCandidate() || request.leader().isPresent() && begun().isPresent();
+        boolean mayBecomeReady = patient && asked.stream().anyMatch(this::onlyNeedsTime);
         return mayBecomeReady && waited().compareTo(budget()) < 0
                 ? waits("switchover.prepares-candidate", why)
                 : drops("switchover.refused", why);
@@ -65,6 +67,14 @@ record SwitchoverWait(Situation s, FailoverRequest request) {
     Optional<Decision> forMoment(List<Member> candidates) {
         if (request.leader().isEmpty()) {
             return Optional.empty();
+        }
+        if (begun().isPresent()
+                && request.requestedBy().equals(Optional.of(FailoverRequest.BY_ROLLING_RESTART))
+                && s.cluster().procedures().active().isEmpty()) {
+            return Optional.of(
+                    drops(
+                            "switchover.gives-up",
+                            "the rolling restart that requested it has ended"));
         }
         Optional<String> obstacle =
                 Moment.longTransaction(

@@ -12,18 +12,24 @@ import java.util.OptionalLong;
  * @param avoided the upstream of a cascade that sent nothing
  * @param standstill when this standby stopped advancing although its leader is ahead
  * @param announcedSinceNanos when this member began to announce a new base backup
+ * @param awaitedSinceNanos when a procedure began to wait for this standby's replay
  */
 @RecordBuilder
 public record StandbyMemory(
         Rejoin rejoin,
         Optional<Avoided> avoided,
         Optional<Standstill> standstill,
-        OptionalLong announcedSinceNanos)
+        OptionalLong announcedSinceNanos,
+        OptionalLong awaitedSinceNanos)
         implements StandbyMemoryBuilder.With {
 
     static final StandbyMemory FRESH =
             new StandbyMemory(
-                    Rejoin.FRESH, Optional.empty(), Optional.empty(), OptionalLong.empty());
+                    Rejoin.FRESH,
+                    Optional.empty(),
+                    Optional.empty(),
+                    OptionalLong.empty(),
+                    OptionalLong.empty());
 
     /** Until then this standby streams from the leader instead of its {@code replicatefrom}. */
     public record Avoided(MemberName member, long untilNanos) {}

@@ -75,7 +75,8 @@ public final class Runs {
         return run.reports().entrySet().stream()
                 .filter(report -> !report.getValue().ok())
                 .map(report -> report.getKey() + ": " + report.getValue().text())
-                .findFirst();
+                .findFirst()
+                .or(() -> ReplayWait.givesUp(s));
     }
 
     /** Names a member that has left or joined since the check. */

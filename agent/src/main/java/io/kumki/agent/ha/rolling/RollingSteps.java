@@ -80,7 +80,7 @@ public record RollingSteps(Situation s, ProcedureRun run, JobFacts<String> jobs)
                                 Optional.empty(),
                                 Optional.empty(),
                                 s.cluster().failover().modRevision(),
-                                Optional.of("a rolling restart"),
+                                Optional.of(FailoverRequest.BY_ROLLING_RESTART),
                                 run.waitLimit(),
                                 false))
                 : Optional.empty();

@@ -3,6 +3,7 @@ package io.kumki.agent.ha.upgrade;
 import io.kumki.agent.ha.model.LocalServer;
 import io.kumki.agent.ha.model.Situation;
 import io.kumki.agent.ha.procedure.JobResult;
+import io.kumki.agent.ha.procedure.ReplayWait;
 import io.kumki.agent.ha.procedure.Runs;
 import io.kumki.agent.ha.sync.SyncPlan;
 import io.kumki.dcs.cluster.ClusterStatus;
@@ -34,9 +35,6 @@ public final class UpgradeSteps {
 
     /** How long the clients wait for a synchronous standby, unless the mode is strict. */
     private static final Duration SYNC_WAIT = Duration.ofSeconds(20);
-
-    /** Clients would wait while a standby replays more than this. */
-    private static final long LAG_BYTES = 64L << 20;
 
     private static final List<UpgradeJob> ORDER =
             List.copyOf(EnumSet.range(UpgradeJob.CHECK, UpgradeJob.LINK));
@@ -183,7 +181,7 @@ public final class UpgradeSteps {
                             .leaderLsn()
                             .orElse(Lsn.ZERO)
                             .bytesBeyond(standby.replayedLsn())
-                    < LAG_BYTES;
+                    < ReplayWait.LAG_BYTES;
         }
         return s.server().answer().orElse(null) instanceof LocalServer.Answer.Primary primary
                 && !reserveConfirms(s, run)

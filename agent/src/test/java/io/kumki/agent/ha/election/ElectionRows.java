@@ -416,6 +416,13 @@ public final class ElectionRows {
                         race().request("n1", "n3", "").heard("n3", peer(1000)),
                         "election.leaves-to-candidate"),
                 row(
+                        "the leader died before its candidate was synchronous",
+                        race().set("synchronous_mode", true)
+                                .sync(0, "n1", "n2")
+                                .request("n1", "n3", "")
+                                .heard("n3", peer(1000)),
+                        "election.wins"),
+                row(
                         "another asked for, and doesn't come",
                         race().vacantFor(ofSeconds(30))
                                 .request("n1", "n3", "")

@@ -46,6 +46,20 @@ public final class SwitchoverWaitRows {
                                 .request("n1", "n2", "2026-01-02T03:03:25Z")
                                 .prepared(new WaitLimit(seconds(60), false), seconds(40)),
                         WAITS),
+                row(
+                        "a plain request outlasts a burst of writes during its wait",
+                        busy(5000, 1000)
+                                .prepared(USUAL, seconds(3))
+                                .request("n1", "n2", "")
+                                .set("maximum_lag_on_failover", 10)
+                                .heard("n2", peer(900)),
+                        "switchover.prepares-candidate"),
+                row(
+                        "its rolling restart was cancelled",
+                        busy(5000, 1000)
+                                .prepared(USUAL, seconds(3))
+                                .requestedBy("a rolling restart"),
+                        "switchover.gives-up"),
                 row("not synchronous, plain request", asynchronous(), "switchover.refused"),
                 row(
                         "not synchronous yet",
