@@ -80,6 +80,7 @@ COPY restapi/pom.xml restapi/
 COPY agent/pom.xml agent/
 COPY ctl/pom.xml ctl/
 COPY image/pom.xml image/
+COPY tools/pom.xml tools/
 RUN [ -n "$DISTRIBUTION" ] || mvn -B -ntp -q -Dquick -DskipTests -Pdistribution -Ddistribution.lib=/tmp/lib -pl agent,ctl -am package
 # Without packaging/image, so that a changed entry point doesn't run Maven again.
 COPY --from=sources /src .

@@ -1,6 +1,7 @@
 package io.kumki.agent.dump;
 
 import io.kumki.agent.ha.slots.LogicalSlots;
+import io.kumki.agent.postgres.files.KumkiFile;
 import io.kumki.agent.postgres.programs.Cancellation;
 import io.kumki.agent.postgres.programs.Programs;
 import io.kumki.agent.postgres.sql.RoleSql;
@@ -326,6 +327,6 @@ record DumpLoad(
     Path workDirectory() throws IOException {
         return Files.createTempDirectory(
                 primary.config().files().pgpass().toAbsolutePath().resolveSibling("."),
-                ".kumki-load-");
+                KumkiFile.LOAD.text());
     }
 }

@@ -6,6 +6,7 @@ import java.sql.SQLException;
 import java.util.Locale;
 import java.util.concurrent.Callable;
 import java.util.function.Consumer;
+import java.util.function.Supplier;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 import org.slf4j.event.Level;
@@ -22,6 +23,16 @@ public final class JobThread {
     /** An exception of the work becomes a failed result. */
     public static void start(
             String procedure, Enum<?> job, Callable<JobResult> work, Consumer<JobResult> ended) {
+        start(procedure, job, work, ended, () -> Level.WARN);
+    }
+
+    /** The same, for a job whose failure may need an operator. */
+    public static void start(
+            String procedure,
+            Enum<?> job,
+            Callable<JobResult> work,
+            Consumer<JobResult> ended,
+            Supplier<Level> failureLevel) {
         String step = job.name().toLowerCase(Locale.ROOT);
         // on a small machine, a virtual thread that works on files would delay the observations of
         // the server
@@ -37,9 +48,11 @@ public final class JobThread {
                                     "the step ended with an error of the JVM; see the agent's log");
                     try {
                         result = perform(work);
-                        LOG.atLevel(result.ok() ? Level.INFO : Level.WARN)
+                        LOG.atLevel(result.ok() ? Level.INFO : failureLevel.get())
                                 .addKeyValue("operation", step)
-                                .addKeyValue("outcome", result.text().replace("\n", "; "))
+                                .addKeyValue(
+                                        result.ok() ? "outcome" : "error",
+                                        result.text().replace("\n", "; "))
                                 .log(
                                         "a step of the {} {}",
                                         procedure,

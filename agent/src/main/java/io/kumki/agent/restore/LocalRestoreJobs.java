@@ -14,6 +14,7 @@ import java.nio.file.Path;
 import java.util.Optional;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
+import java.util.logging.Level;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -67,6 +68,7 @@ public final class LocalRestoreJobs implements RestoreJobs {
                 result -> {
                     look(work.postgres().files().dataDir());
                     ended.accept(result);
-                });
+                },
+                () -> job == Job.CHECK || cancellation.cancelled() ? Level.WARN : Level.ERROR);
     }
 }

@@ -3,6 +3,7 @@ package io.kumki.agent.cluster;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
+import io.kumki.agent.postgres.InstalledPostgres;
 import io.kumki.agent.postgres.TestKeys;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -32,7 +33,7 @@ class UpgradeCheckIT {
         assumeTrue(
                 Files.exists(PROGRAMS.resolve("17/complete"))
                         && Files.exists(PROGRAMS.resolve("18/complete")),
-                "NOT TESTED: run tools/fetch-upgrade-programs 17 18");
+                "NOT TESTED: run tools/deps/fetch-upgrade-programs 17 18");
     }
 
     @BeforeEach
@@ -51,7 +52,7 @@ class UpgradeCheckIT {
                             "true"));
             node.writeConfig(
                     TestRepository.withBackups(cluster.yaml(node), node)
-                            .replace("/usr/lib/postgresql/15", PROGRAMS + "/17")
+                            .replace(InstalledPostgres.BIN, PROGRAMS + "/17/bin")
                             .replace(
                                     "- no-sync",
                                     String.join(

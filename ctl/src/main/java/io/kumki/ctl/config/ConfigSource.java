@@ -39,7 +39,7 @@ public final class ConfigSource {
     public static Map<String, @Nullable Object> load(
             @Nullable String named, Map<String, String> variables) {
         Path path = named == null ? defaultPath(variables) : Path.of(named);
-        EnvironmentConfig environment = EnvironmentConfig.of(variables);
+        EnvironmentConfig environment = EnvironmentConfig.forClient(variables);
         environment.warnings().forEach(warning -> LOG.atWarn().log(warning));
         // most likely a secret of the server that this user may not read and the client doesn't
         // need
@@ -104,7 +104,7 @@ public final class ConfigSource {
                             + file
                             + ". Run kumkictl as the agent's user (sudo -u postgres kumkictl ...), or name another file with -c");
         }
-        return ConfigTree.merge(read(file), EnvironmentConfig.of(variables).tree());
+        return ConfigTree.merge(read(file), EnvironmentConfig.forClient(variables).tree());
     }
 
     private static Path defaultPath(Map<String, String> environment) {

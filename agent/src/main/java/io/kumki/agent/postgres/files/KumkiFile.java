@@ -21,7 +21,10 @@ public enum KumkiFile {
             "This data was mounted over a running server, so it is never started.",
             "only as its text says"),
     FIRST_START(
-            "kumki.first-start", Place.INSIDE, "The setup of a new cluster hasn't finished.", "no"),
+            "kumki.first-start",
+            Place.INSIDE,
+            "The setup of a new cluster hasn't finished.",
+            "only to use the data as it is"),
     PROMOTING(
             "kumki.promoting",
             Place.INSIDE,
@@ -85,7 +88,7 @@ public enum KumkiFile {
     NEW_COPY(
             ".kumki-clone",
             Place.INSIDE,
-            "A base backup that is being made.",
+            "A base backup that is being made. WAL directories and tablespaces have this one and the next too.",
             "no. The next attempt removes it"),
     REPLACED_DATA(
             ".kumki-old",
@@ -115,12 +118,17 @@ public enum KumkiFile {
     OWN_FILES(
             ".kumki-own",
             Place.BESIDE,
-            "This member's keys, certificates and logs, during a rewind or a copy.",
+            "This member's keys, certificates and logs, during a rewind or a copy. If it can't be created here, it is beside the `pgpass` file.",
+            "no"),
+    KEPT_DATA(
+            ".kumki-old",
+            Place.BESIDE,
+            "The data that a replica method is replacing. It may be the only complete copy.",
             "no"),
     RESTORE(
             ".kumki-restore",
             Place.BESIDE,
-            "The data that a restore has prepared or replaced.",
+            "The data that a restore has prepared or replaced. A separate WAL directory has one too.",
             "no. Use `kumkictl restore --confirm`"),
     UPGRADE(
             ".kumki-upgrade",
@@ -132,6 +140,16 @@ public enum KumkiFile {
             Place.BESIDE,
             "The data of a bootstrap that failed. The agent never removes it.",
             "yes, if you don't need it"),
+    CONTAINER_STATE(
+            ".kumki",
+            Place.VOLUME,
+            "A container's generated TLS keys, and a single server's state.",
+            "no"),
+    LOAD(
+            ".kumki-load-*",
+            Place.TEMPORARY,
+            "The work files of a dump that is being loaded.",
+            "yes, while the agent is stopped"),
     PROBE(
             "*kumki-probe*",
             Place.TEMPORARY,
@@ -175,6 +193,8 @@ public enum KumkiFile {
         OUTSIDE,
         /** Its name is appended to that of the data directory. */
         BESIDE,
+        /** At the top of a container's volume. */
+        VOLUME,
         TEMPORARY
     }
 

@@ -71,6 +71,7 @@ class FilesDocumentTest {
             case INSIDE -> "In the data directory";
             case OUTSIDE -> "In the WAL directory and in tablespaces";
             case BESIDE -> "Beside the data directory";
+            case VOLUME -> "At the top of a container's volume";
             case TEMPORARY -> "Temporary files that a killed agent may leave";
         };
     }

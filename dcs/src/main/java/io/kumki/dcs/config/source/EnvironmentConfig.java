@@ -15,6 +15,7 @@ import java.util.OptionalLong;
 import java.util.Set;
 import java.util.SortedMap;
 import java.util.TreeMap;
+import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -38,6 +39,19 @@ public record EnvironmentConfig(
     public static final String WHOLE = PREFIX + "CONFIGURATION";
 
     public static EnvironmentConfig of(Map<String, String> environment) {
+        return read(environment, KnownVariables::warnings);
+    }
+
+    /**
+     * Doesn't warn about unknown variables, because an operator's shell also has those of compose
+     * and of scripts.
+     */
+    public static EnvironmentConfig forClient(Map<String, String> environment) {
+        return read(environment, _ -> List.of());
+    }
+
+    private static EnvironmentConfig read(
+            Map<String, String> environment, Function<OwnVariables, List<String>> unknown) {
         OwnVariables own = OwnVariables.of(environment);
         Reader reader = new Reader(own);
         // loading the table of all settings would slow down each start of kumkictl
@@ -45,7 +59,7 @@ public record EnvironmentConfig(
             EnvironmentVariables.FIXED.forEach(reader::fixed);
             reader.variables.forEach(reader::store);
             reader.etcdCredentials();
-            reader.warnings.addAll(KnownVariables.warnings(own));
+            reader.warnings.addAll(unknown.apply(own));
         }
         own.problems()
                 .forEach(wrong ->
