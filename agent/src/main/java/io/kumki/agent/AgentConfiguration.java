@@ -195,7 +195,8 @@ final class AgentConfiguration implements ConfigurationSource {
             return effective.settings(); // the agent ends, and must leave no copy
         }
         take(node, config.values(), ours);
-        if (ours && !confirmed) {
+        confirmed &= ours; // the server must get what it has missed
+if (ours && !confirmed) {
             // a server that ran before us may have been started with other settings
             confirmed = true;
             onPostgres.accept(postgres());

@@ -138,7 +138,16 @@ final class Knowledge {
         return ownIdentifier().isPresent() && ownIdentifier().equals(view.systemIdentifier());
     }
 
-    boolean dataIsOfAnotherCluster() {
+    /**
+     * True before the first look too, because the cluster's settings must never be written into
+     * foreign data.
+     */
+    boolean dataMayBeForeign() {
+        return server.data() instanceof LocalServer.DataDirectory.NotObserved
+                || dataIsOfAnotherCluster();
+    }
+
+    private boolean dataIsOfAnotherCluster() {
         return ownIdentifier().isPresent()
                 && view.systemIdentifier().isPresent()
                 && !dataIsOfThisCluster()

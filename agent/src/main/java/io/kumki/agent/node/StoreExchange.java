@@ -105,7 +105,7 @@ final class StoreExchange {
         if (config.modRevision() == configRevision) {
             return;
         }
-        boolean foreign = knowledge.dataIsOfAnotherCluster();
+        boolean foreign = knowledge.dataMayBeForeign();
         // the same revision must be applied again once the data is this cluster's
         configRevision = foreign ? -1 : config.modRevision();
         Duration ttl = knowledge.settings().timing().ttl();
