@@ -23,11 +23,11 @@ record AgentUsage(LocalCluster.Node node) {
 
     double cpuSeconds() throws IOException {
         String stat = Files.readString(proc("stat"));
-        String[] fields = stat.substring(stat.lastIndexOf(')') + 2).split(" ");
+        String[] fields = stat.substring(stat.lastIndexOf(')') + 2).split(" ", -1);
         return (Long.parseLong(fields[11]) + Long.parseLong(fields[12])) / 100.0;
     }
 
     private Path proc(String file) {
-        return Path.of("/proc/" + node.agent()[0].pid() + "/" + file);
+        return Path.of("/proc/" + node.agent().get().pid() + "/" + file);
     }
 }

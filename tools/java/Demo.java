@@ -6,6 +6,7 @@ import java.sql.SQLException;
 import java.sql.Statement;
 import java.time.Duration;
 import java.time.LocalTime;
+import java.time.ZoneId;
 import java.time.temporal.ChronoUnit;
 import java.util.List;
 import java.util.Map;
@@ -80,7 +81,7 @@ public class Demo {
         System.out.println("  switch over:   " + ctl + " switchover --force");
         System.out.println(
                 "  kill a node:   kill -9 "
-                        + leader.agent()[0].pid()
+                        + leader.agent().get().pid()
                         + " $(head -1 "
                         + leader.data().resolve("postmaster.pid")
                         + ")");
@@ -96,7 +97,7 @@ public class Demo {
         cluster.await(
                 "switchover",
                 FAILOVER_LIMIT,
-                () -> cluster.leader().filter(node -> node != old).isPresent() && cluster.healthy());
+                () -> cluster.leader().filter(node -> !node.equals(old)).isPresent() && cluster.healthy());
         poolers.awaitMoreStatements();
         say(poolers.counter());
         if (poolers.errors() > 0) {
@@ -162,7 +163,7 @@ public class Demo {
         cluster.await(
                 "new primary",
                 FAILOVER_LIMIT,
-                () -> cluster.leader().filter(node -> node != first).isPresent());
+                () -> cluster.leader().filter(node -> !node.equals(first)).isPresent());
         LocalCluster.Node second = cluster.leader().orElseThrow();
         cluster.await("write on " + second.name(), FAILOVER_LIMIT, () -> writable(second));
         say(second.name() + " took over after " + millisSince(killed) + " ms");
@@ -197,6 +198,6 @@ public class Demo {
     }
 
     private static void say(String text) {
-        System.out.println(LocalTime.now().truncatedTo(ChronoUnit.MILLIS) + "  " + text);
+        System.out.println(LocalTime.now(ZoneId.systemDefault()).truncatedTo(ChronoUnit.MILLIS) + "  " + text);
     }
 }

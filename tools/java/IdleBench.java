@@ -29,7 +29,7 @@ final class IdleBench {
                 figures.add(product, "idle agent: private memory, MB", usage.megabytes("Private_Clean") + usage.megabytes("Private_Dirty"));
                 figures.add(product, "idle agent: anonymous memory, MB", usage.megabytes("Anonymous"));
                 figures.add(product, "idle agent: PSS, MB", usage.megabytes("Pss"));
-                figures.add(product, "idle agent: threads", usage.threads());
+                figures.add(product, "idle agent: threads", (double) usage.threads());
             }
         }
     }

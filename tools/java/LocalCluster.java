@@ -1,3 +1,4 @@
+import java.util.concurrent.atomic.AtomicReference;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
 import java.io.IOException;
@@ -49,7 +50,7 @@ final class LocalCluster implements AutoCloseable {
     /** The agent, relative to the distribution. */
     String program = "bin/kumki";
 
-    record Node(String name, int restPort, int pgPort, Path dir, Process[] agent) {
+    record Node(String name, int restPort, int pgPort, Path dir, AtomicReference<Process> agent) {
         Path data() {
             return dir.resolve("data");
         }
@@ -91,18 +92,17 @@ final class LocalCluster implements AutoCloseable {
 
     /** Starts a node's agent (again). */
     void startAgent(Node node) throws IOException {
-        node.agent()[0] =
-                run(
+        node.agent().set(                run(
                         node.dir().resolve("agent.log"),
                         List.of(
                                 distribution.resolve(program).toString(),
-                                node.config().toString()));
+                                node.config().toString())));
     }
 
     /** As if the machine died: agent and server at once. */
     void killNode(Node node) {
         Optional<Long> postmaster = postmaster(node);
-        node.agent()[0].destroyForcibly();
+        node.agent().get().destroyForcibly();
         postmaster.ifPresent(pid -> kill("-KILL", pid));
     }
 
@@ -132,7 +132,7 @@ final class LocalCluster implements AutoCloseable {
     private Node startNode(String name, int preferredRest, int preferredPg) throws IOException {
         Path dir = home.resolve(name);
         Files.createDirectories(dir);
-        Node node = new Node(name, port(preferredRest), port(preferredPg), dir, new Process[1]);
+        Node node = new Node(name, port(preferredRest), port(preferredPg), dir, new AtomicReference<>());
         Files.writeString(node.config(), config(node));
         own(dir);
         startAgent(node);
@@ -266,11 +266,11 @@ final class LocalCluster implements AutoCloseable {
             return;
         }
         for (Node node : nodes) {
-            terminate(node.agent()[0]);
+            terminate(node.agent().get());
         }
         for (Node node : nodes) {
-            if (!waitFor(node.agent()[0], STOP_LIMIT)) {
-                node.agent()[0].destroyForcibly();
+            if (!waitFor(node.agent().get(), STOP_LIMIT)) {
+                node.agent().get().destroyForcibly();
             }
             postmaster(node).ifPresent(pid -> kill("-QUIT", pid));
         }

@@ -1,3 +1,4 @@
+import java.nio.charset.StandardCharsets;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.ServerSocket;
@@ -63,7 +64,7 @@ public class PoolerBench {
             }
             Files.writeString(node.config(), "\npgbouncer: {enabled: true, listen: '127.0.0.1:%d', program: '%s', parameters: {%s}}\n"
                     .formatted(ports.get(reset.name()), program, reset.settings()), StandardOpenOption.APPEND);
-            LocalCluster.kill("-HUP", node.agent()[0].pid());
+            LocalCluster.kill("-HUP", node.agent().get().pid());
             cluster.await("pooler of " + node.name(), LocalCluster.HEALTHY_LIMIT, () -> PoolerDemo.runs(cluster, node));
             poolers.addAll(PoolerDemo.processes(cluster));
         }
@@ -98,7 +99,7 @@ public class PoolerBench {
         builder.environment().putAll(Map.of("PGHOST", "127.0.0.1", "PGPORT", "" + ports.get(way), "PGUSER", "app", "PGDATABASE", "postgres",
                 "PGPASSWORD", LocalCluster.PASSWORD, "LC_ALL", "C"));
         Process process = builder.start();
-        String output = new String(process.getInputStream().readAllBytes());
+        String output = new String(process.getInputStream().readAllBytes(), StandardCharsets.UTF_8);
         if (process.waitFor() != 0) {
             throw new IOException(program + " failed (" + way + "): " + output);
         }

@@ -43,7 +43,7 @@ final class PoolerDemo {
                     node.config(),
                     "\npgbouncer:\n  enabled: true\n  listen: 127.0.0.1:" + ports.get(node) + "\n",
                     StandardOpenOption.APPEND);
-            LocalCluster.kill("-HUP", node.agent()[0].pid());
+            LocalCluster.kill("-HUP", node.agent().get().pid());
         }
         String primary = "jdbc:postgresql://127.0.0.1:" + cluster.leader().orElseThrow().pgPort() + "/postgres";
         try (Connection admin = DriverManager.getConnection(primary, "postgres", LocalCluster.PASSWORD);
@@ -87,7 +87,7 @@ final class PoolerDemo {
 
     static List<ProcessHandle> processes(LocalCluster cluster) {
         return cluster.nodes.stream()
-                .flatMap(node -> node.agent()[0].children())
+                .flatMap(node -> node.agent().get().children())
                 .filter(child -> child.info().commandLine().orElse("").endsWith("pgbouncer.ini"))
                 .toList();
     }
@@ -99,11 +99,11 @@ final class PoolerDemo {
     }
 
     private void write(LocalCluster.Node node) {
-        while (node.agent()[0].isAlive()) {
+        while (node.agent().get().isAlive()) {
             try (Connection client =
                             DriverManager.getConnection("jdbc:postgresql://" + address(node), "app", LocalCluster.PASSWORD);
                     Statement statement = client.createStatement()) {
-                while (node.agent()[0].isAlive()) {
+                while (node.agent().get().isAlive()) {
                     long began = System.nanoTime();
                     statement.execute("INSERT INTO ticks VALUES (now())");
                     longestNanos.accumulateAndGet(System.nanoTime() - began, Math::max);

@@ -22,7 +22,7 @@ public class RestBench {
 
     /** Arguments: distribution, directory for data, command prefix that drops root, and optionally the earlier distribution. */
     public static void main(String[] args) throws Exception {
-        List<String> prefix = args[2].isBlank() ? List.of() : List.of(args[2].split(" "));
+        List<String> prefix = args[2].isBlank() ? List.of() : List.of(args[2].split(" ", -1));
         Memory before = args.length > 3 ? measure(Path.of(args[3]), Path.of(args[1], "before"), prefix) : null;
         Memory now = measure(Path.of(args[0]), Path.of(args[1], "now"), prefix);
         if (before != null) {
@@ -70,7 +70,7 @@ public class RestBench {
             double microsEach = (usage.cpuSeconds() - cpu) * 1e6 / Long.parseLong(find("([0-9]+) requests in", output));
             print("GET %-16s %6s requests/s, p99 %8s, %5.1f us CPU each, load %s%s",
                     path, find(RATE, output), find("99%\\s+([0-9]\\S+)", output), microsEach,
-                    Files.readString(Path.of("/proc/loadavg")).split(" ")[0],
+                    Files.readString(Path.of("/proc/loadavg")).split(" ", -1)[0],
                     path.equals("/primary") ? "   goal >= 20000/s, p99 < 10 ms" : "");
         }
     }
@@ -96,7 +96,7 @@ public class RestBench {
 
     private static LocalCluster.Node nodeFor(LocalCluster cluster, String path) {
         LocalCluster.Node leader = cluster.leader().orElseThrow();
-        return path.startsWith("/replica") ? cluster.nodes.stream().filter(node -> node != leader).findFirst().orElseThrow() : leader;
+        return path.startsWith("/replica") ? cluster.nodes.stream().filter(node -> !node.equals(leader)).findFirst().orElseThrow() : leader;
     }
 
     private static String wrk(LocalCluster.Node node, String path, int seconds) throws Exception {

@@ -81,7 +81,7 @@ public class SizeBench {
         cpu = agent.cpuSeconds() - cpu;
         double turn = (metric("kumki_loop_turn_seconds_sum") - seconds) / (metric("kumki_loop_turn_seconds_count") - turns);
         double pss = agent.megabytes("Pss");
-        run(System.getProperty("java.home") + "/bin/jcmd", Long.toString(node.agent()[0].pid()), "GC.class_histogram");
+        run(System.getProperty("java.home") + "/bin/jcmd", Long.toString(node.agent().get().pid()), "GC.class_histogram");
         String total = Files.readAllLines(cluster.home.resolve("programs.log")).getLast();
         double liveBytes = Double.parseDouble(total.substring(total.lastIndexOf(' ') + 1));
         Usage usage = new Usage(cpu * 1000 / ROUNDS, turn * 1000, liveBytes / (1 << 20), pss);
@@ -108,8 +108,8 @@ public class SizeBench {
 
     private void restartWith(Size size) throws Exception {
         send("PUT", node.rest() + "/config", config(size), 200).join();
-        node.agent()[0].destroy();
-        node.agent()[0].waitFor();
+        node.agent().get().destroy();
+        node.agent().get().waitFor();
         etcd("deleterange", Map.of("key", key("members/"), "range_end", key("members0")));
         String history = lines(size.timelines - 1, ",[%1$d,%1$d,\"no recovery target specified\",\"2026-07-01T10:00:00.123456+00:00\",\"n1\"]");
         etcd("put", Map.of("key", key("history"), "value", base64("[" + history.substring(1) + "]")));
@@ -204,7 +204,7 @@ public class SizeBench {
 
     private void await(String what, BooleanSupplier reached) {
         cluster.await(what, LIMIT, () -> {
-            if (!node.agent()[0].isAlive()) {
+            if (!node.agent().get().isAlive()) {
                 throw new IllegalStateException("the agent ended; see " + node.dir().resolve("agent.log"));
             }
             LockSupport.parkNanos(Duration.ofMillis(500).toNanos()); // polling costs the agent CPU
@@ -231,6 +231,7 @@ public class SizeBench {
         return Base64.getEncoder().encodeToString(text.getBytes(UTF_8));
     }
 
+    @SuppressWarnings("AnnotateFormatMethod") // the distribution lacks that annotation
     private static void print(String format, Object... values) {
         System.out.println(String.format(Locale.ROOT, format, values));
     }

@@ -70,6 +70,7 @@ final class TestRepository {
                 repo1-bundle=y
                 log-path=%2$s
                 lock-path=%2$s/lock
+                spool-path=%2$s/spool
                 compress-type=lz4
                 """
                         .formatted(node.dir.getParent(), node.dir));
