@@ -5,7 +5,10 @@ import java.util.List;
 import java.util.Map;
 import java.util.concurrent.Callable;
 
-/** Measures Kumki and Patroni in one run, and prints one table. Each has a cluster and an etcd, which idle while the other is measured. */
+/**
+ * Measures Kumki and Patroni in one run, and prints one table. Each has a cluster and an etcd,
+ * which idle while the other is measured.
+ */
 public class Bench {
 
     private static final int ROUNDS = count("BENCH_ROUNDS", 3);
@@ -25,7 +28,10 @@ public class Bench {
         this.parts = parts;
     }
 
-    /** Arguments: distribution, directory for data, command prefix that drops root, parts with commas, and optionally Patroni's directory. */
+    /**
+     * Arguments: distribution, directory for data, command prefix that drops root, parts with
+     * commas, and optionally Patroni's directory.
+     */
     public static void main(String[] args) throws Exception {
         List<String> prefix = args[2].isBlank() ? List.of() : List.of(args[2].split(" "));
         Bench bench = new Bench(Path.of(args[1]), prefix, List.of(args[3].split(",")));
@@ -42,7 +48,12 @@ public class Bench {
     static int count(String variable, int standard) {
         String value = System.getenv().getOrDefault(variable, "" + standard);
         if (!value.matches("[1-9][0-9]{0,5}")) {
-            System.err.println("bench: " + variable + " is '" + value + "'; set it to a positive whole number");
+            System.err.println(
+                    "bench: "
+                            + variable
+                            + " is '"
+                            + value
+                            + "'; set it to a positive whole number");
             System.exit(2);
         }
         return Integer.parseInt(value);
@@ -52,7 +63,8 @@ public class Bench {
     private void start(String product, Path distribution, String program) throws Exception {
         boolean measured = parts.contains("start");
         for (int round = 1; round <= (measured ? ROUNDS : 1); round++) {
-            LocalCluster cluster = new LocalCluster(distribution, home.resolve(product + "-" + round), asUser);
+            LocalCluster cluster =
+                    new LocalCluster(distribution, home.resolve(product + "-" + round), asUser);
             LocalCluster previous = clusters.put(product, cluster);
             if (previous != null) {
                 previous.close();
@@ -62,16 +74,27 @@ public class Bench {
             cluster.startEtcd();
             long begun = System.nanoTime();
             cluster.startNodes(3);
-            cluster.await("answer of a REST API", LocalCluster.HEALTHY_LIMIT,
-                    () -> cluster.nodes.stream().anyMatch(node -> cluster.status(node.rest() + "/liveness") != 0));
+            cluster.await(
+                    "answer of a REST API",
+                    LocalCluster.HEALTHY_LIMIT,
+                    () ->
+                            cluster.nodes.stream()
+                                    .anyMatch(node ->
+                                            cluster.status(node.rest() + "/liveness") != 0));
             double answers = secondsSince(begun);
-            cluster.await("writable server", LocalCluster.HEALTHY_LIMIT, () -> WriteProbe.createsTable(cluster));
+            cluster.await(
+                    "writable server",
+                    LocalCluster.HEALTHY_LIMIT,
+                    () -> WriteProbe.createsTable(cluster));
             double writable = secondsSince(begun);
             new Outages(cluster).awaitHealthy();
             if (measured) {
                 figures.add(product, "cold start: until the REST API answers, s", answers);
                 figures.add(product, "cold start: until writable, s", writable);
-                figures.add(product, "cold start: until all members are healthy, s", secondsSince(begun));
+                figures.add(
+                        product,
+                        "cold start: until all members are healthy, s",
+                        secondsSince(begun));
             }
         }
     }
@@ -105,11 +128,18 @@ public class Bench {
     }
 
     private void switchovers(String product, String event, Outages outages) throws Exception {
-        List<Double> gaps = gaps(product, event, product.equals(Figures.KUMKI) ? SWITCHOVERS : ROUNDS, outages::switchover);
-        figures.add(product, event + ": the same, 95th percentile, s", Figures.percentile(gaps, 95));
+        List<Double> gaps =
+                gaps(
+                        product,
+                        event,
+                        product.equals(Figures.KUMKI) ? SWITCHOVERS : ROUNDS,
+                        outages::switchover);
+        figures.add(
+                product, event + ": the same, 95th percentile, s", Figures.percentile(gaps, 95));
     }
 
-    private List<Double> gaps(String product, String event, int rounds, Callable<Long> gapMillis) throws Exception {
+    private List<Double> gaps(String product, String event, int rounds, Callable<Long> gapMillis)
+            throws Exception {
         List<Double> gaps = new ArrayList<>();
         for (int round = 0; round < rounds; round++) {
             gaps.add(gapMillis.call() / 1000.0);

@@ -5,10 +5,14 @@ import java.util.List;
 import java.util.Locale;
 import java.util.Random;
 
-/** Compares two distributions. Their clusters run side by side and are measured alternately, so that both meet the same noise. */
+/**
+ * Compares two distributions. Their clusters run side by side and are measured alternately, so that
+ * both meet the same noise.
+ */
 public class Comparison {
 
-    private static final int ROUNDS = Integer.parseInt(System.getenv().getOrDefault("BENCH_ROUNDS", "7"));
+    private static final int ROUNDS =
+            Integer.parseInt(System.getenv().getOrDefault("BENCH_ROUNDS", "7"));
     private static final String ONLY = System.getenv().getOrDefault("BENCH_ONLY", "");
     private static final int RESAMPLES = 2_000;
 
@@ -24,14 +28,21 @@ public class Comparison {
         this.now = now;
     }
 
-    /** Arguments: distribution, directory for data, command prefix that drops root, the earlier distribution. */
+    /**
+     * Arguments: distribution, directory for data, command prefix that drops root, the earlier
+     * distribution.
+     */
     public static void main(String[] args) throws Exception {
         List<String> prefix = args[2].isBlank() ? List.of() : List.of(args[2].split(" "));
-        new Comparison(start(args[3], Path.of(args[1], "before"), prefix), start(args[0], Path.of(args[1], "now"), prefix)).run();
+        new Comparison(
+                        start(args[3], Path.of(args[1], "before"), prefix),
+                        start(args[0], Path.of(args[1], "now"), prefix))
+                .run();
         System.exit(0);
     }
 
-    private static LocalCluster start(String distribution, Path home, List<String> prefix) throws Exception {
+    private static LocalCluster start(String distribution, Path home, List<String> prefix)
+            throws Exception {
         LocalCluster cluster = new LocalCluster(Path.of(distribution), home, prefix);
         Runtime.getRuntime().addShutdownHook(new Thread(cluster::close));
         cluster.start();
@@ -40,7 +51,12 @@ public class Comparison {
     }
 
     private void run() throws Exception {
-        System.out.printf("%-34s %-24s %-24s %s%n", "median (range) of " + ROUNDS + " rounds", "before", "now", "now / before (95 % interval)");
+        System.out.printf(
+                "%-34s %-24s %-24s %s%n",
+                "median (range) of " + ROUNDS + " rounds",
+                "before",
+                "now",
+                "now / before (95 % interval)");
         for (String path : RestBench.PATHS) {
             Measurement rate = cluster -> RestBench.requestsPerSecond(cluster, path);
             compare(path + ", requests/s", rate);
@@ -64,16 +80,28 @@ public class Comparison {
         String interval = interval(earlier, later);
         earlier.sort(null);
         later.sort(null);
-        System.out.printf(Locale.ROOT, "%-34s %-24s %-24s %.2f (%s)%n", what, summary(earlier), summary(later), median(later) / median(earlier), interval);
+        System.out.printf(
+                Locale.ROOT,
+                "%-34s %-24s %-24s %.2f (%s)%n",
+                what,
+                summary(earlier),
+                summary(later),
+                median(later) / median(earlier),
+                interval);
     }
 
-    /** A bootstrap interval for the ratio of the medians. Rounds are drawn as pairs, because neighbours share the machine's noise. */
+    /**
+     * A bootstrap interval for the ratio of the medians. Rounds are drawn as pairs, because
+     * neighbours share the machine's noise.
+     */
     private static String interval(List<Double> earlier, List<Double> later) {
         Random random = new Random(1);
         double[] ratios = new double[RESAMPLES];
         for (int i = 0; i < RESAMPLES; i++) {
             List<Integer> rounds = random.ints(ROUNDS, 0, ROUNDS).boxed().toList();
-            ratios[i] = median(rounds.stream().map(later::get).sorted().toList()) / median(rounds.stream().map(earlier::get).sorted().toList());
+            ratios[i] =
+                    median(rounds.stream().map(later::get).sorted().toList())
+                            / median(rounds.stream().map(earlier::get).sorted().toList());
         }
         Arrays.sort(ratios);
         int tail = RESAMPLES / 40;
@@ -88,7 +116,12 @@ public class Comparison {
     }
 
     private static String summary(List<Double> sorted) {
-        return String.format(Locale.ROOT, "%.0f (%.0f-%.0f)", median(sorted), sorted.getFirst(), sorted.getLast());
+        return String.format(
+                Locale.ROOT,
+                "%.0f (%.0f-%.0f)",
+                median(sorted),
+                sorted.getFirst(),
+                sorted.getLast());
     }
 
     private static double median(List<Double> sorted) {

@@ -13,11 +13,12 @@ import java.util.Map;
 import java.util.concurrent.TimeUnit;
 
 /**
- * The demonstration behind {@code make demo}: a cluster on loopback switches over under the clients of its poolers, and is then
- * followed line by line until Ctrl-C. With {@code --check} it
- * kills the primary, waits for the next one, looks for a row written before, and ends by itself.
+ * The demonstration behind {@code make demo}: a cluster on loopback switches over under the clients
+ * of its poolers, and is then followed line by line until Ctrl-C. With {@code --check} it kills the
+ * primary, waits for the next one, looks for a row written before, and ends by itself.
  *
- * <p>Arguments: the distribution, the directory for data and logs, the command prefix that drops root (may be empty), options.
+ * <p>Arguments: the distribution, the directory for data and logs, the command prefix that drops
+ * root (may be empty), options.
  */
 public class Demo {
 
@@ -58,7 +59,8 @@ public class Demo {
     }
 
     private void start() throws IOException, SQLException {
-        say("one etcd and three nodes are starting; waiting until one leads and two stream from it ...");
+        say(
+                "one etcd and three nodes are starting; waiting until one leads and two stream from it ...");
         long begun = System.nanoTime();
         cluster.start();
         say("healthy after " + millisSince(begun) + " ms");
@@ -97,7 +99,9 @@ public class Demo {
         cluster.await(
                 "switchover",
                 FAILOVER_LIMIT,
-                () -> cluster.leader().filter(node -> !node.equals(old)).isPresent() && cluster.healthy());
+                () ->
+                        cluster.leader().filter(node -> !node.equals(old)).isPresent()
+                                && cluster.healthy());
         poolers.awaitMoreStatements();
         say(poolers.counter());
         if (poolers.errors() > 0) {
@@ -198,6 +202,7 @@ public class Demo {
     }
 
     private static void say(String text) {
-        System.out.println(LocalTime.now(ZoneId.systemDefault()).truncatedTo(ChronoUnit.MILLIS) + "  " + text);
+        System.out.println(
+                LocalTime.now(ZoneId.systemDefault()).truncatedTo(ChronoUnit.MILLIS) + "  " + text);
     }
 }

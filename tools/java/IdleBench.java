@@ -13,7 +13,8 @@ final class IdleBench {
 
     private IdleBench() {}
 
-    static void measure(Map<String, LocalCluster> clusters, int seconds, Figures figures) throws Exception {
+    static void measure(Map<String, LocalCluster> clusters, int seconds, Figures figures)
+            throws Exception {
         TimeUnit.SECONDS.sleep(Math.min(seconds, SETTLE_SECONDS));
         Map<String, Map<String, Double>> before = new HashMap<>();
         for (String product : clusters.keySet()) {
@@ -22,12 +23,23 @@ final class IdleBench {
         TimeUnit.SECONDS.sleep(seconds);
         for (String product : clusters.keySet()) {
             LocalCluster cluster = clusters.get(product);
-            counters(cluster).forEach((row, total) ->
-                    figures.add(product, row, (total - before.get(product).get(row)) / cluster.nodes.size() * 60 / seconds));
+            counters(cluster)
+                    .forEach((row, total) ->
+                            figures.add(
+                                    product,
+                                    row,
+                                    (total - before.get(product).get(row))
+                                            / cluster.nodes.size()
+                                            * 60
+                                            / seconds));
             for (LocalCluster.Node node : cluster.nodes) {
                 AgentUsage usage = new AgentUsage(node);
-                figures.add(product, "idle agent: private memory, MB", usage.megabytes("Private_Clean") + usage.megabytes("Private_Dirty"));
-                figures.add(product, "idle agent: anonymous memory, MB", usage.megabytes("Anonymous"));
+                figures.add(
+                        product,
+                        "idle agent: private memory, MB",
+                        usage.megabytes("Private_Clean") + usage.megabytes("Private_Dirty"));
+                figures.add(
+                        product, "idle agent: anonymous memory, MB", usage.megabytes("Anonymous"));
                 figures.add(product, "idle agent: PSS, MB", usage.megabytes("Pss"));
                 figures.add(product, "idle agent: threads", (double) usage.threads());
             }
@@ -38,19 +50,31 @@ final class IdleBench {
     private static Map<String, Double> counters(LocalCluster cluster) throws IOException {
         Map<String, Double> counters = new LinkedHashMap<>();
         for (LocalCluster.Node node : cluster.nodes) {
-            counters.merge("idle agent: CPU time per minute, s", new AgentUsage(node).cpuSeconds(), Double::sum);
+            counters.merge(
+                    "idle agent: CPU time per minute, s",
+                    new AgentUsage(node).cpuSeconds(),
+                    Double::sum);
         }
-        try (var in = URI.create("http://127.0.0.1:" + cluster.etcdPort + "/metrics").toURL().openStream()) {
+        try (var in =
+                URI.create("http://127.0.0.1:" + cluster.etcdPort + "/metrics")
+                        .toURL()
+                        .openStream()) {
             String metrics = new String(in.readAllBytes(), StandardCharsets.UTF_8);
-            counters.put("idle agent: bytes from etcd per minute", sum(metrics, "etcd_network_client_grpc_sent_bytes_total"));
-            counters.put("idle agent: requests to etcd per minute", sum(metrics, "grpc_server_msg_received_total"));
+            counters.put(
+                    "idle agent: bytes from etcd per minute",
+                    sum(metrics, "etcd_network_client_grpc_sent_bytes_total"));
+            counters.put(
+                    "idle agent: requests to etcd per minute",
+                    sum(metrics, "grpc_server_msg_received_total"));
         }
         return counters;
     }
 
     private static double sum(String metrics, String name) {
-        return metrics.lines().filter(line -> line.startsWith(name))
+        return metrics.lines()
+                .filter(line -> line.startsWith(name))
                 .mapToDouble(line -> Double.parseDouble(line.substring(line.lastIndexOf(' ') + 1)))
-                .reduce(Double::sum).orElseThrow(() -> new IllegalStateException("etcd has no metric " + name));
+                .reduce(Double::sum)
+                .orElseThrow(() -> new IllegalStateException("etcd has no metric " + name));
     }
 }

@@ -1,4 +1,3 @@
-import java.util.concurrent.atomic.AtomicReference;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
 import java.io.IOException;
@@ -12,12 +11,9 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.sql.Connection;
 import java.sql.DriverManager;
-import java.sql.ResultSet;
 import java.sql.SQLException;
 import java.sql.Statement;
 import java.time.Duration;
-import java.time.LocalTime;
-import java.time.temporal.ChronoUnit;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.HashSet;
@@ -27,10 +23,14 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.BooleanSupplier;
 import java.util.stream.Stream;
 
-/** A three-node cluster with one etcd on loopback, out of the distribution; for the demonstration and the benchmarks. */
+/**
+ * A three-node cluster with one etcd on loopback, out of the distribution; for the demonstration
+ * and the benchmarks.
+ */
 final class LocalCluster implements AutoCloseable {
 
     static final Duration HEALTHY_LIMIT = Duration.ofSeconds(120);
@@ -92,11 +92,13 @@ final class LocalCluster implements AutoCloseable {
 
     /** Starts a node's agent (again). */
     void startAgent(Node node) throws IOException {
-        node.agent().set(                run(
-                        node.dir().resolve("agent.log"),
-                        List.of(
-                                distribution.resolve(program).toString(),
-                                node.config().toString())));
+        node.agent()
+                .set(
+                        run(
+                                node.dir().resolve("agent.log"),
+                                List.of(
+                                        distribution.resolve(program).toString(),
+                                        node.config().toString())));
     }
 
     /** As if the machine died: agent and server at once. */
@@ -132,7 +134,9 @@ final class LocalCluster implements AutoCloseable {
     private Node startNode(String name, int preferredRest, int preferredPg) throws IOException {
         Path dir = home.resolve(name);
         Files.createDirectories(dir);
-        Node node = new Node(name, port(preferredRest), port(preferredPg), dir, new AtomicReference<>());
+        Node node =
+                new Node(
+                        name, port(preferredRest), port(preferredPg), dir, new AtomicReference<>());
         Files.writeString(node.config(), config(node));
         own(dir);
         startAgent(node);
@@ -193,7 +197,9 @@ final class LocalCluster implements AutoCloseable {
             return majors.map(major -> major.resolve("bin"))
                     .filter(bin -> Files.isExecutable(bin.resolve("postgres")))
                     .max(Comparator.comparingInt(bin -> major(bin.getParent())))
-                    .orElseThrow(() -> new IllegalStateException("no PostgreSQL server below /usr/lib/postgresql"));
+                    .orElseThrow(() ->
+                            new IllegalStateException(
+                                    "no PostgreSQL server below /usr/lib/postgresql"));
         } catch (IOException e) {
             throw new IllegalStateException("no PostgreSQL server below /usr/lib/postgresql");
         }
@@ -204,12 +210,15 @@ final class LocalCluster implements AutoCloseable {
         return name.matches("[0-9]+") ? Integer.parseInt(name) : 0;
     }
 
-    // ---- watching ------------------------------------------------------------------------------------------------------
+    // ---- watching
+    // ------------------------------------------------------------------------------------------------------
 
     boolean healthy() {
         Map<String, String> members = members();
         return members.size() == nodes.size()
-                && members.values().stream().filter(text -> text.startsWith("leader running")).count()
+                && members.values().stream()
+                                .filter(text -> text.startsWith("leader running"))
+                                .count()
                         == 1
                 && members.values().stream().filter(text -> text.contains("streaming")).count()
                         == nodes.size() - 1
@@ -257,7 +266,8 @@ final class LocalCluster implements AutoCloseable {
                 PASSWORD);
     }
 
-    // ---- ending --------------------------------------------------------------------------------------------------------
+    // ---- ending
+    // --------------------------------------------------------------------------------------------------------
 
     /** Ends everything that was started; may be called twice. */
     @Override
@@ -290,7 +300,11 @@ final class LocalCluster implements AutoCloseable {
     /** The server's process, if it lives and works in the node's data directory. */
     static Optional<Long> postmaster(Node node) {
         try {
-            long pid = Long.parseLong(Files.readAllLines(node.data().resolve("postmaster.pid")).getFirst().strip());
+            long pid =
+                    Long.parseLong(
+                            Files.readAllLines(node.data().resolve("postmaster.pid"))
+                                    .getFirst()
+                                    .strip());
             Path cwd = Files.readSymbolicLink(Path.of("/proc/" + pid + "/cwd"));
             return cwd.equals(node.data().toRealPath()) ? Optional.of(pid) : Optional.empty();
         } catch (IOException | NumberFormatException e) {
@@ -300,7 +314,9 @@ final class LocalCluster implements AutoCloseable {
 
     static void kill(String signal, long pid) {
         try {
-            waitFor(new ProcessBuilder("kill", signal, Long.toString(pid)).start(), Duration.ofSeconds(5));
+            waitFor(
+                    new ProcessBuilder("kill", signal, Long.toString(pid)).start(),
+                    Duration.ofSeconds(5));
         } catch (IOException e) {
             System.err.println("demo: can't signal process " + pid + ": " + e.getMessage());
         }
@@ -315,9 +331,13 @@ final class LocalCluster implements AutoCloseable {
         }
     }
 
-    // ---- tools ---------------------------------------------------------------------------------------------------------
+    // ---- tools
+    // ---------------------------------------------------------------------------------------------------------
 
-    /** In a session of its own: Ctrl-C in the terminal is for the demo, which then ends everything in order. */
+    /**
+     * In a session of its own: Ctrl-C in the terminal is for the demo, which then ends everything
+     * in order.
+     */
     Process run(Path log, List<String> command) throws IOException {
         List<String> whole = new ArrayList<>(List.of("setsid"));
         whole.addAll(asUser);
@@ -358,7 +378,8 @@ final class LocalCluster implements AutoCloseable {
 
     Optional<JsonNode> get(String url) {
         try {
-            HttpResponse<String> response = http.send(request(url), HttpResponse.BodyHandlers.ofString());
+            HttpResponse<String> response =
+                    http.send(request(url), HttpResponse.BodyHandlers.ofString());
             return response.statusCode() == 200
                     ? Optional.of(json.readTree(response.body()))
                     : Optional.empty();
@@ -390,7 +411,12 @@ final class LocalCluster implements AutoCloseable {
         while (!reached.getAsBoolean()) {
             if (System.nanoTime() - deadline > 0) {
                 throw new IllegalStateException(
-                        "no " + what + " within " + limit.toSeconds() + " s; members: " + members());
+                        "no "
+                                + what
+                                + " within "
+                                + limit.toSeconds()
+                                + " s; members: "
+                                + members());
             }
             try {
                 Thread.sleep(50);

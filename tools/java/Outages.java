@@ -6,16 +6,23 @@ import java.time.Duration;
 import java.util.Map;
 import java.util.Optional;
 
-/** Events that interrupt writes. Each returns the longest time without an acknowledged write, in milliseconds. */
+/**
+ * Events that interrupt writes. Each returns the longest time without an acknowledged write, in
+ * milliseconds.
+ */
 final class Outages {
 
     private static final Duration LIMIT = Duration.ofSeconds(90);
-    private static final HttpClient HTTP = HttpClient.newBuilder().version(HttpClient.Version.HTTP_1_1).build();
+    private static final HttpClient HTTP =
+            HttpClient.newBuilder().version(HttpClient.Version.HTTP_1_1).build();
 
     /** Acknowledged writes before and after a switchover. */
     private static final int FEW_WRITES = 25;
 
-    /** A session outlives its killed postmaster for a moment, so a few writes wouldn't prove a recovery. */
+    /**
+     * A session outlives its killed postmaster for a moment, so a few writes wouldn't prove a
+     * recovery.
+     */
     private static final int MANY_WRITES = 100;
 
     private final LocalCluster cluster;
@@ -33,7 +40,9 @@ final class Outages {
     long switchover() throws Exception {
         LocalCluster.Node leader = cluster.leader().orElseThrow();
         cluster.await("candidate", LIMIT, () -> candidate(leader).isPresent());
-        String request = "{\"leader\":\"%s\",\"candidate\":\"%s\"}".formatted(leader.name(), candidate(leader).orElseThrow());
+        String request =
+                "{\"leader\":\"%s\",\"candidate\":\"%s\"}"
+                        .formatted(leader.name(), candidate(leader).orElseThrow());
         try (WriteProbe probe = new WriteProbe(cluster)) {
             awaitWrites(probe, FEW_WRITES);
             send(leader, "POST", "/switchover", request);
@@ -44,11 +53,17 @@ final class Outages {
 
     private Optional<String> candidate(LocalCluster.Node leader) {
         return cluster.members().entrySet().stream()
-                .filter(member -> !member.getKey().equals(leader.name()) && member.getValue().startsWith(candidateState))
-                .map(Map.Entry::getKey).findFirst();
+                .filter(member ->
+                        !member.getKey().equals(leader.name())
+                                && member.getValue().startsWith(candidateState))
+                .map(Map.Entry::getKey)
+                .findFirst();
     }
 
-    /** Switches the detection of crash loops off, because it would turn every third round into a failover. */
+    /**
+     * Switches the detection of crash loops off, because it would turn every third round into a
+     * failover.
+     */
     long postmasterCrash() throws Exception {
         LocalCluster.Node leader = cluster.leader().orElseThrow();
         send(leader, "PATCH", "/config", "{\"crash_loop_limit\":0}");
@@ -81,12 +96,18 @@ final class Outages {
         cluster.await("acknowledged writes", LIMIT, () -> probe.acknowledged() >= wanted);
     }
 
-    private static void send(LocalCluster.Node node, String method, String path, String body) throws Exception {
-        HttpRequest request = HttpRequest.newBuilder(URI.create(node.rest() + path)).timeout(LIMIT)
-                .method(method, HttpRequest.BodyPublishers.ofString(body)).build();
+    private static void send(LocalCluster.Node node, String method, String path, String body)
+            throws Exception {
+        HttpRequest request =
+                HttpRequest.newBuilder(URI.create(node.rest() + path))
+                        .timeout(LIMIT)
+                        .method(method, HttpRequest.BodyPublishers.ofString(body))
+                        .build();
         HttpResponse<String> answer = HTTP.send(request, HttpResponse.BodyHandlers.ofString());
         if (answer.statusCode() != 200) {
-            throw new IllegalStateException("%s %s answered %d: %s".formatted(method, path, answer.statusCode(), answer.body()));
+            throw new IllegalStateException(
+                    "%s %s answered %d: %s"
+                            .formatted(method, path, answer.statusCode(), answer.body()));
         }
     }
 }

@@ -1,7 +1,7 @@
-import java.nio.charset.StandardCharsets;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.ServerSocket;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
@@ -12,41 +12,58 @@ import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CopyOnWriteArrayList;
 
-/** Compares poolers with a direct connection. Each member's pooler has another reset, and all lead to the same primary. */
+/**
+ * Compares poolers with a direct connection. Each member's pooler has another reset, and all lead
+ * to the same primary.
+ */
 public class PoolerBench {
 
     private static final int ROUNDS = Bench.count("BENCH_ROUNDS", 3);
     private static final String DIRECT = "direct";
 
     /** What DISCARD ALL does, except to plans and to the statements that PgBouncer prepares. */
-    private static final String KEEPS_PLANS = "CLOSE ALL; SET SESSION AUTHORIZATION DEFAULT; RESET ALL; UNLISTEN *; DISCARD TEMP; DISCARD SEQUENCES;"
-            + " SELECT pg_advisory_unlock_all(); DO $$DECLARE n text; BEGIN FOR n IN SELECT name FROM pg_prepared_statements WHERE from_sql"
-            + " LOOP EXECUTE format('DEALLOCATE %I', n); END LOOP; END$$";
+    private static final String KEEPS_PLANS =
+            "CLOSE ALL; SET SESSION AUTHORIZATION DEFAULT; RESET ALL; UNLISTEN *; DISCARD TEMP; DISCARD SEQUENCES;"
+                    + " SELECT pg_advisory_unlock_all(); DO $$DECLARE n text; BEGIN FOR n IN SELECT name FROM pg_prepared_statements WHERE from_sql"
+                    + " LOOP EXECUTE format('DEALLOCATE %I', n); END LOOP; END$$";
 
     private record Choice(String name, String settings) {}
 
-    private static final List<Choice> RESETS = List.of(
-            new Choice("pooler without a reset", "server_reset_query_always: 0"),
-            new Choice("`RESET ALL`", "server_reset_query: RESET ALL"),
-            new Choice("`DISCARD ALL` (default)", ""),
-            new Choice("a full reset that keeps plans", "server_reset_query: \"" + KEEPS_PLANS + "\""));
+    private static final List<Choice> RESETS =
+            List.of(
+                    new Choice("pooler without a reset", "server_reset_query_always: 0"),
+                    new Choice("`RESET ALL`", "server_reset_query: RESET ALL"),
+                    new Choice("`DISCARD ALL` (default)", ""),
+                    new Choice(
+                            "a full reset that keeps plans",
+                            "server_reset_query: \"" + KEEPS_PLANS + "\""));
 
-    private static final List<Choice> LOADS = List.of(
-            new Choice("One `SELECT`", "-S -M extended"),
-            new Choice("The same, prepared", "-S -M prepared"),
-            new Choice("Writing transaction, prepared", "-N -M prepared"));
+    private static final List<Choice> LOADS =
+            List.of(
+                    new Choice("One `SELECT`", "-S -M extended"),
+                    new Choice("The same, prepared", "-S -M prepared"),
+                    new Choice("Writing transaction, prepared", "-N -M prepared"));
 
     private final Map<String, Integer> ports = new LinkedHashMap<>();
     private final List<ProcessHandle> poolers = new CopyOnWriteArrayList<>();
 
-    /** Arguments: distribution, directory for data, command prefix that drops root, and PgBouncer 1.21 or newer. */
+    /**
+     * Arguments: distribution, directory for data, command prefix that drops root, and PgBouncer
+     * 1.21 or newer.
+     */
     public static void main(String[] args) throws Exception {
-        LocalCluster cluster = new LocalCluster(Path.of(args[0]), Path.of(args[1]), args[2].isBlank() ? List.of() : List.of(args[2].split(" ")));
+        LocalCluster cluster =
+                new LocalCluster(
+                        Path.of(args[0]),
+                        Path.of(args[1]),
+                        args[2].isBlank() ? List.of() : List.of(args[2].split(" ")));
         PoolerBench bench = new PoolerBench();
-        Runtime.getRuntime().addShutdownHook(new Thread(() -> {
-            cluster.close();
-            bench.poolers.forEach(ProcessHandle::destroyForcibly);
-        }));
+        Runtime.getRuntime()
+                .addShutdownHook(
+                        new Thread(() -> {
+                            cluster.close();
+                            bench.poolers.forEach(ProcessHandle::destroyForcibly);
+                        }));
         bench.start(cluster, args[3]);
         bench.measure();
         System.exit(0);
@@ -62,13 +79,26 @@ public class PoolerBench {
             try (ServerSocket free = new ServerSocket(0, 1, InetAddress.getLoopbackAddress())) {
                 ports.put(reset.name(), free.getLocalPort());
             }
-            Files.writeString(node.config(), "\npgbouncer: {enabled: true, listen: '127.0.0.1:%d', program: '%s', parameters: {%s}}\n"
-                    .formatted(ports.get(reset.name()), program, reset.settings()), StandardOpenOption.APPEND);
+            Files.writeString(
+                    node.config(),
+                    "\npgbouncer: {enabled: true, listen: '127.0.0.1:%d', program: '%s', parameters: {%s}}\n"
+                            .formatted(ports.get(reset.name()), program, reset.settings()),
+                    StandardOpenOption.APPEND);
             LocalCluster.kill("-HUP", node.agent().get().pid());
-            cluster.await("pooler of " + node.name(), LocalCluster.HEALTHY_LIMIT, () -> PoolerDemo.runs(cluster, node));
+            cluster.await(
+                    "pooler of " + node.name(),
+                    LocalCluster.HEALTHY_LIMIT,
+                    () -> PoolerDemo.runs(cluster, node));
             poolers.addAll(PoolerDemo.processes(cluster));
         }
-        run(DIRECT, "psql", "-XUpostgres", "-c", "CREATE ROLE app LOGIN PASSWORD '" + LocalCluster.PASSWORD + "'; GRANT ALL ON SCHEMA public TO app");
+        run(
+                DIRECT,
+                "psql",
+                "-XUpostgres",
+                "-c",
+                "CREATE ROLE app LOGIN PASSWORD '"
+                        + LocalCluster.PASSWORD
+                        + "'; GRANT ALL ON SCHEMA public TO app");
         // so that neither the disk nor the standbys count
         run(DIRECT, "pgbench", "-iq", "--unlogged-tables");
     }
@@ -81,23 +111,57 @@ public class PoolerBench {
             for (int round = 0; round < ROUNDS; round++) {
                 Map<String, Double> rates = new LinkedHashMap<>();
                 for (String way : order) {
-                    String output = run(way, "pgbench", ("-n -c 4 -T 1 " + load.settings()).split(" "));
-                    rates.put(way, Double.valueOf(output.replaceFirst("(?s).*tps = ([0-9.]+).*", "$1")));
+                    String output =
+                            run(way, "pgbench", ("-n -c 4 -T 1 " + load.settings()).split(" "));
+                    rates.put(
+                            way,
+                            Double.valueOf(output.replaceFirst("(?s).*tps = ([0-9.]+).*", "$1")));
                 }
-                rates.forEach((way, rate) -> samples.computeIfAbsent(way, _ -> new ArrayList<>()).add(way.equals(DIRECT) ? rate : rate / rates.get(DIRECT)));
+                rates.forEach((way, rate) ->
+                        samples.computeIfAbsent(way, _ -> new ArrayList<>())
+                                .add(way.equals(DIRECT) ? rate : rate / rates.get(DIRECT)));
                 Collections.rotate(order, 1);
             }
-            ports.keySet().forEach(way -> rows.merge(way, " " + Figures.cell(samples.get(way)) + " |", String::concat));
+            ports.keySet()
+                    .forEach(way ->
+                            rows.merge(
+                                    way,
+                                    " " + Figures.cell(samples.get(way)) + " |",
+                                    String::concat));
         }
-        System.out.println("\n| Connection | " + String.join(" | ", LOADS.stream().map(Choice::name).toList()) + " |\n|---|---|---|---|");
-        rows.forEach((way, cells) -> System.out.println("| " + (way.equals(DIRECT) ? "direct, transactions per second" : way) + " |" + cells));
+        System.out.println(
+                "\n| Connection | "
+                        + String.join(" | ", LOADS.stream().map(Choice::name).toList())
+                        + " |\n|---|---|---|---|");
+        rows.forEach((way, cells) ->
+                System.out.println(
+                        "| "
+                                + (way.equals(DIRECT) ? "direct, transactions per second" : way)
+                                + " |"
+                                + cells));
     }
 
-    private String run(String way, String program, String... arguments) throws IOException, InterruptedException {
-        ProcessBuilder builder = new ProcessBuilder(LocalCluster.binDir().resolve(program).toString()).redirectErrorStream(true);
+    private String run(String way, String program, String... arguments)
+            throws IOException, InterruptedException {
+        ProcessBuilder builder =
+                new ProcessBuilder(LocalCluster.binDir().resolve(program).toString())
+                        .redirectErrorStream(true);
         builder.command().addAll(List.of(arguments));
-        builder.environment().putAll(Map.of("PGHOST", "127.0.0.1", "PGPORT", "" + ports.get(way), "PGUSER", "app", "PGDATABASE", "postgres",
-                "PGPASSWORD", LocalCluster.PASSWORD, "LC_ALL", "C"));
+        builder.environment()
+                .putAll(
+                        Map.of(
+                                "PGHOST",
+                                "127.0.0.1",
+                                "PGPORT",
+                                "" + ports.get(way),
+                                "PGUSER",
+                                "app",
+                                "PGDATABASE",
+                                "postgres",
+                                "PGPASSWORD",
+                                LocalCluster.PASSWORD,
+                                "LC_ALL",
+                                "C"));
         Process process = builder.start();
         String output = new String(process.getInputStream().readAllBytes(), StandardCharsets.UTF_8);
         if (process.waitFor() != 0) {

@@ -45,13 +45,20 @@ final class PoolerDemo {
                     StandardOpenOption.APPEND);
             LocalCluster.kill("-HUP", node.agent().get().pid());
         }
-        String primary = "jdbc:postgresql://127.0.0.1:" + cluster.leader().orElseThrow().pgPort() + "/postgres";
-        try (Connection admin = DriverManager.getConnection(primary, "postgres", LocalCluster.PASSWORD);
+        String primary =
+                "jdbc:postgresql://127.0.0.1:"
+                        + cluster.leader().orElseThrow().pgPort()
+                        + "/postgres";
+        try (Connection admin =
+                        DriverManager.getConnection(primary, "postgres", LocalCluster.PASSWORD);
                 Statement statement = admin.createStatement()) {
             statement.execute("CREATE ROLE app LOGIN PASSWORD '" + LocalCluster.PASSWORD + "'");
             statement.execute("CREATE TABLE ticks (at timestamptz); GRANT ALL ON ticks TO app");
         }
-        cluster.await("pooler on each node", LIMIT, () -> cluster.nodes.stream().allMatch(node -> runs(cluster, node)));
+        cluster.await(
+                "pooler on each node",
+                LIMIT,
+                () -> cluster.nodes.stream().allMatch(node -> runs(cluster, node)));
         processes.addAll(processes(cluster));
         cluster.nodes.forEach(node -> Thread.ofPlatform().daemon().start(() -> write(node)));
         awaitMoreStatements();
@@ -66,7 +73,9 @@ final class PoolerDemo {
         cluster.await(
                 "statements through the poolers",
                 LIMIT,
-                () -> statements.get() >= goal && cluster.nodes.stream().allMatch(node -> runs(cluster, node)));
+                () ->
+                        statements.get() >= goal
+                                && cluster.nodes.stream().allMatch(node -> runs(cluster, node)));
     }
 
     long errors() {
@@ -101,7 +110,10 @@ final class PoolerDemo {
     private void write(LocalCluster.Node node) {
         while (node.agent().get().isAlive()) {
             try (Connection client =
-                            DriverManager.getConnection("jdbc:postgresql://" + address(node), "app", LocalCluster.PASSWORD);
+                            DriverManager.getConnection(
+                                    "jdbc:postgresql://" + address(node),
+                                    "app",
+                                    LocalCluster.PASSWORD);
                     Statement statement = client.createStatement()) {
                 while (node.agent().get().isAlive()) {
                     long began = System.nanoTime();

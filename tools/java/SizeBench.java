@@ -20,25 +20,42 @@ import java.util.function.BooleanSupplier;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 
-/** Measures how a leader's agent grows with its cluster. Slots, rules and timelines are real; the other members are only keys in etcd. */
+/**
+ * Measures how a leader's agent grows with its cluster. Slots, rules and timelines are real; the
+ * other members are only keys in etcd.
+ */
 public class SizeBench {
 
     private static final int ROUNDS = 5;
     private static final int READERS = 5;
     private static final Duration LIMIT = Duration.ofMinutes(10);
 
-    /** @param localLines lines of {@code pg_ident} in the node's file */
-    private record Size(String name, int members, int tags, int slots, int rules, int timelines, int localLines) {}
+    /**
+     * @param localLines lines of {@code pg_ident} in the node's file
+     */
+    private record Size(
+            String name,
+            int members,
+            int tags,
+            int slots,
+            int rules,
+            int timelines,
+            int localLines) {}
 
-    private record Usage(double cpuMillis, double turnMillis, double heapMegabytes, double pssMegabytes) {}
+    private record Usage(
+            double cpuMillis, double turnMillis, double heapMegabytes, double pssMegabytes) {}
 
     private static final Size USUAL = new Size("usual", 5, 3, 20, 50, 100, 20);
     private static final Size TENFOLD = new Size("tenfold", 50, 3, 200, 500, 1_000, 200);
 
-    /** The dynamic configuration and the node's file each come within 2 % of 1 MiB and of 40,000 values. */
+    /**
+     * The dynamic configuration and the node's file each come within 2 % of 1 MiB and of 40,000
+     * values.
+     */
     private static final Size LIMITS = new Size("limits", 256, 100, 10_000, 19_900, 10_000, 39_800);
 
-    private final HttpClient http = HttpClient.newBuilder().version(HttpClient.Version.HTTP_1_1).build();
+    private final HttpClient http =
+            HttpClient.newBuilder().version(HttpClient.Version.HTTP_1_1).build();
     private final LocalCluster cluster;
     private final LocalCluster.Node node;
     private final String yaml;
@@ -59,9 +76,12 @@ public class SizeBench {
             SizeBench bench = new SizeBench(cluster);
             Usage usual = bench.measure(USUAL);
             Usage tenfold = bench.measure(TENFOLD);
-            print("tenfold / usual: CPU %.2f, loop iteration %.2f, live heap %.2f, PSS %.2f",
-                    tenfold.cpuMillis / usual.cpuMillis, tenfold.turnMillis / usual.turnMillis,
-                    tenfold.heapMegabytes / usual.heapMegabytes, tenfold.pssMegabytes / usual.pssMegabytes);
+            print(
+                    "tenfold / usual: CPU %.2f, loop iteration %.2f, live heap %.2f, PSS %.2f",
+                    tenfold.cpuMillis / usual.cpuMillis,
+                    tenfold.turnMillis / usual.turnMillis,
+                    tenfold.heapMegabytes / usual.heapMegabytes,
+                    tenfold.pssMegabytes / usual.pssMegabytes);
             bench.measure(LIMITS);
             bench.fillWithForeignKeys();
             bench.exceedLimits();
@@ -79,14 +99,22 @@ public class SizeBench {
             round(round);
         }
         cpu = agent.cpuSeconds() - cpu;
-        double turn = (metric("kumki_loop_turn_seconds_sum") - seconds) / (metric("kumki_loop_turn_seconds_count") - turns);
+        double turn =
+                (metric("kumki_loop_turn_seconds_sum") - seconds)
+                        / (metric("kumki_loop_turn_seconds_count") - turns);
         double pss = agent.megabytes("Pss");
-        run(System.getProperty("java.home") + "/bin/jcmd", Long.toString(node.agent().get().pid()), "GC.class_histogram");
+        run(
+                System.getProperty("java.home") + "/bin/jcmd",
+                Long.toString(node.agent().get().pid()),
+                "GC.class_histogram");
         String total = Files.readAllLines(cluster.home.resolve("programs.log")).getLast();
         double liveBytes = Double.parseDouble(total.substring(total.lastIndexOf(' ') + 1));
         Usage usage = new Usage(cpu * 1000 / ROUNDS, turn * 1000, liveBytes / (1 << 20), pss);
-        print("%s, configuration %,d bytes, file %,d bytes", size, config(size).length(), Files.size(node.config()));
-        print("  CPU %.0f ms a round, loop iteration %.0f ms, live heap %.1f MB, PSS %.0f MB",
+        print(
+                "%s, configuration %,d bytes, file %,d bytes",
+                size, config(size).length(), Files.size(node.config()));
+        print(
+                "  CPU %.0f ms a round, loop iteration %.0f ms, live heap %.1f MB, PSS %.0f MB",
                 usage.cpuMillis, usage.turnMillis, usage.heapMegabytes, usage.pssMegabytes);
         return usage;
     }
@@ -96,11 +124,23 @@ public class SizeBench {
         List<CompletableFuture<String>> answers = new ArrayList<>();
         double turns = metric("kumki_loop_turns_total");
         for (int reader = 0; reader < READERS; reader++) {
-            for (String path : List.of("/cluster", "/history", "/config", "/patroni", "/metrics", "/primary")) {
+            for (String path :
+                    List.of(
+                            "/cluster",
+                            "/history",
+                            "/config",
+                            "/patroni",
+                            "/metrics",
+                            "/primary")) {
                 answers.add(send("GET", node.rest() + path, "", 200));
             }
         }
-        answers.add(send("PATCH", node.rest() + "/config", "{\"primary_start_timeout\":" + (300 + number) + "}", 200));
+        answers.add(
+                send(
+                        "PATCH",
+                        node.rest() + "/config",
+                        "{\"primary_start_timeout\":" + (300 + number) + "}",
+                        200));
         answers.add(send("POST", node.rest() + "/reload", "", 202));
         answers.forEach(CompletableFuture::join);
         await("loop iterations", () -> metric("kumki_loop_turns_total") >= turns + 2);
@@ -111,26 +151,56 @@ public class SizeBench {
         node.agent().get().destroy();
         node.agent().get().waitFor();
         etcd("deleterange", Map.of("key", key("members/"), "range_end", key("members0")));
-        String history = lines(size.timelines - 1, ",[%1$d,%1$d,\"no recovery target specified\",\"2026-07-01T10:00:00.123456+00:00\",\"n1\"]");
-        etcd("put", Map.of("key", key("history"), "value", base64("[" + history.substring(1) + "]")));
+        String history =
+                lines(
+                        size.timelines - 1,
+                        ",[%1$d,%1$d,\"no recovery target specified\",\"2026-07-01T10:00:00.123456+00:00\",\"n1\"]");
+        etcd(
+                "put",
+                Map.of("key", key("history"), "value", base64("[" + history.substring(1) + "]")));
         moveToTimeline(size.timelines);
-        Files.writeString(node.config(), yaml + "  pg_ident:\n" + lines(size.localLines, "  - map user%05d approle\n"));
+        Files.writeString(
+                node.config(),
+                yaml + "  pg_ident:\n" + lines(size.localLines, "  - map user%05d approle\n"));
         cluster.startAgent(node);
         await("primary", () -> cluster.leader().isPresent());
         addMembers(1, size.members, size.tags);
-        await("slots", () -> node.data().resolve("pg_replslot").toFile().list().length >= size.slots + size.members - 1);
-        await("history", () -> cluster.get(node.rest() + "/history").filter(list -> list.size() == size.timelines).isPresent());
+        await(
+                "slots",
+                () ->
+                        node.data().resolve("pg_replslot").toFile().list().length
+                                >= size.slots + size.members - 1);
+        await(
+                "history",
+                () ->
+                        cluster.get(node.rest() + "/history")
+                                .filter(list -> list.size() == size.timelines)
+                                .isPresent());
     }
 
     /** As if the stopped server had been promoted that often. */
     private void moveToTimeline(int timeline) throws Exception {
-        run("sh", "-c", "rm -rf \"$0\"/pg_replslot/*", node.data().toString()); // their WAL is about to go
-        run(LocalCluster.binDir() + "/pg_resetwal", "-l", "%08X%016X".formatted(timeline, 1), node.data().toString());
+        run(
+                "sh",
+                "-c",
+                "rm -rf \"$0\"/pg_replslot/*",
+                node.data().toString()); // their WAL is about to go
+        run(
+                LocalCluster.binDir() + "/pg_resetwal",
+                "-l",
+                "%08X%016X".formatted(timeline, 1),
+                node.data().toString());
         Path history = node.data().resolve("pg_wal/%08X.history".formatted(timeline));
-        Files.writeString(history, lines(timeline - 1, "%1$d\t0/%1$X\tno recovery target specified\n"));
+        Files.writeString(
+                history, lines(timeline - 1, "%1$d\t0/%1$X\tno recovery target specified\n"));
         Files.setOwner(history, Files.getOwner(node.data()));
         // pg_resetwal records wal_level=minimal, and a start corrects that
-        run("sh", "-c", "\"$0\" --single -D \"$1\" postgres </dev/null", LocalCluster.binDir() + "/postgres", node.data().toString());
+        run(
+                "sh",
+                "-c",
+                "\"$0\" --single -D \"$1\" postgres </dev/null",
+                LocalCluster.binDir() + "/postgres",
+                node.data().toString());
     }
 
     /** With them, each read of the cluster has almost 16 MiB. */
@@ -153,7 +223,9 @@ public class SizeBench {
         send("GET", node.rest() + "/primary", "", 200).join();
         int members = cluster.members().size();
         int slots = cluster.get(node.rest() + "/config").orElseThrow().path("slots").size();
-        print("with %,d members and %,d slots in etcd, the agent leads with %d members and %,d slots", 10 * LIMITS.members, LIMITS.slots + 1, members, slots);
+        print(
+                "with %,d members and %,d slots in etcd, the agent leads with %d members and %,d slots",
+                10 * LIMITS.members, LIMITS.slots + 1, members, slots);
         if (members != LIMITS.members || slots != LIMITS.slots) {
             throw new IllegalStateException("the agent didn't keep what it had");
         }
@@ -161,31 +233,68 @@ public class SizeBench {
 
     private static String config(Size size) {
         Map<String, Object> slots = new TreeMap<>();
-        IntStream.range(0, size.slots).forEach(i -> slots.put("slot%05d".formatted(i), Map.of("type", "physical")));
-        String rules = "host all all 127.0.0.1/32 md5\nhost replication all 127.0.0.1/32 md5\n" + lines(size.rules, "host app user%05d 10.0.0.0/8 md5\n");
-        Map<String, Object> parameters = Map.of("fsync", "off", "max_replication_slots", size.slots + size.members);
-        return JsonText.write(Map.of("ttl", 30, "loop_wait", 1, "retry_timeout", 10, "slots", slots,
-                "postgresql", Map.of("parameters", parameters, "pg_hba", rules.lines().toList())));
+        IntStream.range(0, size.slots)
+                .forEach(i -> slots.put("slot%05d".formatted(i), Map.of("type", "physical")));
+        String rules =
+                "host all all 127.0.0.1/32 md5\nhost replication all 127.0.0.1/32 md5\n"
+                        + lines(size.rules, "host app user%05d 10.0.0.0/8 md5\n");
+        Map<String, Object> parameters =
+                Map.of("fsync", "off", "max_replication_slots", size.slots + size.members);
+        return JsonText.write(
+                Map.of(
+                        "ttl",
+                        30,
+                        "loop_wait",
+                        1,
+                        "retry_timeout",
+                        10,
+                        "slots",
+                        slots,
+                        "postgresql",
+                        Map.of("parameters", parameters, "pg_hba", rules.lines().toList())));
     }
 
     /** They have no address, so the agent calls none of them. */
     private void addMembers(int from, int to, int tagCount) {
         Map<String, String> tags = new TreeMap<>();
         IntStream.range(0, tagCount).forEach(i -> tags.put("tag%02d".formatted(i), "x".repeat(35)));
-        String value = base64(JsonText.write(Map.of("state", "running", "role", "replica", "version", "4.1.4", "tags", tags)));
+        String value =
+                base64(
+                        JsonText.write(
+                                Map.of(
+                                        "state", "running", "role", "replica", "version", "4.1.4",
+                                        "tags", tags)));
         for (int first = from; first < to; first += 100) {
-            etcd("txn", Map.of("success", IntStream.range(first, Math.min(first + 100, to))
-                    .mapToObj(i -> Map.of("request_put", Map.of("key", key("members/m" + i), "value", value)))
-                    .toList()));
+            etcd(
+                    "txn",
+                    Map.of(
+                            "success",
+                            IntStream.range(first, Math.min(first + 100, to))
+                                    .mapToObj(i ->
+                                            Map.of(
+                                                    "request_put",
+                                                    Map.of(
+                                                            "key",
+                                                            key("members/m" + i),
+                                                            "value",
+                                                            value)))
+                                    .toList()));
         }
     }
 
     private void etcd(String method, Map<String, ?> request) {
-        send("POST", "http://127.0.0.1:" + cluster.etcdPort + "/v3/kv/" + method, JsonText.write(request), 200).join();
+        send(
+                        "POST",
+                        "http://127.0.0.1:" + cluster.etcdPort + "/v3/kv/" + method,
+                        JsonText.write(request),
+                        200)
+                .join();
     }
 
     private double metric(String name) {
-        return send("GET", node.rest() + "/metrics", "", 200).join().lines()
+        return send("GET", node.rest() + "/metrics", "", 200)
+                .join()
+                .lines()
                 .filter(line -> line.startsWith(name + "{"))
                 .mapToDouble(line -> Double.parseDouble(line.substring(line.lastIndexOf(' ') + 1)))
                 .reduce(Double::sum)
@@ -193,23 +302,36 @@ public class SizeBench {
     }
 
     private CompletableFuture<String> send(String method, String url, String body, int expected) {
-        HttpRequest request = HttpRequest.newBuilder(URI.create(url)).timeout(LIMIT).method(method, HttpRequest.BodyPublishers.ofString(body)).build();
-        return http.sendAsync(request, HttpResponse.BodyHandlers.ofString()).thenApply(answer -> {
-            if (answer.statusCode() != expected) {
-                throw new IllegalStateException("%s %s answered %d: %.300s".formatted(method, url, answer.statusCode(), answer.body()));
-            }
-            return answer.body();
-        });
+        HttpRequest request =
+                HttpRequest.newBuilder(URI.create(url))
+                        .timeout(LIMIT)
+                        .method(method, HttpRequest.BodyPublishers.ofString(body))
+                        .build();
+        return http.sendAsync(request, HttpResponse.BodyHandlers.ofString())
+                .thenApply(answer -> {
+                    if (answer.statusCode() != expected) {
+                        throw new IllegalStateException(
+                                "%s %s answered %d: %.300s"
+                                        .formatted(
+                                                method, url, answer.statusCode(), answer.body()));
+                    }
+                    return answer.body();
+                });
     }
 
     private void await(String what, BooleanSupplier reached) {
-        cluster.await(what, LIMIT, () -> {
-            if (!node.agent().get().isAlive()) {
-                throw new IllegalStateException("the agent ended; see " + node.dir().resolve("agent.log"));
-            }
-            LockSupport.parkNanos(Duration.ofMillis(500).toNanos()); // polling costs the agent CPU
-            return reached.getAsBoolean();
-        });
+        cluster.await(
+                what,
+                LIMIT,
+                () -> {
+                    if (!node.agent().get().isAlive()) {
+                        throw new IllegalStateException(
+                                "the agent ended; see " + node.dir().resolve("agent.log"));
+                    }
+                    LockSupport.parkNanos(
+                            Duration.ofMillis(500).toNanos()); // polling costs the agent CPU
+                    return reached.getAsBoolean();
+                });
     }
 
     private void run(String... command) throws Exception {
@@ -220,7 +342,9 @@ public class SizeBench {
     }
 
     private static String lines(int count, String format) {
-        return IntStream.rangeClosed(1, count).mapToObj(format::formatted).collect(Collectors.joining());
+        return IntStream.rangeClosed(1, count)
+                .mapToObj(format::formatted)
+                .collect(Collectors.joining());
     }
 
     private static String key(String name) {

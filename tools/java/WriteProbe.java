@@ -7,13 +7,18 @@ import java.util.List;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
 
-/** Records when writes are acknowledged. One writer per node inserts a row, or reconnects, every 10 ms. */
+/**
+ * Records when writes are acknowledged. One writer per node inserts a row, or reconnects, every 10
+ * ms.
+ */
 final class WriteProbe implements AutoCloseable {
 
     private static final long PAUSE_MS = 10;
     private static final String READ_ONLY = "25006";
 
-    /** The logins to the standbys take CPU time from the cluster, which matters on a small machine. */
+    /**
+     * The logins to the standbys take CPU time from the cluster, which matters on a small machine.
+     */
     private static final boolean KEEP_SESSIONS = "1".equals(System.getenv("BENCH_KEEP_SESSIONS"));
 
     private final LocalCluster cluster;
@@ -35,14 +40,15 @@ final class WriteProbe implements AutoCloseable {
 
     /** False while no server accepts the write. */
     static boolean createsTable(LocalCluster cluster) {
-        return cluster.nodes.stream().anyMatch(node -> {
-            try {
-                cluster.execute(node, "CREATE TABLE IF NOT EXISTS probe (id bigint)");
-                return true;
-            } catch (SQLException refused) {
-                return false;
-            }
-        });
+        return cluster.nodes.stream()
+                .anyMatch(node -> {
+                    try {
+                        cluster.execute(node, "CREATE TABLE IF NOT EXISTS probe (id bigint)");
+                        return true;
+                    } catch (SQLException refused) {
+                        return false;
+                    }
+                });
     }
 
     private void write(LocalCluster.Node node) {

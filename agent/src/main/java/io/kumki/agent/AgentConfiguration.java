@@ -196,7 +196,7 @@ final class AgentConfiguration implements ConfigurationSource {
         }
         take(node, config.values(), ours);
         confirmed &= ours; // the server must get what it has missed
-if (ours && !confirmed) {
+        if (ours && !confirmed) {
             // a server that ran before us may have been started with other settings
             confirmed = true;
             onPostgres.accept(postgres());
