@@ -20,6 +20,7 @@ final class FileUpdates {
     private final Serving serving;
     private final Holds holds;
     private final Consumer<SharedFiles.Revision> done;
+    private final OlderAgents olderAgents;
     private boolean running;
     private @Nullable Runnable next;
 
@@ -34,6 +35,7 @@ final class FileUpdates {
         this.serving = serving;
         this.holds = holds;
         this.done = done;
+        this.olderAgents = new OlderAgents(parts);
     }
 
     void request(Situation s, SharedFiles.Usage usage) {
@@ -88,6 +90,7 @@ final class FileUpdates {
                         .filter(_ -> settled)
                         .map(answer -> answer.info().postmasterStartTime()),
                 settled && serving.now() && s.server().primary() && !s.paused() && allowed,
-                s.cluster().reserve().equals(Optional.of(s.me())));
+                s.cluster().reserve().equals(Optional.of(s.me())),
+                olderAgents.check(s));
     }
 }

@@ -8,7 +8,6 @@ import java.security.MessageDigest;
 import java.security.NoSuchAlgorithmException;
 import java.sql.Connection;
 import java.sql.SQLException;
-import java.sql.Statement;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Arrays;
@@ -22,22 +21,12 @@ import java.util.TreeMap;
 import org.postgresql.util.PasswordUtil;
 
 /**
- * The role and the function with which PgBouncer looks up passwords. Nothing is written if they are
- * in place. Calls block.
+ * The role and the {@link LoginFunction} with which PgBouncer looks up passwords. Nothing is
+ * written if they are in place. Calls block.
  */
 final class LoginRole {
 
     static final String NAME = "kumki_pooler";
-
-    /** Returns no row from a schema of that name that a database's owner has made. */
-    static final String QUERY =
-            "SELECT * FROM kumki_pooler.login($1) WHERE (SELECT r.rolsuper FROM pg_catalog.pg_namespace n"
-                    + " JOIN pg_catalog.pg_roles r ON r.oid = n.nspowner WHERE n.nspname = 'kumki_pooler')";
-
-    private static final String BODY =
-            "SELECT rolname::text, rolpassword FROM pg_authid WHERE rolname::text = $1 AND rolcanlogin AND NOT rolsuper"
-                    + " AND NOT rolreplication AND rolpassword IS NOT NULL AND (rolvaliduntil IS NULL OR rolvaliduntil > now())"
-                    + " AND session_user = 'kumki_pooler'";
 
     private static final Duration LIMIT = Duration.ofSeconds(10);
     private static final int SCRAM_ITERATIONS = 4096;
@@ -69,15 +58,15 @@ final class LoginRole {
      *
      * @return what is wrong in single databases
      */
-    List<String> install(Connection connection, PostgresConfig config, PgBouncerProgram program)
+    List<String> install(
+            Connection connection,
+            PostgresConfig config,
+            PgBouncerProgram program,
+            OlderAgents.Found older)
             throws SQLException {
         ensureRole(connection);
         // a member with an older PgBouncer has led before, and may still need the function
-        boolean everywhere =
-                !program.hasAuthDatabase()
-                        || exists(
-                                connection,
-                                "pg_shdepend s JOIN pg_database d ON d.oid = s.dbid WHERE d.datname = 'template1' AND s.refobjid = 'kumki_pooler'::regrole");
+        boolean everywhere = !program.hasAuthDatabase() || LoginFunction.isEverywhere(connection);
         List<String> failures = new ArrayList<>();
         for (List<Optional<String>> row :
                 PgConnections.rows(
@@ -93,7 +82,15 @@ final class LoginRole {
             try (Connection inside =
                     PgConnections.open(
                             PgConnections.Target.local(config, "pooler").to(database), LIMIT)) {
-                ensureFunction(inside, database);
+                if (everywhere) {
+                    LoginFunction.UNDUMPED.ensure(inside, database);
+                }
+                if (older == OlderAgents.Found.SOME
+                        || database.equals(config.listen().database())) {
+                    LoginFunction.IN_OWN_SCHEMA.ensure(inside, database);
+                } else if (older == OlderAgents.Found.NONE && database.equals("template1")) {
+                    LoginFunction.dropOwnSchema(inside);
+                }
                 prepared.add(oid);
             } catch (SQLException e) {
                 failures.add(database + ": " + e.getMessage());
@@ -120,7 +117,7 @@ final class LoginRole {
             return;
         }
         prepared.clear();
-        change(
+        LoginFunction.change(
                 connection,
                 """
                 %s ROLE kumki_pooler LOGIN NOSUPERUSER PASSWORD %s;
@@ -131,61 +128,6 @@ final class LoginRole {
                         .formatted(
                                 stored.isEmpty() ? "CREATE" : "ALTER",
                                 RoleSql.literal(verifier.get())));
-    }
-
-    private static void ensureFunction(Connection connection, String database) throws SQLException {
-        String schema =
-                "pg_namespace n JOIN pg_roles r ON r.oid = n.nspowner WHERE nspname = 'kumki_pooler'";
-        boolean hasSchema = exists(connection, schema);
-        if (hasSchema && !exists(connection, schema + " AND rolsuper")) {
-            throw new SQLException(
-                    "the schema kumki_pooler doesn't belong to a superuser; drop or rename it");
-        }
-        boolean complete =
-                hasSchema
-                        && exists(
-                                connection,
-                                """
-                                pg_proc p, pg_database d, aclexplode(d.datacl) a
-                                WHERE p.oid = to_regprocedure('kumki_pooler.login(text)') AND prosrc = %s
-                                AND has_function_privilege('kumki_pooler', p.oid, 'EXECUTE') AND NOT has_function_privilege('public', p.oid, 'EXECUTE')
-                                AND d.datname = current_database() AND a.grantee = 'kumki_pooler'::regrole
-                                """
-                                        .formatted(RoleSql.literal(BODY)));
-        if (complete) {
-            return;
-        }
-        // The function checks its caller too, because default privileges may grant it to others.
-        change(
-                connection,
-                (hasSchema ? "" : "CREATE SCHEMA kumki_pooler;")
-                        + """
-                        DROP FUNCTION IF EXISTS kumki_pooler.login(text);
-                        CREATE FUNCTION kumki_pooler.login(text) RETURNS TABLE (name text, password text)
-                            LANGUAGE sql SECURITY DEFINER SET search_path = pg_catalog, pg_temp AS %s;
-                        REVOKE ALL ON SCHEMA kumki_pooler FROM PUBLIC;
-                        REVOKE ALL ON FUNCTION kumki_pooler.login(text) FROM PUBLIC;
-                        GRANT USAGE ON SCHEMA kumki_pooler TO kumki_pooler;
-                        GRANT EXECUTE ON FUNCTION kumki_pooler.login(text) TO kumki_pooler;
-                        GRANT CONNECT ON DATABASE %s TO kumki_pooler
-                        """
-                                .formatted(RoleSql.literal(BODY), RoleSql.identifier(database)));
-    }
-
-    private static boolean exists(Connection connection, String from) throws SQLException {
-        return !PgConnections.rows(connection, "SELECT 1 FROM " + from).isEmpty();
-    }
-
-    /** In one transaction. Each Citus group makes these objects itself. */
-    private static void change(Connection connection, String statements) throws SQLException {
-        RoleSql.silence(connection);
-        try (Statement statement = connection.createStatement()) {
-            statement.setEscapeProcessing(false);
-            statement.execute(
-                    "BEGIN; SET LOCAL citus.enable_ddl_propagation = off; "
-                            + statements
-                            + "; COMMIT");
-        }
     }
 
     private static byte[] digest(String text) {

@@ -82,7 +82,8 @@ final class SharedFiles {
             PostgresConfig postgres,
             Optional<String> serverStart,
             boolean writable,
-            boolean reserve) {}
+            boolean reserve,
+            OlderAgents.Found olderAgents) {}
 
     /**
      * @param number changes whenever a file does
@@ -206,7 +207,7 @@ final class SharedFiles {
             problems.list(
                     "some databases lack the pooler's login function",
                     in.writable()
-                            ? login.install(connection, in.postgres(), installed)
+                            ? login.install(connection, in.postgres(), installed, in.olderAgents())
                             : List.of());
         }
     }
@@ -286,7 +287,11 @@ final class SharedFiles {
         values.put("auth_type", "hba");
         values.put("auth_hba_file", directory.resolve("hba.conf").toString());
         values.put("auth_file", directory.resolve("users.txt").toString());
-        values.put("auth_query", LoginRole.QUERY);
+        values.put(
+                "auth_query",
+                installed.hasAuthDatabase()
+                        ? LoginFunction.QUERY_IN_AGENTS_DATABASE
+                        : LoginFunction.QUERY_IN_ANY_DATABASE);
         if (installed.hasAuthDatabase()) {
             values.put("auth_dbname", in.postgres().listen().database());
         }

@@ -23,6 +23,7 @@ import java.nio.file.Path;
 import java.security.GeneralSecurityException;
 import java.security.KeyPair;
 import java.sql.SQLException;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -43,6 +44,7 @@ final class UpgradeWork {
     private Optional<OldCluster> old = Optional.empty();
     private Optional<KeyPair> keys = Optional.empty();
     private Optional<CarriedSlots> slots = Optional.empty();
+    private boolean restoresPoolerLogins;
 
     /** The most that the configuration keeps for a stopped standby. */
     private long keptWalBytes;
@@ -82,6 +84,7 @@ final class UpgradeWork {
     JobResult prepare(Order order)
             throws IOException, SQLException, InterruptedException, GeneralSecurityException {
         old = Optional.of(OldCluster.read(order.server()));
+        restoresPoolerLogins = PoolerLogins.needed(order.server());
         keys = Optional.of(TransferKeys.pair());
         order.shelf.open();
         keptWalBytes =
@@ -123,7 +126,11 @@ final class UpgradeWork {
         List<String> warnings;
         try (Sandbox sandbox = sandbox(order)) {
             slots.orElseThrow().verifyDrained(sandbox, shelf.live());
-            warnings = PgUpgrade.run(sandbox, shelf.live(), shelf.next(), "--link");
+            warnings =
+                    new ArrayList<>(PgUpgrade.run(sandbox, shelf.live(), shelf.next(), "--link"));
+            if (restoresPoolerLogins) {
+                warnings.addAll(PoolerLogins.restore(sandbox, shelf.next(), order.major()));
+            }
             slots.orElseThrow().create(sandbox, shelf.next());
         }
         ControlFile control = control(order, shelf.next());

@@ -156,8 +156,7 @@ abstract class EverydayPooling extends PooledCluster {
     void aDatabaseIsCopiedUsedAndDropped() throws Exception {
         TestNode leader = leader();
         String dump = cluster.home().resolve("dump.sql").toString();
-        assertThat(run(leader.pgPort, BIN + "pg_dump", "-Nkumki_pooler", "-f", dump).exitCode())
-                .isZero();
+        assertThat(run(leader.pgPort, BIN + "pg_dump", "-f", dump).exitCode()).isZero();
         leader.execute("CREATE DATABASE copy OWNER app");
         Programs.Result load =
                 run(
@@ -181,6 +180,39 @@ abstract class EverydayPooling extends PooledCluster {
                 .contains("does not exist");
         assertThat(run(poolers.port(older), BIN + "psql", "copy").output())
                 .contains("query_wait_timeout");
+    }
+
+    @Test
+    void aDumpWithThePoolersSchemaLoads() throws Exception {
+        TestNode leader = leader();
+        String dump = cluster.home().resolve("with-schema.sql").toString();
+        assertThat(
+                        run(leader.pgPort, BIN + "pg_dump", "-Upostgres", "-f", dump, "postgres")
+                                .exitCode())
+                .isZero();
+        assertThat(Path.of(dump)).content().contains("CREATE SCHEMA kumki_pooler");
+        leader.execute("CREATE DATABASE restored");
+        Programs.Result load =
+                run(
+                        leader.pgPort,
+                        BIN + "psql",
+                        "-Upostgres",
+                        "-1X",
+                        "-vON_ERROR_STOP=1",
+                        "-f",
+                        dump,
+                        "restored");
+        assertThat(load.exitCode()).as(load.output()).isZero();
+        try (Connection client = TestPoolers.connect(poolers.port(older), "restored", "app", "")) {
+            assertThatThrownBy(() ->
+                            query(client, "SELECT information_schema.kumki_pooler_login('app')"))
+                    .hasMessageContaining("permission denied");
+        }
+        for (String role : List.of("postgres", "replicator", "o'neill")) {
+            assertThat(refusal(poolers.port(older), "restored", role, ""))
+                    .as(role)
+                    .containsPattern("no such user|authentication failed");
+        }
     }
 
     @Test

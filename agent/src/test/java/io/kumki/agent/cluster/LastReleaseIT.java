@@ -14,6 +14,9 @@ import org.junit.jupiter.api.Test;
 /** A cluster that the last release created is upgraded member by member, under a writer. */
 class LastReleaseIT {
 
+    private static final String FUNCTIONS_IN_TEMPLATE =
+            "SELECT count(*) FROM pg_shdepend JOIN pg_database d ON d.oid = dbid WHERE datname = 'template1'"
+                    + " AND classid = 'pg_proc'::regclass AND refobjid = 'kumki_pooler'::regrole";
     private static final Path RELEASE = Path.of("/var/tmp/kumki-last-release/bin/kumki");
 
     private final TestCluster cluster =
@@ -35,12 +38,16 @@ class LastReleaseIT {
         createWithLastRelease();
         Object files = Files.getAttribute(second.data().resolve("PG_VERSION"), "lastModifiedTime");
         try (RowWriter writer = new RowWriter(cluster.nodes)) {
+            first.execute("CREATE DATABASE for_new_leader TEMPLATE template0");
             replaceInMaintenanceMode(first);
             assertAllHaveTheRows(writer);
+            awaitLoginsTo("for_new_leader");
+            first.execute("CREATE DATABASE for_old_leader TEMPLATE template0");
 
             // a new leader hands over to an old agent, and takes over when that one dies
             assertThat(ctl("switchover --force --candidate n3")).contains("Successfully");
             assertAllHaveTheRows(writer);
+            awaitLoginsTo("for_old_leader");
             assertThat(second.stop()).isZero();
             second.start();
             assertAllHaveTheRows(writer);
@@ -52,6 +59,12 @@ class LastReleaseIT {
             third.start();
             assertAllHaveTheRows(writer);
         }
+        TestNode leader = cluster.awaitLeader(TestCluster.HEALTHY);
+        await(
+                "a template without the pooler's schema",
+                () -> Integer.parseInt(leader.query(FUNCTIONS_IN_TEMPLATE)) < 2);
+        leader.execute("CREATE DATABASE all_new");
+        awaitLoginsTo("all_new");
         assertThat(Files.getAttribute(second.data().resolve("PG_VERSION"), "lastModifiedTime"))
                 .as("n2 needed no new base backup")
                 .isEqualTo(files);
@@ -97,6 +110,21 @@ class LastReleaseIT {
                 assertThat(TestPoolers.query(client, "SELECT inet_server_port()"))
                         .isEqualTo("" + leader.pgPort);
             }
+        }
+    }
+
+    private void awaitLoginsTo(String database) {
+        for (TestNode node : cluster.nodes) {
+            poolers.until(
+                    "a login to " + database + " through " + node.name,
+                    () -> {
+                        try (Connection client =
+                                TestPoolers.connect(
+                                        poolers.port(node), database, "app", "&loginTimeout=5")) {
+                            return TestPoolers.query(client, "SELECT current_database()")
+                                    .equals(database);
+                        }
+                    });
         }
     }
 

@@ -3,6 +3,11 @@ package io.kumki.agent.cluster;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import java.sql.Connection;
+import java.sql.SQLException;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.concurrent.FutureTask;
 import org.junit.jupiter.api.Test;
 
 /**
@@ -61,10 +66,37 @@ class UpgradeIT {
         }
     }
 
+    private static String upgradeWhileClientsLogIn(UpgradeCluster it, int major) throws Exception {
+        FutureTask<String> upgrade =
+                new FutureTask<>(() -> it.upgrade(0, "--to=" + major, "--reserve=n3"));
+        Thread.ofPlatform().start(upgrade);
+        List<String> refusals = new ArrayList<>();
+        Await.until(
+                "the upgrade's end",
+                Duration.ofMinutes(10),
+                () -> {
+                    try {
+                        TestPoolers.connect(
+                                        it.poolers.port(it.leader),
+                                        "app",
+                                        "app",
+                                        "&loginTimeout=300&socketTimeout=300&connectTimeout=300")
+                                .close();
+                    } catch (SQLException e) {
+                        refusals.add(e.toString());
+                    }
+                    return upgrade.isDone();
+                },
+                refusals::toString);
+        String output = upgrade.get();
+        assertThat(refusals).isEmpty();
+        return output;
+    }
+
     private static long underLoad(UpgradeCluster it, int major, long before) throws Exception {
         long rows;
         try (Pgbench load = it.poolers.pgbench(6)) {
-            String output = it.upgrade(0, "--to=" + major, "--reserve=n3");
+            String output = upgradeWhileClientsLogIn(it, major);
             System.out.println(output);
             assertThat(output).contains("s without writes").doesNotContain("failed");
             assertThat(it.ctl.exits(0, "list")).contains("n3 stays stopped");
