@@ -105,6 +105,11 @@ public enum KumkiFile {
             Place.OUTSIDE,
             "WAL that a former primary hasn't archived yet.",
             "no. The archive would have a gap"),
+    FETCH_STATE(
+            "KUMKI_FETCH.*",
+            Place.OUTSIDE,
+            "How long a standby has waited for the archive, and the file that it is fetching.",
+            "yes, while the server is stopped"),
     LOCK(
             ".kumki-agent",
             Place.BESIDE,

@@ -68,9 +68,10 @@ public final class LimitedFetch {
      */
     public static List<String> finish(Path dataDir) throws IOException {
         Path wal = dataDir.resolve("pg_wal");
-        Path list = wal.resolve("KUMKI_FETCH.skipped");
+        Path list = wal.resolve(KumkiFile.FETCH_STATE.text() + "skipped");
         List<String> skipped = Files.exists(list) ? Files.readAllLines(list) : List.of();
-        try (DirectoryStream<Path> files = Files.newDirectoryStream(wal, "KUMKI_FETCH.*")) {
+        try (DirectoryStream<Path> files =
+                Files.newDirectoryStream(wal, KumkiFile.FETCH_STATE.text() + "*")) {
             for (Path file : files) {
                 Files.deleteIfExists(file);
             }

@@ -16,7 +16,7 @@ public final class UnlistedFiles {
                         names(data.resolveSibling(".")).filter(name -> name.contains(".kumki")))
                 .flatMap(names -> names)
                 .filter(name ->
-                        name.contains("kumki")
+                        name.matches("(?i).*kumki.*")
                                 && Stream.of(KumkiFile.values())
                                         .noneMatch(file -> matches(file, name)))
                 .toList();

@@ -1,6 +1,7 @@
 package io.kumki.agent.postgres.rejoin.data;
 
 import io.kumki.agent.postgres.files.DataDirectories;
+import io.kumki.agent.postgres.files.KumkiFile;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.NoSuchFileException;
@@ -28,7 +29,9 @@ public record ClusterLinks(Optional<Path> wal, SortedMap<Path, Path> tablespaces
     private static final Pattern WAL =
             Pattern.compile(
                     "[0-9A-F]{24}(\\..*)?|[0-9A-F]{8}\\.history(\\..*)?|archive_status|summaries"
-                            + "|xlogtemp\\..*|RECOVERY(XLOG|HISTORY)");
+                            + "|xlogtemp\\..*|RECOVERY(XLOG|HISTORY)|"
+                            + Pattern.quote(KumkiFile.FETCH_STATE.text())
+                            + ".*");
 
     public ClusterLinks {
         tablespaces = Collections.unmodifiableSortedMap(new TreeMap<>(tablespaces));
