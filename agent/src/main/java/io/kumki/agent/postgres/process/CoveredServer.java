@@ -99,7 +99,10 @@ public final class CoveredServer {
                 && PostmasterPid.read(Path.of("/proc/" + pid + "/cwd"))
                         .filter(file -> file.pid() == pid)
                         .filter(file -> leadsToDataDirectory(pid, file.dataDirectory()))
-                        .isPresent();
+                        .isPresent()
+                // a server that is starting may have entered its data directory since the first
+                // look
+                && home.equals(DirectoryIdentity.whereWorks(pid));
     }
 
     /** A server in another container may have its own data at the same path. */
