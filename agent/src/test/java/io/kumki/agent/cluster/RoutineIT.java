@@ -30,7 +30,7 @@ class RoutineIT {
     private final TestNode first = cluster.nodes.get(0);
     private final TestNode second = cluster.nodes.get(1);
 
-    /** It has no pooler, and is down during the rotation. */
+    /** It is down during the rotation, so no client uses its pooler. */
     private final TestNode absent = cluster.nodes.get(2);
 
     @AfterEach
@@ -104,6 +104,8 @@ class RoutineIT {
                 .contains("password-rotation")
                 .doesNotContain(NEXT, TestNode.PASSWORD, "SCRAM-SHA-256$");
         String poolerLogin = "SELECT xmin FROM pg_authid WHERE rolname = 'kumki_pooler'";
+        // it will lead, and only a leader with a pooler holds the clients
+        poolers.enable(absent, "hold_timeout: 40");
         absent.start();
         cluster.awaitHealthy();
         String version = first.query(poolerLogin);
@@ -146,6 +148,7 @@ class RoutineIT {
                         "Restarting the standby",
                         "Restarting the leader",
                         "Restarting the standby");
+        assertThat(cluster.awaitLeader(LIMIT).logText()).contains("the poolers hold their clients");
         assertAllHave("max_connections", "45");
         assertAllHave("max_locks_per_transaction", "80");
     }
