@@ -134,7 +134,7 @@ class DashboardIT {
         browser.type(Browser.ENTER);
         assertThat(browser.text("action"))
                 .startsWith("Switch over from " + leader.name)
-                .contains(leader.name + " stops taking writes");
+                .contains(leader.name + " waits up to 15 s", "Then it stops taking writes");
         staysInTheDialog();
         browser.run("document.querySelector('#action select').focus()");
         browser.type(standby.name);
