@@ -1,6 +1,6 @@
 # The image: agent, kumkictl and PostgreSQL on Debian trixie. Built from Debian's packages and Maven's artefacts alone; where
 # no image registry is reached, compose/offline-base.sh makes the base first. Plain Dockerfile syntax on purpose (no
-# heredocs, mounts or links), so that old builders read it. docs/container.md says how to use it.
+# heredocs, mounts or links), so that old builders read it. docs/start/container.md says how to use it.
 ARG BASE=debian:trixie-slim
 
 # A missing package is reported before anything is built. The build needs a JDK 25 and the version among BASE's packages:
@@ -16,13 +16,13 @@ RUN set -eu; \
     for package in "postgresql-$PG_MAJOR" openjdk-25-jdk-headless; do \
         if [ -z "$(apt-cache show "$package" 2>/dev/null)" ]; then \
             echo "ERROR: this base image ($(. /etc/os-release; echo "$PRETTY_NAME")) has no package $package. PG_MAJOR=$PG_MAJOR needs another BASE:" \
-                "debian:trixie-slim has PostgreSQL 17, debian:forky-slim 18, both with JDK 25; see docs/container.md" >&2; \
+                "debian:trixie-slim has PostgreSQL 17, debian:forky-slim 18, both with JDK 25; see docs/start/container.md" >&2; \
             exit 1; \
         fi; \
     done; \
     if [ -n "$CITUS_PACKAGE" ] && [ -z "$(apt-cache show "$CITUS_PACKAGE" 2>/dev/null)" ]; then \
         echo "ERROR: CITUS_PACKAGE=$CITUS_PACKAGE: the package sources of this base image don't have it. Debian has no Citus:" \
-            "set BASE to an image with the package source of Citus; see docs/container.md" >&2; \
+            "set BASE to an image with the package source of Citus; see docs/start/container.md" >&2; \
         exit 1; \
     fi; \
     for name in $EXTENSIONS; do \

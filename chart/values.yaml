@@ -1,4 +1,4 @@
-# docs/kubernetes.md leads through the installation.
+# docs/start/kubernetes.md leads through the installation.
 
 # The number of members. Change it with "helm upgrade", which first moves the leadership to a pod that stays.
 replicas: 3
@@ -36,7 +36,7 @@ extensions:
   # Created in the application's database, and preloaded if they need it: "pgvector,pgaudit,pg_cron", or a list.
   enabled: ""
 
-# Merged into the dynamic configuration (docs/settings.md). A key that you remove here keeps its value there.
+# Merged into the dynamic configuration (docs/reference/settings.md). A key that you remove here keeps its value there.
 cluster:
   synchronous_mode: true
   synchronous_node_count: 1

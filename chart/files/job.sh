@@ -42,7 +42,7 @@ wanted_major() { echo "${JOB_MAJOR:-$(basename "${KUMKI_IMAGE_BIN_DIR%/bin}")}";
 check_image() {
     local major extension
     major=$(wanted_major)
-    [ -x "/usr/lib/postgresql/$major/bin/postgres" ] || refuse "database.version = $major: the image lacks this version; see docs/container-variables.md"
+    [ -x "/usr/lib/postgresql/$major/bin/postgres" ] || refuse "database.version = $major: the image lacks this version; see docs/reference/container-variables.md"
     for extension in $SETUP_EXTENSIONS; do
         [ -e "/usr/share/postgresql/$major/extension/$extension.control" ] ||
             refuse "extensions.enabled: the image lacks $extension; remove it, or build the image with the argument EXTENSIONS"

@@ -38,5 +38,5 @@
 {{- $store := include "kumki.store" . }}
 {{- $before := lookup "apps/v1" "StatefulSet" .Release.Namespace .Release.Name | dig "metadata" "annotations" "kumki.io/store" $store }}
 {{- if ne $before $store }}
-{{- fail (printf "this release uses %s, and new pods with %s would start a second primary; restore standalone and etcd.hosts, or see \"Change the store\" in docs/kubernetes.md" $before $store) }}
+{{- fail (printf "this release uses %s, and new pods with %s would start a second primary; restore standalone and etcd.hosts, or see \"Change the store\" in docs/start/kubernetes.md" $before $store) }}
 {{- end }}

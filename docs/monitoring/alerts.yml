@@ -111,14 +111,14 @@ groups:
         labels: {severity: critical}
         annotations:
           summary: "{{ $labels.name }} can't serve logical slot {{ $labels.slot }}: its consumer misses changes"
-          action: "docs/slots.md, \"A lost logical slot\"."
+          action: "docs/options/slots.md, \"A lost logical slot\"."
       - alert: KumkiSlotNotReady
         expr: kumki_slot_failover_ready == 0
         for: 15m
         labels: {severity: warning}
         annotations:
           summary: "a failover to {{ $labels.name }} would lose changes of logical slot {{ $labels.slot }}"
-          action: "docs/slots.md."
+          action: "docs/options/slots.md."
       - alert: KumkiPendingRestart
         expr: patroni_pending_restart == 1
         for: 1d
@@ -161,7 +161,7 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "the watchdog of the primary {{ $labels.name }} isn't armed any more"
-          action: "docs/watchdog.md."
+          action: "docs/options/watchdog.md."
   - name: kumki-agent
     rules:
       - alert: KumkiRestReopened

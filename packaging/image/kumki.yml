@@ -1,4 +1,4 @@
-# The image's own configuration: variables override it (docs/container.md).
+# The image's own configuration: variables override it (docs/start/container.md).
 # Mount another file here to replace it.
 restapi:
   listen: 0.0.0.0:8008

@@ -117,7 +117,7 @@ class ImageIT {
                                                         + VOLUME
                                                         + "; mkdir -m 700 data; mkdir data/global data/pg_wal; echo 15 >data/PG_VERSION; echo 42 >data/postmaster.pid;"
                                                         + " kumki /etc/kumki/kumki.yml; code=$?; find data | sort; exit $code")),
-                        "it holds a cluster of PostgreSQL 15, but the program is PostgreSQL 17: build the image with OLD_MAJORS=15, then set AUTO_UPGRADE=true or PG_VERSION=15 (docs/container-details.md)\n"
+                        "it holds a cluster of PostgreSQL 15, but the program is PostgreSQL 17: build the image with OLD_MAJORS=15, then set AUTO_UPGRADE=true or PG_VERSION=15 (docs/reference/container-details.md)\n"
                                 + "data\ndata/PG_VERSION\ndata/global\ndata/pg_wal\ndata/postmaster.pid"));
     }
 

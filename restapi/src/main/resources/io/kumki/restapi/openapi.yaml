@@ -586,7 +586,7 @@ paths:
       tags: [status]
       summary: "Kumki's: what changes, as server-sent events"
       description: >-
-        See docs/rest.md, Events. What stands in data is described by the schema Event.
+        See docs/reference/rest.md, Events. What stands in data is described by the schema Event.
       parameters:
         - $ref: '#/components/parameters/LastEventId'
       responses:

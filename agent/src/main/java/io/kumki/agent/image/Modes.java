@@ -164,7 +164,7 @@ final class Modes {
         if (!Files.exists(Path.of(Versions.programs(draft)).resolveSibling("lib/citus.so"))) {
             draft.refuse(
                     Variable.CITUS_ENABLE,
-                    "this image has no Citus; build it with the argument CITUS_PACKAGE (docs/container-variables.md)");
+                    "this image has no Citus; build it with the argument CITUS_PACKAGE (docs/reference/container-variables.md)");
         }
     }
 

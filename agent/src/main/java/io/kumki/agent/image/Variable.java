@@ -92,13 +92,14 @@ enum Variable {
     TIMEOUT(Family.MODES, "seconds that PostgreSQL may take to start or stop (`pg_ctl_timeout`)"),
     BACKUP_ENABLED(
             Family.MODES,
-            "`true`: scheduled [backups](container.md#backups). Needs a repository in `PGBACKREST_REPO1_*`"),
+            "`true`: scheduled [backups](../start/container.md#backups). Needs a repository in `PGBACKREST_REPO1_*`"),
     BACKUPS(
             Family.MODES,
-            "hourly [dumps](backup.md#dumps) into a volume at `/usr/local/openerp/backups`. Default: `true` with that volume or a filter"),
+            "hourly [dumps](../tasks/backup.md#dumps) into a volume at `/usr/local/openerp/backups`. Default: `true` with that volume or a filter"),
     BACKUP_ONLY_FILTER(Family.MODES, "dump only the databases whose names contain this text"),
     PGBOUNCER_ENABLED(
-            Family.MODES, "`true`: a [pooler](pooler.md) on port 6432 that leads to the primary"),
+            Family.MODES,
+            "`true`: a [pooler](../tasks/pooler.md) on port 6432 that leads to the primary"),
     PGBOUNCER_POOL_MODE(Family.MODES, "`transaction` (default), `session` or `statement`"),
     PGBOUNCER_MAX_CLIENT_CONN(Family.MODES, "the most clients of the pooler; default 1000"),
     PGBOUNCER_DEFAULT_POOL_SIZE(

@@ -184,7 +184,7 @@ final class SharedFiles {
             program = PgBouncerProgram.at(settings.program());
             if (!program.hasPreparedStatements() && settings.sharesSessions()) {
                 LOG.warn(
-                        "with this PgBouncer, drivers that name their prepared statements get errors; install 1.21 or newer from Debian 13 or PostgreSQL's own package repository, or see docs/pooler.md");
+                        "with this PgBouncer, drivers that name their prepared statements get errors; install 1.21 or newer from Debian 13 or PostgreSQL's own package repository, or see docs/tasks/pooler.md");
             }
         }
         return program;

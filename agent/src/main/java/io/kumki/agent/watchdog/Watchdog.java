@@ -331,7 +331,7 @@ public final class Watchdog {
                 .log(
                         required
                                 ? "watchdog.mode is required, and the watchdog can't be armed: this"
-                                        + " member doesn't lead until it can (docs/watchdog.md)"
+                                        + " member doesn't lead until it can (docs/options/watchdog.md)"
                                 : "no watchdog is armed (watchdog.mode: automatic)");
     }
 

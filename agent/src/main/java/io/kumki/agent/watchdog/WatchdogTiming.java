@@ -11,7 +11,7 @@ import java.util.Optional;
  */
 record WatchdogTiming(int wanted, int loopWait) {
 
-    /** The margin that selects half of {@code ttl}; see docs/watchdog.md. */
+    /** The margin that selects half of {@code ttl}; see docs/options/watchdog.md. */
     private static final int HALF = -1;
 
     /** The largest value that the driver accepts. */

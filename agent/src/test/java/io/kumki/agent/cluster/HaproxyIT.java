@@ -83,7 +83,7 @@ class HaproxyIT {
         awaitWritesGoTo(cluster, writePort);
     }
 
-    /** The recipe of docs/read-your-writes.md. */
+    /** The recipe of docs/options/read-your-writes.md. */
     @Test
     void tenThousandReadsOfReplicasSeeTheWriteBeforeThem() throws Exception {
         cluster.leader()

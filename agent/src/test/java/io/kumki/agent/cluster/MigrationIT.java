@@ -9,7 +9,10 @@ import java.util.List;
 import java.util.function.Consumer;
 import org.junit.jupiter.api.Test;
 
-/** The steps of docs/migrate.md on a synchronous cluster that Patroni 4 created, under a writer. */
+/**
+ * The steps of docs/start/migrate.md on a synchronous cluster that Patroni 4 created, under a
+ * writer.
+ */
 class MigrationIT {
 
     private static final Duration LIMIT = TestCluster.HEALTHY;

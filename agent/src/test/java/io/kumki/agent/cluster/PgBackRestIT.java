@@ -14,8 +14,8 @@ import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 
 /**
- * pgBackRest as docs/replica-creation.md configures it: a replica made from the repository, and a
- * new cluster bootstrapped from it at a point in time.
+ * pgBackRest as docs/tasks/replica-creation.md configures it: a replica made from the repository,
+ * and a new cluster bootstrapped from it at a point in time.
  */
 class PgBackRestIT {
 

@@ -7,7 +7,9 @@ import java.nio.file.Path;
 import java.time.Duration;
 import org.junit.jupiter.api.Test;
 
-/** The watchdog through a cluster's life; its device is a named pipe, see docs/watchdog.md. */
+/**
+ * The watchdog through a cluster's life; its device is a named pipe, see docs/options/watchdog.md.
+ */
 class WatchdogIT {
 
     private static final Duration LIMIT = Duration.ofSeconds(40);

@@ -14,7 +14,7 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 
-/** Each rule has a row in {@link RulesTest}, and a sentence in {@code docs/rules.md}. */
+/** Each rule has a row in {@link RulesTest}, and a sentence in {@code docs/reference/rules.md}. */
 class RulesDocumentTest {
 
     private static final Pattern ROW = Pattern.compile("(?m)^\\| `([a-z.-]+)` \\| .+ \\|$");
@@ -30,7 +30,9 @@ class RulesDocumentTest {
                 .forEach(rule -> RuleSources.ENDINGS.forEach(end -> possible.add(rule + end)));
 
         assertThat(
-                        ROW.matcher(Files.readString(RuleSources.DOCS.resolve("rules.md")))
+                        ROW.matcher(
+                                        Files.readString(
+                                                RuleSources.DOCS.resolve("reference/rules.md")))
                                 .results()
                                 .map(row -> row.group(1)))
                 .doesNotHaveDuplicates()

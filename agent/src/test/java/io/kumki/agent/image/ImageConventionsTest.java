@@ -315,7 +315,7 @@ class ImageConventionsTest {
                                                     String.join("`, `", variable.names),
                                                     variable.meaning)));
         }
-        Path file = FakeContainer.TOP.resolve("docs/container-variables.md");
+        Path file = FakeContainer.TOP.resolve("docs/reference/container-variables.md");
         String expected =
                 Files.readString(file)
                         .replaceFirst(

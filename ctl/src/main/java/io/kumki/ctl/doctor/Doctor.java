@@ -126,11 +126,11 @@ public record Doctor(Session session, ClusterAccess cluster, Set<Check> skipped)
                         ? Check.fencing.warning(
                                 leader.name()
                                         + " has neither a watchdog nor a lease guard, so a hung agent can leave two primaries",
-                                "Set lease_guard: required, or see docs/watchdog.md.")
+                                "Set lease_guard: required, or see docs/options/watchdog.md.")
                         : Check.fencing.note(
                                 leader.name()
                                         + " has no armed watchdog, which would reset a frozen machine",
-                                "See docs/watchdog.md."));
+                                "See docs/options/watchdog.md."));
     }
 
     private static boolean hasValue(String metrics, String name, int value) {

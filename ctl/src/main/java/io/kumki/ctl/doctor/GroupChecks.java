@@ -57,7 +57,7 @@ final class GroupChecks {
                         checks.findings.add(
                                 Check.slots.critical(
                                         "the logical slot " + slot + " was lost",
-                                        "Its consumer must copy the data again. See docs/slots.md.")));
+                                        "Its consumer must copy the data again. See docs/options/slots.md.")));
         return checks.findings;
     }
 

@@ -132,7 +132,7 @@ final class MemberChecks {
                                                 + slot
                                                 + " isn't ready for a failover to "
                                                 + name,
-                                        "Check that its consumer is running. See docs/slots.md.")));
+                                        "Check that its consumer is running. See docs/options/slots.md.")));
     }
 
     private void dumps() {
@@ -167,7 +167,7 @@ final class MemberChecks {
                         findings.add(
                                 Check.pooler.warning(
                                         "the pooler of " + name + ": " + problem.asText(),
-                                        "See docs/pooler.md.")));
+                                        "See docs/tasks/pooler.md.")));
         if (!pooler.has("problems") && pooler.at("/primary/state").asText().equals("down")) {
             findings.add(
                     Check.pooler.warning(
@@ -180,7 +180,7 @@ final class MemberChecks {
                             "the PgBouncer of "
                                     + name
                                     + " is older than 1.21, so drivers that name their prepared statements get errors",
-                            "Install a newer one from Debian 13 or PostgreSQL's own package repository, or see docs/pooler.md."));
+                            "Install a newer one from Debian 13 or PostgreSQL's own package repository, or see docs/tasks/pooler.md."));
         }
     }
 

@@ -246,7 +246,7 @@ class CheckCommandsTest {
                                 CRITICAL  archiver: the archiver of postgresql0 is stuck on 000000050000000000000003, so WAL piles up and backups are incomplete
                                           Check archive_command and PostgreSQL's log.
                                 WARNING   fencing: postgresql0 has neither a watchdog nor a lease guard, so a hung agent can leave two primaries
-                                          Set lease_guard: required, or see docs/watchdog.md.
+                                          Set lease_guard: required, or see docs/options/watchdog.md.
                                 WARNING   lag: postgresql2 lacks 5.0 MB of WAL, more than maximum_lag_on_failover
                                           Check its network and disk.
                                 WARNING   timelines: postgresql2 is on timeline 4, the leader on 5

@@ -117,7 +117,7 @@ public final class UpgradePlans {
                 upgrade.reserve()
                         .orElseThrow(() ->
                                 new ProcedureRefusedException(
-                                        "the upgrade has no reserve. Restore a backup of the old version into a new cluster. After AUTO_UPGRADE, see docs/container-details.md"));
+                                        "the upgrade has no reserve. Restore a backup of the old version into a new cluster. After AUTO_UPGRADE, see docs/reference/container-details.md"));
         refuseIf(
                 view.member(reserve).isEmpty(),
                 "the agent of the reserve " + reserve + " isn't running. Start it");

@@ -184,10 +184,12 @@ class OpenApiTest {
         }
     }
 
-    /** People read docs/rest.md: each call is there, and each health check by its name. */
+    /**
+     * People read docs/reference/rest.md: each call is there, and each health check by its name.
+     */
     @Test
     void theManualShowsEveryCall() throws IOException {
-        String manual = Files.readString(Path.of("..", "docs", "rest.md"));
+        String manual = Files.readString(Path.of("..", "docs", "reference/rest.md"));
         for (String operation : DOCUMENT.operations()) {
             String[] parts = operation.split(" ", 2);
             String path = Pattern.quote(parts[1]);

@@ -13,7 +13,7 @@ import java.util.regex.Pattern;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
-/** {@code docs/rest.md} shows each call with curl, and what it answers. */
+/** {@code docs/reference/rest.md} shows each call with curl, and what it answers. */
 @Timeout(60)
 class RestDocumentTest {
 
@@ -24,7 +24,7 @@ class RestDocumentTest {
 
     @Test
     void eachCallIsShownWithItsAnswer() throws IOException {
-        List<String> lines = Files.readAllLines(Path.of("..", "docs", "rest.md"));
+        List<String> lines = Files.readAllLines(Path.of("..", "docs", "reference/rest.md"));
         Set<String> shown = new TreeSet<>();
         for (int i = 0; i + 1 < lines.size(); i++) {
             Matcher call = CURL.matcher(lines.get(i));

@@ -24,7 +24,7 @@ public final class ConfigValidator {
             "etcd's API v2 (section etcd) is not supported. Keys of v2 are invisible to v3, so a"
                     + " member that changes alone finds no cluster. Move the whole cluster first,"
                     + " while it still runs Patroni and is in maintenance mode: rename the section"
-                    + " etcd to etcd3 on all members, as docs/migrate.md describes";
+                    + " etcd to etcd3 on all members, as docs/start/migrate.md describes";
 
     static final List<String> OTHER_STORES =
             List.of("consul", "exhibitor", "kubernetes", "raft", "zookeeper");

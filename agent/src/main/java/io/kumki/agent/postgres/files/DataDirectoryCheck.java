@@ -97,7 +97,7 @@ public final class DataDirectoryCheck {
 
     private static String imageRemedy(int major, int binaryMajor) {
         return major < binaryMajor
-                ? "build the image with OLD_MAJORS=%1$d, then set AUTO_UPGRADE=true or PG_VERSION=%1$d (docs/container-details.md)"
+                ? "build the image with OLD_MAJORS=%1$d, then set AUTO_UPGRADE=true or PG_VERSION=%1$d (docs/reference/container-details.md)"
                         .formatted(major)
                 : "data can't be downgraded, so build the image with PG_MAJOR=" + major;
     }

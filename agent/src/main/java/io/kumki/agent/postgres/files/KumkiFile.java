@@ -2,7 +2,7 @@ package io.kumki.agent.postgres.files;
 
 /**
  * Every file and directory that Kumki creates in or beside a data directory. The names are stored
- * formats. It generates docs/files.md.
+ * formats. It generates docs/reference/files.md.
  */
 public enum KumkiFile {
     UNFINISHED(

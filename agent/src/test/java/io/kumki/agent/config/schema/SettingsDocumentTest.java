@@ -25,13 +25,13 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * {@code docs/settings.md} and the readers agree with {@link Settings}. {@code
+ * {@code docs/reference/settings.md} and the readers agree with {@link Settings}. {@code
  * -Dkumki.write-settings=true} regenerates the page's tables.
  */
 class SettingsDocumentTest {
 
     private static final Path DOCS = Path.of("../docs");
-    private static final Path PAGE = DOCS.resolve("settings.md");
+    private static final Path PAGE = DOCS.resolve("reference/settings.md");
 
     private static final String SMALLEST_NODE =
             """

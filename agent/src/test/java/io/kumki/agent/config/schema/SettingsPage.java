@@ -10,7 +10,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.stream.Collectors;
 
-/** Writes the tables of {@code docs/settings.md} from {@link Settings}. */
+/** Writes the tables of {@code docs/reference/settings.md} from {@link Settings}. */
 final class SettingsPage {
 
     static final String DYNAMIC = "bootstrap.dcs.";

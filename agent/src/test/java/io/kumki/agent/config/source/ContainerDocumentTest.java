@@ -27,7 +27,8 @@ class ContainerDocumentTest {
 
     private static final Path TOP =
             Path.of("").toAbsolutePath().endsWith("agent") ? Path.of("..") : Path.of("");
-    private static final Path DOCUMENT = TOP.resolve("docs/container-variables.md").normalize();
+    private static final Path DOCUMENT =
+            TOP.resolve("docs/reference/container-variables.md").normalize();
     private static final String BEGIN = "<!-- variables: made by ContainerDocumentTest -->\n";
     private static final String END = "<!-- end of variables -->\n";
 
@@ -74,7 +75,7 @@ class ContainerDocumentTest {
         assertThat(exposed).isEqualTo("5432 and 6432 and 8008");
         assertThat(manual())
                 .contains(
-                        "| ports | 5432 PostgreSQL, 6432 the optional [pooler](pooler.md), 8008 REST |");
+                        "| ports | 5432 PostgreSQL, 6432 the optional [pooler](../tasks/pooler.md), 8008 REST |");
         String readme = Files.readString(TOP.resolve("compose/README.md"));
         for (String file :
                 new String[] {"compose/ha.yml", "compose/single.yml", "compose/citus.yml"}) {
@@ -87,7 +88,8 @@ class ContainerDocumentTest {
     }
 
     private static String manual() throws IOException {
-        return Files.readString(DOCUMENT) + Files.readString(TOP.resolve("docs/container.md"));
+        return Files.readString(DOCUMENT)
+                + Files.readString(TOP.resolve("docs/start/container.md"));
     }
 
     private static SortedSet<String> found(String file, String pattern) throws IOException {

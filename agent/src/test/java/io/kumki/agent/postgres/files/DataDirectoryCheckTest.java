@@ -25,7 +25,7 @@ class DataDirectoryCheckTest {
                         "it holds a cluster of PostgreSQL 15, but the program is PostgreSQL 17: set postgresql.bin_dir to the programs of 15, or upgrade the cluster with pg_upgrade first");
         assertThat(DataDirectoryCheck.problem(dataDir, 17, Place.IMAGE))
                 .contains(
-                        "it holds a cluster of PostgreSQL 15, but the program is PostgreSQL 17: build the image with OLD_MAJORS=15, then set AUTO_UPGRADE=true or PG_VERSION=15 (docs/container-details.md)");
+                        "it holds a cluster of PostgreSQL 15, but the program is PostgreSQL 17: build the image with OLD_MAJORS=15, then set AUTO_UPGRADE=true or PG_VERSION=15 (docs/reference/container-details.md)");
         assertThat(DataDirectoryCheck.problem(dataDir, 15, Place.MACHINE)).isEmpty();
     }
 

@@ -10,10 +10,10 @@ import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Keeps docs/files.md equal to {@link KumkiFile}. */
+/** Keeps docs/reference/files.md equal to {@link KumkiFile}. */
 class FilesDocumentTest {
 
-    private static final Path PAGE = Path.of("../docs/files.md");
+    private static final Path PAGE = Path.of("../docs/reference/files.md");
 
     @Test
     void thePageListsEveryFile() throws IOException {

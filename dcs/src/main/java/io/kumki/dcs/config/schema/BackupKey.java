@@ -9,7 +9,7 @@ public enum BackupKey implements Key {
     ENABLED(
             key("backup.enabled", Form.BOOLEAN)
                     .means(
-                            "scheduled [backups](backup.md) with pgBackRest; off without the"
+                            "scheduled [backups](../tasks/backup.md) with pgBackRest; off without the"
                                     + " section")
                     .required("enabled: true")),
     STANZA(
@@ -20,7 +20,7 @@ public enum BackupKey implements Key {
             key("backup.standby", Form.NAME)
                     .means(
                             "the member that takes the backups while it is a [streaming"
-                                    + " standby](backup.md)")),
+                                    + " standby](../tasks/backup.md)")),
     CONFIG(
             key("backup.config", Form.PATH)
                     .means("pgBackRest's configuration file, if it isn't the default one")),

@@ -13,7 +13,7 @@ public enum CitusKey implements Key {
                     .variable("CITUS_DATABASE")),
     GROUP(
             key("citus.group", Form.yamlInteger(0, Integer.MAX_VALUE))
-                    .means("the node's [Citus](citus.md) group; 0 is the coordinator")
+                    .means("the node's [Citus](../start/citus.md) group; 0 is the coordinator")
                     .requiredStrictly()
                     .variable("CITUS_GROUP", Conversion.INTEGER));
 

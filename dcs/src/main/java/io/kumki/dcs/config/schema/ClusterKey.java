@@ -46,16 +46,16 @@ public enum ClusterKey implements Key {
     FAILSAFE_MODE(
             key("failsafe_mode", Form.unchecked("true or false"))
                     .means(
-                            "the primary [continues without etcd](failsafe.md) while all"
+                            "the primary [continues without etcd](../options/failsafe.md) while all"
                                     + " members answer")
                     .byDefault(false)),
     PAUSE(
             key("pause", Form.unchecked("true or false"))
-                    .means("[maintenance mode](operate.md#maintenance-mode)")
+                    .means("[maintenance mode](../tasks/operate.md#maintenance-mode)")
                     .byDefault(false)),
     SLOTS(
             key("slots", Form.unchecked("a mapping"))
-                    .means("[permanent replication slots](slots.md)")),
+                    .means("[permanent replication slots](../options/slots.md)")),
     IGNORE_SLOTS(
             key("ignore_slots", Form.unchecked("a list"))
                     .means("slots that the agent leaves alone")),
@@ -65,7 +65,8 @@ public enum ClusterKey implements Key {
                     .byDefault(1800)),
     CRASH_LOOP_LIMIT(
             key("crash_loop_limit", Form.number(0, 20).runsWithAnyNumber())
-                    .means("number of crashes that make a [crash loop](crashes.md); 0: never")
+                    .means(
+                            "number of crashes that make a [crash loop](../trouble/crashes.md); 0: never")
                     .byDefault(3)),
     CRASH_LOOP_WINDOW(
             key("crash_loop_window", Form.seconds(1).runsWithAnyNumber())
@@ -117,13 +118,13 @@ public enum ClusterKey implements Key {
                     .means(
                             "in synchronous mode, seconds until a clean stop of the primary is"
                                     + " cut short; 0: only if it [makes no"
-                                    + " progress](operate.md#stop-and-start)")
+                                    + " progress](../tasks/operate.md#stop-and-start)")
                     .byDefault(0)),
     STANDBY_CLUSTER(key("standby_cluster", Form.MAPPING)),
     STANDBY_CLUSTER_HOST(
             key("standby_cluster.host", Form.TEXT.onlyStrictly("hosts with commas"))
                     .means(
-                            "the remote cluster that a [standby cluster](standby-cluster.md)"
+                            "the remote cluster that a [standby cluster](../options/standby-cluster.md)"
                                     + " follows")),
     STANDBY_CLUSTER_RESTORE_COMMAND(
             key("standby_cluster.restore_command", Form.TEXT.onlyStrictly("a text"))
@@ -157,7 +158,7 @@ public enum ClusterKey implements Key {
                     .means("the remote that may overwrite data which only this cluster has")),
     SYNCHRONOUS_MODE(
             key("synchronous_mode", SpecialForms.SYNCHRONOUS_MODE)
-                    .means("whether commits [wait for standbys](synchronous.md)")
+                    .means("whether commits [wait for standbys](../options/synchronous.md)")
                     .byDefault("off")),
     SYNCHRONOUS_MODE_STRICT(
             key("synchronous_mode_strict", Form.BOOLEAN)

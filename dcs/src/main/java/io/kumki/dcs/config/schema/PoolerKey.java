@@ -9,7 +9,7 @@ public enum PoolerKey implements Key {
     ENABLED(
             key("pgbouncer.enabled", Form.BOOLEAN)
                     .means(
-                            "a [pooler](pooler.md) that follows the primary; off without the section")
+                            "a [pooler](../tasks/pooler.md) that follows the primary; off without the section")
                     .required("enabled: true")),
     LISTEN(
             key("pgbouncer.listen", Form.ADDRESS)

@@ -116,11 +116,11 @@ public enum PostgresKey implements Key {
                     .byDefault(60)),
     USE_SLOTS(
             key("postgresql.use_slots", Form.unchecked("true or false"))
-                    .means("the agent manages [replication slots](slots.md)")
+                    .means("the agent manages [replication slots](../options/slots.md)")
                     .byDefault(true)),
     USE_PG_REWIND(
             key("postgresql.use_pg_rewind", Form.BOOLEAN)
-                    .means("[rewind](rejoin.md) a member whose WAL has diverged")
+                    .means("[rewind](../trouble/rejoin.md) a member whose WAL has diverged")
                     .byDefault(false)),
     REMOVE_DATA_DIRECTORY_ON_REWIND_FAILURE(
             key("postgresql.remove_data_directory_on_rewind_failure", Form.BOOLEAN)
@@ -140,7 +140,8 @@ public enum PostgresKey implements Key {
                     .byDefault(false)),
     CREATE_REPLICA_METHODS(
             key("postgresql.create_replica_methods", Form.TEXTS)
-                    .means("[how a member gets its data](replica-creation.md#a-replica), in order")
+                    .means(
+                            "[how a member gets its data](../tasks/replica-creation.md#a-replica), in order")
                     .byDefault(List.of("basebackup"))),
     BASEBACKUP(
             key("postgresql.basebackup", Form.unchecked("a list or a mapping"))

@@ -9,7 +9,7 @@ import java.util.stream.Stream;
  * The description of one setting or section. Begin with {@link #key}.
  *
  * @param path keys joined by dots
- * @param meaning its sentence in {@code docs/settings.md}
+ * @param meaning its sentence in {@code docs/reference/settings.md}
  * @param example shown when a required setting is missing
  * @param defaultNote describes a default that isn't a fixed value
  * @param printsDefault whether {@code --dry-run} prints {@code defaultValue}
@@ -43,7 +43,7 @@ public record Setting(
         ALWAYS
     }
 
-    /** How {@code docs/settings.md} lists a key. */
+    /** How {@code docs/reference/settings.md} lists a key. */
     public enum Listing {
         /** A section, or a key that another row explains. */
         NONE,

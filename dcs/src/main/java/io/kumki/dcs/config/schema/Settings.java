@@ -6,9 +6,9 @@ import java.util.Locale;
 import java.util.stream.Stream;
 
 /**
- * All settings of a node's file. Validation, hints, variables, masking and {@code docs/settings.md}
- * come from this list. A new setting is one constant in the enum of its section, and a new
- * section's enum is added here.
+ * All settings of a node's file. Validation, hints, variables, masking and {@code
+ * docs/reference/settings.md} come from this list. A new setting is one constant in the enum of its
+ * section, and a new section's enum is added here.
  */
 public final class Settings {
 

@@ -9,7 +9,7 @@ public enum SliceKey implements Key {
     API_SERVER(
             key("endpoint_slices.api_server", Form.ADDRESS)
                     .means(
-                            "the API server of [Kubernetes](kubernetes.md); off without the section, which is read only at the start")
+                            "the API server of [Kubernetes](../start/kubernetes.md); off without the section, which is read only at the start")
                     .required("api_server: kubernetes.default.svc:443")),
     ACCOUNT_DIR(
             key("endpoint_slices.account_dir", Form.PATH)

@@ -8,7 +8,8 @@ public enum WatchdogKey implements Key {
     SECTION(key("watchdog", Form.MAPPING)),
     MODE(
             key("watchdog.mode", SpecialForms.GUARD_MODE.runsWithAnything())
-                    .means("whether a leader uses or requires the [watchdog](watchdog.md)")
+                    .means(
+                            "whether a leader uses or requires the [watchdog](../options/watchdog.md)")
                     .byDefault("automatic")
                     .inDryRun()
                     .variable("WATCHDOG_MODE")),
