@@ -8,18 +8,31 @@ import java.util.Optional;
 import java.util.OptionalInt;
 
 /**
- * The state of the backups, on the leader and on the chosen standby.
+ * The state of the backups on a member that has them on.
  *
  * @param time when this state was observed
  * @param lastSuccess when the newest backup in the repository ended
  * @param running the backup that this member is taking
  * @param error of the last attempt
+ * @param onDuty whether this is the leader or the chosen standby. Other members don't watch the
+ *     repository, so only their {@code verification} has a meaning
  */
 public record BackupStatus(
         Instant time,
         Optional<Instant> lastSuccess,
         Optional<Running> running,
-        Optional<String> error) {
+        Optional<String> error,
+        boolean onDuty,
+        VerificationStatus verification) {
+
+    /** Of a member on duty that verifies nothing. */
+    public BackupStatus(
+            Instant time,
+            Optional<Instant> lastSuccess,
+            Optional<Running> running,
+            Optional<String> error) {
+        this(time, lastSuccess, running, error, true, VerificationStatus.NONE);
+    }
 
     /**
      * @param percent of the bytes to copy, once pgBackRest reports it

@@ -46,7 +46,7 @@ public interface NodeView {
         return Optional.empty();
     }
 
-    /** Empty unless this member takes the scheduled backups. */
+    /** Empty while backups are off. See {@link BackupStatus#onDuty}. */
     default Optional<BackupStatus> backup() {
         return Optional.empty();
     }

@@ -9,6 +9,7 @@ import io.kumki.agent.postgres.programs.Cancellation;
 import io.kumki.agent.time.LoopClock;
 import io.kumki.restapi.BackupControl;
 import io.kumki.restapi.BackupStatus;
+import io.kumki.restapi.VerificationStatus;
 import io.vertx.core.Future;
 import io.vertx.core.Promise;
 import java.util.List;
@@ -60,10 +61,7 @@ public final class Backups implements BackupControl {
         this.clock = clock;
     }
 
-    /**
-     * As of the last turn; empty except on the leader and the chosen standby. Any thread may call
-     * it.
-     */
+    /** As of the last turn; empty while backups are off. Any thread may call it. */
     public Optional<BackupStatus> status() {
         return published;
     }
@@ -84,7 +82,7 @@ public final class Backups implements BackupControl {
                 timetable.next(now.get(), s.nowNanos()).ifPresent(order -> begin(now.get(), order));
             }
         }
-        published = duty == null ? Optional.empty() : Optional.of(currentStatus());
+        published = wanted.map(_ -> currentStatus());
     }
 
     private void endDuty() {
@@ -206,7 +204,9 @@ public final class Backups implements BackupControl {
                 clock.wall(),
                 last.map(Stored::ended),
                 Optional.ofNullable(attempt).flatMap(Attempt::running),
-                timetable.error().or(() -> damage));
+                timetable.error().or(() -> damage),
+                duty != null,
+                VerificationStatus.NONE);
     }
 
     @Override

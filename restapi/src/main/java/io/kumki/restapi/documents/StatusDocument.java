@@ -5,6 +5,7 @@ import io.kumki.dcs.cluster.Lsn;
 import io.kumki.dcs.cluster.ParameterChange;
 import io.kumki.dcs.cluster.ScheduledRestart;
 import io.kumki.dcs.cluster.Volumes;
+import io.kumki.restapi.BackupStatus;
 import io.kumki.restapi.NodeSnapshot;
 import io.kumki.restapi.NodeSnapshot.Wal;
 import io.kumki.restapi.Versions;
@@ -57,7 +58,9 @@ public final class StatusDocument {
             probes.lostSlots().forEach((slot, lsn) -> confirmed.put(slot, lsn.toString()));
             document.put("logical_slots_lost", confirmed);
         }
-        probes.backup().ifPresent(backup -> document.put("backup", backup.toDocument()));
+        probes.backup()
+                .filter(BackupStatus::onDuty)
+                .ifPresent(backup -> document.put("backup", backup.toDocument()));
         probes.dumps().ifPresent(dumps -> document.put("dumps", dumps.toDocument()));
         probes.citus().ifPresent(citus -> document.put("citus", CitusDocument.summary(citus)));
         putMemory(document, node);

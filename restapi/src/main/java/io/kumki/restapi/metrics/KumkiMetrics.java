@@ -39,7 +39,7 @@ final class KumkiMetrics {
                     loop.leaseGuardRuns() ? 1 : 0);
             condition(probes.node().condition());
             probes.citus().ifPresent(this::citus);
-            probes.backup().ifPresent(this::backup);
+            probes.backup().filter(BackupStatus::onDuty).ifPresent(this::backup);
             probes.dumps().ifPresent(this::dumps);
             probes.pooler().ifPresent(this::pooler);
             probes.slicesFailing().ifPresent(this::slices);
