@@ -310,6 +310,7 @@ public final class Agent {
         Future<Void> pooled = parts.pooler.close(parts.store);
         Future.join(
                         parts.slices.map(EndpointSlices::close).orElse(Future.succeededFuture()),
+                        parts.verifications.close(),
                         pooled.compose(_ -> parts.store.close()),
                         stopped.compose(_ -> parts.server.close()),
                         pooled.compose(_ -> parts.peers.close()))

@@ -38,6 +38,7 @@ import io.kumki.agent.time.LoopClock;
 import io.kumki.agent.time.VertxClock;
 import io.kumki.agent.upgrade.UpgradeShelf;
 import io.kumki.agent.upgrade.VolumeShelf;
+import io.kumki.agent.verify.Verifications;
 import io.kumki.agent.watchdog.Watchdog;
 import io.kumki.dcs.OperatorStore;
 import io.kumki.dcs.cluster.MajorUpgrade;
@@ -70,6 +71,7 @@ final class AgentParts {
     final HttpPeers peers;
     final Optional<CitusNode> citus;
     final Backups backups;
+    final Verifications verifications;
     final Dumps dumps;
     final AgentProcedures procedures;
     final ClientHold clients;
@@ -131,7 +133,10 @@ final class AgentParts {
         this.server = new LocalPostgres(configuration.postgres(), hooks(roles));
         configuration.onPostgresChange(this::applyPostgres);
         this.watchdog = watchdog(node.watchdog());
-        this.backups = new Backups(this::backupSettings, configuration::postgres, clock);
+        this.verifications =
+                new Verifications(this::backupSettings, configuration::postgres, clock);
+        this.backups =
+                new Backups(this::backupSettings, configuration::postgres, clock, verifications);
 
         this.ofLoop =
                 new LoopParts(
@@ -154,6 +159,7 @@ final class AgentParts {
         loop.accompany(new NameWarnings());
         loop.accompany(new RewindGrants(configuration::postgres));
         this.procedures = new AgentProcedures(vertx, this, clients);
+        loop.accompany(verifications::afterTurn);
         loop.accompany(backups::afterTurn);
         this.dumps = new Dumps(this::node, configuration::postgres, peers::takesDumps, clock);
         loop.accompany(dumps::afterTurn);

@@ -26,6 +26,8 @@ public interface BackupControl {
     /** Tests what this member needs for its part in the backups. */
     Future<List<Finding>> check();
 
+    VerificationControl verifications();
+
     /** Named as in pgBackRest. */
     enum BackupType {
         FULL,

@@ -34,6 +34,10 @@ public record BackupStatus(
         this(time, lastSuccess, running, error, true, VerificationStatus.NONE);
     }
 
+    public BackupStatus with(VerificationStatus newer) {
+        return new BackupStatus(time, lastSuccess, running, error, onDuty, newer);
+    }
+
     /**
      * @param percent of the bytes to copy, once pgBackRest reports it
      */

@@ -37,6 +37,13 @@ public record Verification(
         }
     }
 
+    /** With the reason. */
+    public Map<String, Object> toProtectedDocument() {
+        Map<String, Object> document = toDocument();
+        document.put("reason", reason);
+        return document;
+    }
+
     /** Without the reason. */
     public Map<String, Object> toDocument() {
         Map<String, Object> document = new LinkedHashMap<>();

@@ -1287,6 +1287,49 @@ paths:
         '409': {$ref: '#/components/responses/BackupError'}
         '502': {$ref: '#/components/responses/BackupError'}
         default: {$ref: '#/components/responses/Refused'}
+  /verifybackup:
+    get:
+      tags: [control]
+      summary: This member's running and last verification of a backup
+      security: [{basic: []}, {}]
+      responses:
+        '200':
+          description: from memory
+          content:
+            application/json:
+              schema: {$ref: '#/components/schemas/VerificationReport'}
+        '401': {$ref: '#/components/responses/Unauthorized'}
+        '403': {$ref: '#/components/responses/Forbidden'}
+        '409': {$ref: '#/components/responses/BackupError'}
+        default: {$ref: '#/components/responses/Refused'}
+    post:
+      tags: [control]
+      summary: Restore the newest backup into a scratch directory on this member, and check it
+      security: [{basic: []}, {}]
+      responses:
+        '202':
+          description: begun; GET /verifybackup shows the step and the result
+          content:
+            application/json:
+              schema: {type: object, required: [id], properties: {id: {type: string}}}
+        '401': {$ref: '#/components/responses/Unauthorized'}
+        '403': {$ref: '#/components/responses/Forbidden'}
+        '409': {$ref: '#/components/responses/BackupError'}
+        default: {$ref: '#/components/responses/Refused'}
+    delete:
+      tags: [control]
+      summary: Stop this member's verification
+      security: [{basic: []}, {}]
+      responses:
+        '200':
+          description: whether one was running
+          content:
+            application/json:
+              schema: {type: object, required: [cancelled], properties: {cancelled: {type: boolean}}}
+        '401': {$ref: '#/components/responses/Unauthorized'}
+        '403': {$ref: '#/components/responses/Forbidden'}
+        '409': {$ref: '#/components/responses/BackupError'}
+        default: {$ref: '#/components/responses/Refused'}
   /checkbackup:
     post:
       tags: [control]
@@ -1800,6 +1843,25 @@ components:
         running_since: {type: string}
         percent: {type: integer}
         failing: {type: boolean}
+    VerificationReport:
+      type: object
+      properties:
+        preferred: {type: string, description: the member that should verify}
+        id: {type: string, description: 'of the running verification, or else of the last one since the agent started'}
+        interval_seconds: {type: integer, description: only with a schedule}
+        step: {type: string, description: only while a verification runs}
+        last: {$ref: '#/components/schemas/Verification'}
+        last_verdict: {$ref: '#/components/schemas/Verification'}
+    Verification:
+      type: object
+      required: [ended, outcome, reason]
+      properties:
+        ended: {type: string}
+        outcome: {type: string, enum: [passed, failed, could_not_run]}
+        reason: {type: string, description: 'what was checked, or what went wrong'}
+        backup: {type: string, description: the label}
+        restore_seconds: {type: number, description: for the copy and the replay of WAL}
+        reached: {type: string, description: 'the time of the last replayed commit, or else the end of the backup'}
     BackupOverview:
       type: object
       required: [status]

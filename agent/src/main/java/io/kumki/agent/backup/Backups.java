@@ -9,7 +9,7 @@ import io.kumki.agent.postgres.programs.Cancellation;
 import io.kumki.agent.time.LoopClock;
 import io.kumki.restapi.BackupControl;
 import io.kumki.restapi.BackupStatus;
-import io.kumki.restapi.VerificationStatus;
+import io.kumki.restapi.VerificationControl;
 import io.vertx.core.Future;
 import io.vertx.core.Promise;
 import java.util.List;
@@ -40,6 +40,7 @@ public final class Backups implements BackupControl {
     private final Supplier<Optional<BackupSettings>> settings;
     private final Supplier<PostgresConfig> postgres;
     private final LoopClock clock;
+    private final VerificationControl verifications;
     private final Semaphore queries = new Semaphore(MAX_QUERIES);
     private final Warnings warnings = new Warnings();
     private volatile Optional<BackupStatus> published = Optional.empty();
@@ -55,7 +56,9 @@ public final class Backups implements BackupControl {
     public Backups(
             Supplier<Optional<BackupSettings>> settings,
             Supplier<PostgresConfig> postgres,
-            LoopClock clock) {
+            LoopClock clock,
+            VerificationControl verifications) {
+        this.verifications = verifications;
         this.settings = settings;
         this.postgres = postgres;
         this.clock = clock;
@@ -63,7 +66,7 @@ public final class Backups implements BackupControl {
 
     /** As of the last turn; empty while backups are off. Any thread may call it. */
     public Optional<BackupStatus> status() {
-        return published;
+        return published.map(status -> status.with(verifications.status()));
     }
 
     /** Doesn't block. */
@@ -206,7 +209,12 @@ public final class Backups implements BackupControl {
                 Optional.ofNullable(attempt).flatMap(Attempt::running),
                 timetable.error().or(() -> damage),
                 duty != null,
-                VerificationStatus.NONE);
+                verifications.status());
+    }
+
+    @Override
+    public VerificationControl verifications() {
+        return verifications;
     }
 
     @Override

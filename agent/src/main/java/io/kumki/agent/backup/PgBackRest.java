@@ -4,6 +4,7 @@ import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
 import io.kumki.agent.config.BackupSettings;
 import io.kumki.agent.config.PostgresConfig;
+import io.kumki.agent.linux.MarkedProcesses;
 import io.kumki.agent.postgres.programs.Cancellation;
 import io.kumki.agent.postgres.programs.ProgramCall;
 import io.kumki.agent.postgres.programs.ProgramRun;
@@ -12,6 +13,7 @@ import io.kumki.agent.postgres.sql.PgConnections;
 import io.kumki.restapi.BackupControl.BackupType;
 import io.kumki.restapi.BackupControl.Stored;
 import java.io.IOException;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -27,6 +29,7 @@ import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
+import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /** Calls pgBackRest for the local server. Calls block; a failure has pgBackRest's own message. */
@@ -89,7 +92,11 @@ public record PgBackRest(
      * upgrade don't count.
      */
     List<Stored> list() throws IOException {
-        JsonNode stanza = info();
+        return list(info());
+    }
+
+    /** Like {@link #list()}, from the result of {@link #info()}. */
+    public static List<Stored> list(JsonNode stanza) throws IOException {
         JsonNode first = stanza.at("/repo/0");
         requireReadable(first);
         return parse(stanza, first.path("key").asInt());
@@ -116,9 +123,50 @@ public record PgBackRest(
     private static void requireReadable(JsonNode part) throws IOException {
         // 2: no backup yet; 4: several repositories differ. An unreadable one isn't an empty one.
         if (!List.of(0, 2, 4).contains(part.at("/status/code").asInt(-1))) {
-            throw new IOException(
-                    "pgbackrest info reports: " + part.at("/status/message").asText());
+            throw new IOException("pgbackrest info reports: " + cause(part));
         }
+    }
+
+    /** For most errors, the stanza's message is only "other", and each repository has the cause. */
+    private static String cause(JsonNode part) {
+        return (part.path("repo").isEmpty() ? Stream.of(part) : part.path("repo").valueStream())
+                .map(each -> each.at("/status/message").asText().strip().replaceAll("\\s+", " "))
+                .map(text ->
+                        text.replaceAll(
+                                "(FormatError): (key/value found outside|missing '=' in|key is zero-length|ini section should end).*",
+                                "$1: the file isn't readable text; check repo1-cipher-pass"))
+                .distinct()
+                .collect(Collectors.joining("; "));
+    }
+
+    /**
+     * Copies a backup into {@code data}, and its tablespaces beside it. The options keep
+     * pgBackRest's own configuration from writing elsewhere, or leaving data out.
+     */
+    public void restore(String label, int repository, Path data, Map<String, String> environment)
+            throws IOException {
+        ProgramCall call =
+                call(
+                        List.of(
+                                "--pg1-path=" + data,
+                                "--repo=" + repository,
+                                "--set=" + label,
+                                "--target-timeline=current",
+                                "--no-delta",
+                                "--no-link-all",
+                                "--reset-link-map",
+                                "--reset-tablespace-map",
+                                "--tablespace-map-all=" + data + "-tablespaces",
+                                "--reset-db-include",
+                                "--reset-db-exclude",
+                                "restore"));
+        for (Map.Entry<String, String> variable : environment.entrySet()) {
+            call = call.with(variable.getKey(), variable.getValue());
+        }
+        run(
+                "restore",
+                call.with(MarkedProcesses.OF_COPY.variable(), data.toString())
+                        .within(BACKUP_LIMIT));
     }
 
     /** Of the backup that runs on this host. Older versions report it only as text. */
@@ -153,7 +201,9 @@ public record PgBackRest(
                                             "--output=" + format,
                                             "info"))
                             .within(QUERY_LIMIT));
-            return Files.readString(output);
+            // with a wrong passphrase, the error quotes random bytes
+            return new String(Files.readAllBytes(output), StandardCharsets.UTF_8)
+                    .replaceAll("[\\p{Cc}\\x{FFFD}&&[^\\n]]", "");
         } finally {
             Files.delete(output);
         }

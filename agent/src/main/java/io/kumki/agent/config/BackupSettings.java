@@ -1,6 +1,7 @@
 package io.kumki.agent.config;
 
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
@@ -21,7 +22,45 @@ public record BackupSettings(
         int hour,
         Cycle full,
         Cycle differential,
-        Optional<String> standby) {
+        Optional<String> standby,
+        Verify verify) {
+
+    /** Without a {@code verify} section. */
+    public BackupSettings(
+            String stanza,
+            Optional<Path> config,
+            int hour,
+            Cycle full,
+            Cycle differential,
+            Optional<String> standby) {
+        this(
+                stanza,
+                config,
+                hour,
+                full,
+                differential,
+                standby,
+                new Verify(
+                        Optional.empty(),
+                        Optional.empty(),
+                        "postgres",
+                        Optional.empty(),
+                        Optional.empty()));
+    }
+
+    /**
+     * The test restores.
+     *
+     * @param interval empty without a schedule
+     * @param database where the query runs
+     * @param directory empty for the data directory's parent
+     */
+    public record Verify(
+            Optional<Duration> interval,
+            Optional<String> query,
+            String database,
+            Optional<Path> directory,
+            Optional<String> member) {}
 
     /**
      * @param days between two backups of this type

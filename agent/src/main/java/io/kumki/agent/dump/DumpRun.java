@@ -3,6 +3,7 @@ package io.kumki.agent.dump;
 import io.kumki.agent.config.DumpSettings;
 import io.kumki.agent.postgres.files.AtomicFiles;
 import io.kumki.agent.postgres.programs.Cancellation;
+import io.kumki.agent.postgres.programs.Meanwhile;
 import io.kumki.agent.postgres.programs.ProgramCall;
 import io.kumki.agent.postgres.programs.ProgramRun;
 import io.kumki.dcs.cluster.Lsn;

@@ -94,6 +94,11 @@ public final class ImageConventions implements LocalConfigLoader.Conventions {
                                     PGBOUNCER_DEFAULT_POOL_SIZE,
                                     BACKUPS,
                                     BACKUP_ONLY_FILTER,
+                                    BACKUP_VERIFY_INTERVAL_HOURS,
+                                    BACKUP_VERIFY_QUERY,
+                                    BACKUP_VERIFY_DATABASE,
+                                    BACKUP_VERIFY_DIRECTORY,
+                                    BACKUP_VERIFY_MEMBER,
                                     BACKUP_ENABLED ->
                                     true;
                             default ->

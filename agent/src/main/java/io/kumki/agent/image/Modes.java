@@ -91,9 +91,36 @@ final class Modes {
                                 "PGBOUNCER_DEFAULT_POOL_SIZE"));
     }
 
+    private void applyVerification() {
+        if (draft.at("backup.enabled") == null) {
+            String given =
+                    draft.names(
+                            Variable.BACKUP_VERIFY_INTERVAL_HOURS,
+                            Variable.BACKUP_VERIFY_QUERY,
+                            Variable.BACKUP_VERIFY_DATABASE,
+                            Variable.BACKUP_VERIFY_DIRECTORY,
+                            Variable.BACKUP_VERIFY_MEMBER);
+            if (!given.isEmpty()) {
+                draft.refuse(given, "needs BACKUP_ENABLED=true");
+            }
+            return;
+        }
+        draft.number(Variable.BACKUP_VERIFY_INTERVAL_HOURS, 0)
+                .ifPresent(hours ->
+                        draft.set(
+                                "backup.verify.interval_hours",
+                                hours,
+                                "BACKUP_VERIFY_INTERVAL_HOURS"));
+        draft.copy(Variable.BACKUP_VERIFY_QUERY, "backup.verify.query");
+        draft.copy(Variable.BACKUP_VERIFY_DATABASE, "backup.verify.database");
+        draft.copy(Variable.BACKUP_VERIFY_DIRECTORY, "backup.verify.directory");
+        draft.copy(Variable.BACKUP_VERIFY_MEMBER, "backup.verify.member");
+    }
+
     void applyBackups(Container container) throws IOException {
         draft.flag(Variable.BACKUP_ENABLED)
                 .ifPresent(enabled -> draft.set("backup.enabled", enabled, "BACKUP_ENABLED"));
+        applyVerification();
         if (!draft.isTrue(Variable.BACKUP_ENABLED)) {
             return;
         }

@@ -93,6 +93,15 @@ enum Variable {
     BACKUP_ENABLED(
             Family.MODES,
             "`true`: scheduled [backups](../start/container.md#backups). Needs a repository in `PGBACKREST_REPO1_*`"),
+    BACKUP_VERIFY_INTERVAL_HOURS(
+            Family.MODES,
+            "hours between [test restores](../tasks/backup.md#verify-a-backup). Default: no schedule"),
+    BACKUP_VERIFY_QUERY(Family.MODES, "a query that must return true on the restored data"),
+    BACKUP_VERIFY_DATABASE(Family.MODES, "the database for that query. Default: `postgres`"),
+    BACKUP_VERIFY_DIRECTORY(
+            Family.MODES, "a volume for the restored data. Default: beside the data directory"),
+    BACKUP_VERIFY_MEMBER(
+            Family.MODES, "the member that verifies. Default: the first streaming standby by name"),
     BACKUPS(
             Family.MODES,
             "hourly [dumps](../tasks/backup.md#dumps) into a volume at `/usr/local/openerp/backups`. Default: `true` with that volume or a filter"),

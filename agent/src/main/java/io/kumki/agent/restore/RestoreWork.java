@@ -18,9 +18,6 @@ import io.kumki.agent.postgres.isolated.IsolatedServer;
 import io.kumki.agent.postgres.isolated.ServerHome;
 import io.kumki.agent.postgres.programs.Cancellation;
 import io.kumki.agent.postgres.programs.PgPrograms;
-import io.kumki.agent.postgres.programs.ProgramCall;
-import io.kumki.agent.postgres.programs.ProgramRun;
-import io.kumki.agent.postgres.programs.Programs;
 import io.kumki.agent.postgres.rejoin.HistoryFile;
 import io.kumki.agent.postgres.settings.Installation;
 import io.kumki.agent.postgres.sql.ConfiguredRoles;
@@ -38,6 +35,7 @@ import java.time.ZoneOffset;
 import java.time.format.DateTimeFormatter;
 import java.util.List;
 import java.util.Locale;
+import java.util.Map;
 import java.util.Optional;
 import java.util.function.Consumer;
 
@@ -53,7 +51,6 @@ record RestoreWork(
         Cancellation cancellation,
         Consumer<String> progress) {
 
-    private static final Duration RESTORE_LIMIT = Duration.ofDays(3);
     private static final Duration STATEMENT_LIMIT = Duration.ofMinutes(1);
     private static final DateTimeFormatter TARGET =
             DateTimeFormatter.ofPattern("uuuu-MM-dd HH:mm:ss.SSSSSSxxx", Locale.ROOT)
@@ -133,7 +130,8 @@ record RestoreWork(
         progress.accept("copying backup " + backup.label());
         discard(shelf);
         DataShelf.create(data);
-        fetch(backup, data);
+        new PgBackRest(settings(), postgres, cancellation, new Warnings())
+                .restore(backup.label(), backup.repository(), data, Map.of());
         DataShelf.mustHaveNoTablespace(data);
         DataShelf.withWal(shelf.live(), wal -> wal.provideFor(data));
         Files.deleteIfExists(data.resolve("postgresql.auto.conf"));
@@ -156,37 +154,6 @@ record RestoreWork(
         CarriedFiles.copyConfiguration(shelf.live(), data);
         DataShelf.mark(data, request().number());
         return result;
-    }
-
-    /**
-     * The options keep pgBackRest's own configuration from writing outside {@code data}, or leaving
-     * data out.
-     */
-    private void fetch(BaseBackup backup, Path data) throws IOException {
-        ProgramRun run =
-                Programs.run(
-                        ProgramCall.of(settings().program())
-                                .plus(
-                                        List.of(
-                                                "--pg1-path=" + data,
-                                                "--repo=" + backup.repository(),
-                                                "--set=" + backup.label(),
-                                                "--target-timeline=current",
-                                                "--no-delta",
-                                                "--no-link-all",
-                                                "--reset-link-map",
-                                                "--reset-tablespace-map",
-                                                "--tablespace-map-all=" + data + "-tablespaces",
-                                                "--reset-db-include",
-                                                "--reset-db-exclude",
-                                                "restore"))
-                                .with(MarkedProcesses.OF_COPY.variable(), data.toString())
-                                .within(RESTORE_LIMIT)
-                                .cancelledBy(cancellation));
-        new Warnings().logFrom(run.output());
-        if (!run.succeeded()) {
-            throw new IOException("pgbackrest restore failed: " + run.summary());
-        }
     }
 
     /** Begins a new timeline, and returns the time of the last commit that was replayed. */

@@ -3,11 +3,14 @@ package io.kumki.agent.image;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.kumki.agent.config.BackupSettings;
 import io.kumki.agent.config.PostgresConfig;
 import io.kumki.agent.config.merge.ResultingConfig;
 import io.kumki.agent.config.source.LocalConfig;
 import java.io.IOException;
 import java.nio.file.Path;
+import java.time.Duration;
+import java.util.Optional;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -87,6 +90,11 @@ class VariableEffectsTest {
                 "DESTROY_DATABASE_ON_RESTART",
                 "BACKUPS",
                 "BACKUP_ONLY_FILTER",
+                "BACKUP_VERIFY_INTERVAL_HOURS",
+                "BACKUP_VERIFY_QUERY",
+                "BACKUP_VERIFY_DATABASE",
+                "BACKUP_VERIFY_DIRECTORY",
+                "BACKUP_VERIFY_MEMBER",
                 "POSTGRES_UID",
                 "POSTGRES_GID"
             })
@@ -121,5 +129,23 @@ class VariableEffectsTest {
         PostgresConfig config = container.postgres("REPLICATOR_PGSQL_PASSWD=r");
         assertThat(config.parameters()).containsEntry("jit", "off");
         assertThat(config.replication().password()).contains("r");
+    }
+
+    @Test
+    void theVerificationIsSetByVariables() throws Exception {
+        assertThat(
+                        container
+                                .node(
+                                        "BACKUP_ENABLED=true;PGBACKREST_REPO1_TYPE=s3;BACKUP_VERIFY_INTERVAL_HOURS=24;BACKUP_VERIFY_QUERY=SELECT true;BACKUP_VERIFY_DATABASE=shop;BACKUP_VERIFY_DIRECTORY=/scratch;BACKUP_VERIFY_MEMBER=pg-3")
+                                .backup()
+                                .orElseThrow()
+                                .verify())
+                .isEqualTo(
+                        new BackupSettings.Verify(
+                                Optional.of(Duration.ofDays(1)),
+                                Optional.of("SELECT true"),
+                                "shop",
+                                Optional.of(Path.of("/scratch")),
+                                Optional.of("pg-3")));
     }
 }

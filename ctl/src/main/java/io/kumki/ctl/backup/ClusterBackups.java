@@ -195,7 +195,7 @@ public record ClusterBackups(Session session, ClusterView view) {
                 rows);
     }
 
-    private String localTime(JsonNode text) {
+    String localTime(JsonNode text) {
         return Timestamps.seconds(Instant.parse(text.asText()), session.clock());
     }
 
@@ -269,7 +269,7 @@ public record ClusterBackups(Session session, ClusterView view) {
         return ask(member, "GET", "backup", null, MemberApi.QUICK);
     }
 
-    private JsonNode ask(
+    JsonNode ask(
             Member member,
             String method,
             String endpoint,
@@ -282,7 +282,7 @@ public record ClusterBackups(Session session, ClusterView view) {
             if (answer.status() == 501 || (object && answer.json().has("patroni"))) {
                 throw new CtlException(
                         member.name()
-                                + " runs Patroni or an older Kumki, which has no backup commands");
+                                + " runs Patroni or an older Kumki, which lacks this command");
             }
             if (answer.status() >= 300) {
                 throw new CtlException(

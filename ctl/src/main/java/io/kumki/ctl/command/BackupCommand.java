@@ -1,10 +1,15 @@
 package io.kumki.ctl.command;
 
 import io.kumki.ctl.backup.ClusterBackups;
+import io.kumki.ctl.backup.ClusterVerification;
+import io.kumki.ctl.console.CtlException;
 import io.kumki.ctl.output.OutputFormat;
 import io.kumki.ctl.output.OutputFormat.Missing;
 import io.kumki.ctl.session.ClusterAccess;
 import io.kumki.dcs.cluster.Member;
+import java.util.Collection;
+import java.util.List;
+import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
@@ -13,11 +18,12 @@ import picocli.CommandLine.Parameters;
 /** The commands about backups with pgBackRest. */
 @Command(
         name = "backup",
-        description = "Take, list or check backups. Without a command it lists them.",
+        description = "Take, list, check or verify backups. Without a command it lists them.",
         subcommands = {
             BackupCommand.Run.class,
             BackupCommand.Listing.class,
-            BackupCommand.Check.class
+            BackupCommand.Check.class,
+            BackupCommand.Verify.class
         })
 final class BackupCommand extends CtlCommand {
 
@@ -115,6 +121,51 @@ final class BackupCommand extends CtlCommand {
         @Override
         int run(ClusterAccess cluster) {
             return backups(this, cluster).check() ? DONE : FAILED;
+        }
+    }
+
+    @Command(
+            name = "verify",
+            description =
+                    "Restore the newest backup and its WAL into a scratch directory, check the data, and remove it.")
+    static final class Verify extends Subcommand {
+        @Option(
+                names = "--member",
+                paramLabel = "NAME",
+                description = "default: a streaming standby, or else the leader")
+        private @Nullable String member;
+
+        @Option(names = "--no-wait", description = "return as soon as it has begun")
+        private boolean noWait;
+
+        @Option(names = "--last", description = "only show the newest result")
+        private boolean last;
+
+        @Option(names = "--cancel", description = "stop a running verification")
+        private boolean cancel;
+
+        @Override
+        int run(ClusterAccess cluster) {
+            if (last && cancel) {
+                throw new CtlException("use either --last or --cancel");
+            }
+            ClusterBackups backups = backups(this, cluster);
+            ClusterVerification verification = new ClusterVerification(backups);
+            if (last || cancel) {
+                Collection<Member> members =
+                        member == null
+                                ? backups.view().members().values()
+                                : List.of(verification.member(Optional.of(member)));
+                boolean good = last ? verification.last(members) : verification.cancel(members);
+                return good ? DONE : FAILED;
+            }
+            Member chosen = verification.member(Optional.ofNullable(member));
+            String id = verification.start(chosen);
+            print(
+                    "Began a verification on "
+                            + chosen.name()
+                            + ". It continues if this command ends.");
+            return noWait || verification.await(chosen, id) ? DONE : FAILED;
         }
     }
 }

@@ -7,6 +7,8 @@ import io.kumki.restapi.DumpStatus;
 import io.kumki.restapi.LoopMetrics;
 import io.kumki.restapi.NodeSnapshot;
 import io.kumki.restapi.PoolerStatus;
+import io.kumki.restapi.Verification;
+import io.kumki.restapi.VerificationStatus;
 import io.kumki.restapi.WatchdogMetrics;
 import io.kumki.restapi.documents.CitusDocument;
 import io.kumki.restapi.probes.Probes;
@@ -14,6 +16,7 @@ import io.micrometer.core.instrument.MeterRegistry;
 import java.lang.management.GarbageCollectorMXBean;
 import java.lang.management.ManagementFactory;
 import java.lang.management.MemoryUsage;
+import java.util.Optional;
 
 /** The {@code kumki_*} gauges and counters that are derived from the node's snapshot. */
 final class KumkiMetrics {
@@ -40,6 +43,7 @@ final class KumkiMetrics {
             condition(probes.node().condition());
             probes.citus().ifPresent(this::citus);
             probes.backup().filter(BackupStatus::onDuty).ifPresent(this::backup);
+            probes.backup().map(BackupStatus::verification).ifPresent(this::verification);
             probes.dumps().ifPresent(this::dumps);
             probes.pooler().ifPresent(this::pooler);
             probes.slicesFailing().ifPresent(this::slices);
@@ -167,6 +171,44 @@ final class KumkiMetrics {
                 "kumki_backup_failing",
                 "1 if the last attempt failed",
                 backup.error().isPresent() ? 1 : 0);
+    }
+
+    private void verification(VerificationStatus status) {
+        Optional<Verification> verdict = status.lastVerdict();
+        meters.gauge(
+                "kumki_backup_verify_running",
+                "1 while this member verifies a backup",
+                status.step().isPresent() ? 1 : 0);
+        meters.gauge(
+                "kumki_backup_verify_interval_seconds",
+                "The time between scheduled verifications, 0 without a schedule",
+                status.interval().map(time -> (double) time.toSeconds()).orElse(0.0));
+        meters.gauge(
+                "kumki_backup_verify_could_not_run",
+                "1 if this member's last verification neither passed nor failed",
+                status.last().equals(verdict) ? 0 : 1);
+        meters.gauge(
+                "kumki_backup_verify_last_timestamp_seconds",
+                "When a verification last passed or failed on this member, 0 if none has",
+                verdict.map(last -> (double) last.ended().getEpochSecond()).orElse(0.0));
+        meters.gauge(
+                "kumki_backup_verify_failing",
+                "1 if this member's last completed verification failed",
+                verdict.filter(last -> last.outcome() == Verification.Outcome.FAILED).isPresent()
+                        ? 1
+                        : 0);
+        verdict.flatMap(Verification::restoreTime)
+                .ifPresent(time ->
+                        meters.gauge(
+                                "kumki_backup_verify_restore_seconds",
+                                "How long the last test restore took",
+                                time.toNanos() / NANOS_PER_SECOND));
+        verdict.flatMap(Verification::reached)
+                .ifPresent(time ->
+                        meters.gauge(
+                                "kumki_backup_verify_reached_timestamp_seconds",
+                                "The time that the last test restore reached",
+                                (double) time.getEpochSecond()));
     }
 
     private void dumps(DumpStatus dumps) {

@@ -4,6 +4,8 @@ import io.kumki.restapi.BackupControl;
 import io.kumki.restapi.BackupControl.BackupType;
 import io.kumki.restapi.BackupControl.Refused;
 import io.kumki.restapi.NodeControl;
+import io.kumki.restapi.VerificationControl;
+import io.kumki.restapi.VerificationStatus;
 import io.kumki.restapi.http.Answer;
 import io.kumki.restapi.http.Endpoint;
 import io.kumki.restapi.http.Refusal;
@@ -55,6 +57,21 @@ final class BackupHandler {
                                 .map(all -> all.stream().map(BackupHandler::document).toList()));
     }
 
+    Future<Answer> verification(Endpoint.Call call) {
+        return answer(
+                200, backups -> backups.verifications().report().map(BackupHandler::document));
+    }
+
+    Future<Answer> verify(Endpoint.Call call) {
+        return answer(202, backups -> backups.verifications().start().map(id -> Map.of("id", id)));
+    }
+
+    Future<Answer> cancelVerification(Endpoint.Call call) {
+        return answer(
+                200,
+                backups -> backups.verifications().cancel().map(ran -> Map.of("cancelled", ran)));
+    }
+
     private Future<Answer> answer(int status, Function<BackupControl, Future<Object>> command) {
         return answer(
                 status,
@@ -76,6 +93,19 @@ final class BackupHandler {
     private static Future<Answer> error(int status, Throwable failure) {
         return Future.succeededFuture(
                 Answer.json(status, Map.of("error", String.valueOf(failure.getMessage()))));
+    }
+
+    private static Map<String, Object> document(VerificationControl.Report report) {
+        Map<String, Object> document = new LinkedHashMap<>();
+        VerificationStatus status = report.status();
+        report.preferred().ifPresent(name -> document.put("preferred", name.value()));
+        report.id().ifPresent(id -> document.put("id", id));
+        status.interval().ifPresent(time -> document.put("interval_seconds", time.toSeconds()));
+        status.step().ifPresent(step -> document.put("step", step));
+        status.last().ifPresent(last -> document.put("last", last.toProtectedDocument()));
+        status.lastVerdict()
+                .ifPresent(last -> document.put("last_verdict", last.toProtectedDocument()));
+        return document;
     }
 
     private static Map<String, Object> document(BackupControl.Overview overview) {

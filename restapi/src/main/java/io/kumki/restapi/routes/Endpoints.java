@@ -72,6 +72,9 @@ public final class Endpoints {
         // these limit themselves, so that a repository that hangs can't block a failover
         table.put("GET backups", Endpoint.unsafe(Body.NONE, backup::list).uncounted());
         table.put("POST checkbackup", Endpoint.unsafe(Body.NONE, backup::check).uncounted());
+        table.put("GET verifybackup", Endpoint.unsafe(Body.NONE, backup::verification).uncounted());
+        table.put("POST verifybackup", Endpoint.unsafe(Body.NONE, backup::verify));
+        table.put("DELETE verifybackup", Endpoint.unsafe(Body.NONE, backup::cancelVerification));
 
         DumpHandler dump = new DumpHandler(view);
         table.put("GET dumps", Endpoint.unsafe(Body.NONE, dump::list).uncounted());

@@ -6,9 +6,13 @@ import io.kumki.restapi.BackupControl;
 import io.kumki.restapi.BackupStatus;
 import io.kumki.restapi.Nodes;
 import io.kumki.restapi.RestConfig;
+import io.kumki.restapi.Verification;
+import io.kumki.restapi.VerificationControl;
+import io.kumki.restapi.VerificationStatus;
 import io.kumki.restapi.server.Api;
 import io.vertx.core.Future;
 import java.io.IOException;
+import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
 import java.util.Optional;
@@ -23,7 +27,15 @@ import org.junit.jupiter.params.provider.CsvSource;
 class BackupRoutesTest {
 
     @ParameterizedTest
-    @CsvSource({"GET,/backup", "POST,/backup", "GET,/backups", "POST,/checkbackup"})
+    @CsvSource({
+        "GET,/backup",
+        "POST,/backup",
+        "GET,/backups",
+        "POST,/checkbackup",
+        "GET,/verifybackup",
+        "POST,/verifybackup",
+        "DELETE,/verifybackup"
+    })
     void everyRouteNeedsThePassword(String method, String path) {
         try (Api api =
                 Api.start(
@@ -63,6 +75,57 @@ class BackupRoutesTest {
         }
     }
 
+    @Test
+    void aVerificationsReasonIsOnlyInTheProtectedRoute() {
+        try (Api api = Api.start()) {
+            api.node.backups = Optional.of(new BrokenRepository());
+            api.node.backup =
+                    Optional.of(BrokenRepository.STATUS.with(new FailedVerification().status()));
+
+            assertThat(api.get("/verifybackup").body()).contains("secret row");
+            assertThat(api.get("/patroni").body()).doesNotContain("secret row");
+            assertThat(api.get("/metrics").body())
+                    .containsPattern("kumki_backup_verify_failing\\S* 1")
+                    .containsPattern("kumki_backup_verify_restore_seconds\\S* 90");
+            assertThat(api.call("POST", "/verifybackup", null).status()).isEqualTo(202);
+            assertThat(api.call("DELETE", "/verifybackup", null).body()).contains("false");
+        }
+    }
+
+    private static final class FailedVerification implements VerificationControl {
+        @Override
+        public VerificationStatus status() {
+            Optional<Verification> last =
+                    Optional.of(
+                            new Verification(
+                                    BrokenRepository.THEN,
+                                    Verification.Outcome.FAILED,
+                                    "secret row",
+                                    Optional.of("20261218-090000F"),
+                                    Optional.of(Duration.ofSeconds(90)),
+                                    Optional.of(BrokenRepository.THEN)));
+            return new VerificationStatus(
+                    Optional.of(Duration.ofDays(1)), last, last, Optional.empty());
+        }
+
+        @Override
+        public Future<VerificationControl.Report> report() {
+            return Future.succeededFuture(
+                    new VerificationControl.Report(
+                            Optional.of(Nodes.N2), Optional.of("1"), status()));
+        }
+
+        @Override
+        public Future<String> start() {
+            return Future.succeededFuture("2");
+        }
+
+        @Override
+        public Future<Boolean> cancel() {
+            return Future.succeededFuture(false);
+        }
+    }
+
     private static final class BrokenRepository implements BackupControl {
         static final Instant THEN = Instant.parse("2026-12-18T09:00:00Z");
         static final BackupStatus STATUS =
@@ -71,6 +134,11 @@ class BackupRoutesTest {
                         Optional.of(THEN),
                         Optional.of(new BackupStatus.Running(THEN, OptionalInt.of(42))),
                         Optional.of("no such bucket"));
+
+        @Override
+        public VerificationControl verifications() {
+            return new FailedVerification();
+        }
 
         @Override
         public Future<Overview> overview() {

@@ -6,6 +6,7 @@ import io.kumki.dcs.config.schema.BackupKey;
 import io.kumki.dcs.config.schema.CitusKey;
 import io.kumki.dcs.config.schema.NodeKey;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.Optional;
 
 /** Reads the {@code backup} section. */
@@ -37,6 +38,19 @@ final class BackupReader {
                         new BackupSettings.Cycle(
                                 BackupKey.DIFFERENTIAL_DAYS.integerOrDefault(section),
                                 BackupKey.KEEP_DIFFERENTIAL.integer(section)),
-                        BackupKey.STANDBY.text(section)));
+                        BackupKey.STANDBY.text(section),
+                        verify(BackupKey.VERIFY.section(section))));
+    }
+
+    private static BackupSettings.Verify verify(Section section) {
+        return new BackupSettings.Verify(
+                Optional.of(
+                                Duration.ofHours(
+                                        BackupKey.VERIFY_INTERVAL_HOURS.integerOrDefault(section)))
+                        .filter(Duration::isPositive),
+                BackupKey.VERIFY_QUERY.text(section).filter(query -> !query.isBlank()),
+                BackupKey.VERIFY_DATABASE.textOrDefault(section),
+                BackupKey.VERIFY_DIRECTORY.path(section).map(Path::toAbsolutePath),
+                BackupKey.VERIFY_MEMBER.text(section));
     }
 }

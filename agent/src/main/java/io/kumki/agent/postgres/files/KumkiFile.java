@@ -140,6 +140,16 @@ public enum KumkiFile {
             Place.BESIDE,
             "The old or the new data of a major upgrade.",
             "no. Use `kumkictl upgrade --confirm`"),
+    VERIFY(
+            ".kumki-verify",
+            Place.BESIDE,
+            "The restored data of a running verification. `backup.verify.directory` moves it and the next file.",
+            "no. The agent removes it, at the latest when it starts"),
+    VERIFIED(
+            ".kumki-verified",
+            Place.BESIDE,
+            "The result of this member's last verification of a backup.",
+            "yes"),
     FAILED(
             ".failed*",
             Place.BESIDE,

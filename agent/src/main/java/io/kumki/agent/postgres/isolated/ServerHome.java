@@ -39,7 +39,7 @@ public record ServerHome(Path path) implements AutoCloseable {
         return Files.writeString(path.resolve(name), text);
     }
 
-    Path log() {
+    public Path log() {
         return path.resolve("log");
     }
 

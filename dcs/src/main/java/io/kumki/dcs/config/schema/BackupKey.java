@@ -43,7 +43,28 @@ public enum BackupKey implements Key {
     KEEP_DIFFERENTIAL(
             key("backup.keep_differential", Form.yamlInteger(1, 9999))
                     .means("differential backups to keep")
-                    .byDefault(6));
+                    .byDefault(6)),
+    VERIFY(key("backup.verify", Form.MAPPING)),
+    VERIFY_INTERVAL_HOURS(
+            key("backup.verify.interval_hours", Form.yamlInteger(0, 99_999))
+                    .means(
+                            "hours between [test restores](../tasks/backup.md#verify-a-backup); 0 turns the schedule off")
+                    .byDefault(0)),
+    VERIFY_QUERY(
+            key("backup.verify.query", Form.TEXT)
+                    .means("a query that must return true on the restored data")),
+    VERIFY_DATABASE(
+            key("backup.verify.database", Form.TEXT)
+                    .means("the database for that query")
+                    .byDefault("postgres")),
+    VERIFY_DIRECTORY(
+            key("backup.verify.directory", Form.PATH)
+                    .means("an existing directory with room for the restored data")
+                    .derivedDefault("the data directory's parent")),
+    VERIFY_MEMBER(
+            key("backup.verify.member", Form.NAME)
+                    .means("the member that verifies while it streams or leads")
+                    .derivedDefault("the first streaming standby by name"));
 
     private final Setting setting;
 

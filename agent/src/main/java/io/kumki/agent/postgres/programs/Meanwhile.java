@@ -1,4 +1,4 @@
-package io.kumki.agent.dump;
+package io.kumki.agent.postgres.programs;
 
 import java.io.IOException;
 import java.sql.SQLException;
@@ -9,21 +9,21 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 
 /** Repeats a step on another thread until it is closed, or until the step fails. */
-final class Meanwhile implements AutoCloseable {
+public final class Meanwhile implements AutoCloseable {
     private static final long PAUSE_MILLIS = 100;
 
     private final CountDownLatch closed = new CountDownLatch(1);
     private final CompletableFuture<Optional<Exception>> ended = new CompletableFuture<>();
 
     @FunctionalInterface
-    interface Step {
+    public interface Step {
         void run() throws IOException, SQLException;
     }
 
-    Meanwhile(Step step, Consumer<Exception> onFailure) {
+    public Meanwhile(Step step, Consumer<Exception> onFailure) {
         Thread.ofPlatform()
                 .daemon()
-                .name("dump-watch")
+                .name("meanwhile")
                 .start(() -> {
                     try {
                         while (!closed.await(PAUSE_MILLIS, TimeUnit.MILLISECONDS)) {
@@ -37,7 +37,7 @@ final class Meanwhile implements AutoCloseable {
                 });
     }
 
-    Optional<Exception> failure() {
+    public Optional<Exception> failure() {
         return ended.getNow(Optional.empty());
     }
 
