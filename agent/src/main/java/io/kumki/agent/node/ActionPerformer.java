@@ -138,7 +138,7 @@ final class ActionPerformer {
         // an agent that ends closes its connection itself
         LOG.atLevel(exited || commands.endsAgent() ? Level.DEBUG : Level.WARN)
                 .addKeyValue("member", self)
-                .addKeyValue("action", action.getClass().getSimpleName())
+                .addKeyValue("action", DecisionLog.describe(action))
                 .addKeyValue("error", outcome.text())
                 .log("etcd stopped answering, so the rest of this loop iteration is skipped");
     }

@@ -114,7 +114,7 @@ final class DecisionLog {
         return actions.isEmpty() ? List.of() : actions.stream().map(DecisionLog::describe).toList();
     }
 
-    private static String describe(Action action) {
+    static String describe(Action action) {
         return switch (action) {
             case Action.Start(var operation) ->
                     operation.title().startsWith("start ")
@@ -126,7 +126,30 @@ final class DecisionLog {
             case Action.Exit exit -> "exit";
             case Action.PublishMember _ -> "publish member";
             case Action.PublishStatus _ -> "publish status";
-            default -> action.getClass().getSimpleName();
+            case Action.Fence _ -> "stop the server by force";
+            case Action.CancelOperation _ -> "cancel the running operation";
+            case Action.AcquireLeadership _ -> "take the leader key";
+            case Action.BeginBootstrap _ -> "begin the bootstrap";
+            case Action.CancelBootstrap _ -> "cancel the bootstrap";
+            case Action.TakeLeadAfterBootstrap _ -> "take the new cluster's leader key";
+            case Action.RecordIdentifier _ -> "record the system identifier";
+            case Action.WriteOwnConfig _ -> "write the dynamic configuration";
+            case Action.ClearRequest _ -> "clear the request for another leader";
+            case Action.RefuseCommand _ -> "refuse the command";
+            case Action.RefreshLease _ -> "renew the lease";
+            case Action.AskFailsafe _ -> "ask all members to confirm the leader";
+            case Action.PublishFailsafe _ -> "publish the members for failsafe mode";
+            case Action.PublishHistory _ -> "publish the timeline history";
+            case Action.CheckpointAfterPromote _ -> "run a checkpoint";
+            case Action.WriteSync _ -> "write the sync key";
+            case Action.DeleteSync _ -> "delete the sync key";
+            case Action.SetSyncNames _ -> "set synchronous_standby_names";
+            case Action.HoldClientsOff _ -> "keep clients out";
+            case Action.AdmitClients _ -> "admit clients";
+            case Action.MarkEarlierCopy _ -> "mark the data as an earlier copy";
+            case Action.ResumeReplay _ -> "resume the replay";
+            case Action.UnblockReplay _ -> "end the sessions that block the replay";
+            case Action.ReconcileSlots _ -> "update the replication slots";
         };
     }
 

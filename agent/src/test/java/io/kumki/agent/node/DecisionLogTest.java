@@ -56,4 +56,12 @@ class DecisionLogTest {
                                         new Action.Start(new Operation.Promote()))))
                 .containsExactly("start after crash", "start promote");
     }
+
+    @Test
+    void actionsAreDescribedInPlainWords() {
+        assertThat(
+                        DecisionLog.describe(
+                                List.of(new Action.AcquireLeadership(), new Action.DeleteSync(7))))
+                .containsExactly("take the leader key", "delete the sync key");
+    }
 }
