@@ -144,6 +144,8 @@ final class PostgresMerge {
     private void archive(
             BackupSettings backup, SortedMap<String, String> parameters, Path dataDir) {
         parameters.putIfAbsent("archive_mode", "on");
+        // without it, a commit in a quiet database waits for a full WAL segment
+        parameters.putIfAbsent("archive_timeout", "60s");
         String command =
                 parameters.computeIfAbsent(
                         "archive_command", _ -> backup.walCommand(dataDir, "archive-push %p"));
