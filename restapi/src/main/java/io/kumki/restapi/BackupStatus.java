@@ -16,6 +16,7 @@ import java.util.OptionalInt;
  * @param error of the last attempt
  * @param onDuty whether this is the leader or the chosen standby. Other members don't watch the
  *     repository, so only their {@code verification} has a meaning
+ * @param interval the longest planned time between two backups
  */
 public record BackupStatus(
         Instant time,
@@ -23,6 +24,7 @@ public record BackupStatus(
         Optional<Running> running,
         Optional<String> error,
         boolean onDuty,
+        Optional<Duration> interval,
         VerificationStatus verification) {
 
     /** Of a member on duty that verifies nothing. */
@@ -31,11 +33,11 @@ public record BackupStatus(
             Optional<Instant> lastSuccess,
             Optional<Running> running,
             Optional<String> error) {
-        this(time, lastSuccess, running, error, true, VerificationStatus.NONE);
+        this(time, lastSuccess, running, error, true, Optional.empty(), VerificationStatus.NONE);
     }
 
     public BackupStatus with(VerificationStatus newer) {
-        return new BackupStatus(time, lastSuccess, running, error, onDuty, newer);
+        return new BackupStatus(time, lastSuccess, running, error, onDuty, interval, newer);
     }
 
     /**
@@ -56,6 +58,7 @@ public record BackupStatus(
             document.put("running_since", backup.since().toString());
             backup.percent().ifPresent(percent -> document.put("percent", percent));
         });
+        interval.ifPresent(planned -> document.put("interval_seconds", planned.toSeconds()));
         document.put("failing", error.isPresent());
         return document;
     }

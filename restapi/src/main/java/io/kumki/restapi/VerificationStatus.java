@@ -1,6 +1,9 @@
 package io.kumki.restapi;
 
 import java.time.Duration;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 
 /**
@@ -20,4 +23,19 @@ public record VerificationStatus(
     public static final VerificationStatus NONE =
             new VerificationStatus(
                     Optional.empty(), Optional.empty(), Optional.empty(), Optional.empty());
+
+    /** Only times and outcomes, because reading needs no login. */
+    public Map<String, Object> toOpenDocument() {
+        Map<String, Object> document = new LinkedHashMap<>();
+        interval.ifPresent(planned -> document.put("interval_seconds", planned.toSeconds()));
+        last.ifPresent(one -> document.put("last", summary(one)));
+        lastVerdict.ifPresent(one -> document.put("last_verdict", summary(one)));
+        return document;
+    }
+
+    private static Map<String, Object> summary(Verification verification) {
+        Map<String, Object> fields = verification.toDocument();
+        fields.keySet().retainAll(List.of("ended", "outcome"));
+        return fields;
+    }
 }

@@ -1802,6 +1802,13 @@ components:
         foreign_timeline: {type: string}
         citus: {$ref: '#/components/schemas/Citus'}
         backup: {$ref: '#/components/schemas/BackupStatus'}
+        backup_verification:
+          type: object
+          description: on every member that has backups on
+          properties:
+            interval_seconds: {type: integer, description: only with a schedule}
+            last: {$ref: '#/components/schemas/VerificationSummary'}
+            last_verdict: {$ref: '#/components/schemas/VerificationSummary'}
         dumps:
           type: object
           description: only if dumps are on
@@ -1840,9 +1847,16 @@ components:
       properties:
         last_success: {type: string}
         age_seconds: {type: integer}
+        interval_seconds: {type: integer, description: the longest planned time between two backups}
         running_since: {type: string}
         percent: {type: integer}
         failing: {type: boolean}
+    VerificationSummary:
+      type: object
+      required: [ended, outcome]
+      properties:
+        ended: {type: string}
+        outcome: {type: string, enum: [passed, failed, could_not_run]}
     VerificationReport:
       type: object
       properties:

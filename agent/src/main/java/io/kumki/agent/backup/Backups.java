@@ -12,6 +12,7 @@ import io.kumki.restapi.BackupStatus;
 import io.kumki.restapi.VerificationControl;
 import io.vertx.core.Future;
 import io.vertx.core.Promise;
+import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
 import java.util.UUID;
@@ -209,6 +210,12 @@ public final class Backups implements BackupControl {
                 Optional.ofNullable(attempt).flatMap(Attempt::running),
                 timetable.error().or(() -> damage),
                 duty != null,
+                settings.get()
+                        .map(wanted ->
+                                Duration.ofDays(
+                                        Math.min(
+                                                wanted.full().days(),
+                                                wanted.differential().days()))),
                 verifications.status());
     }
 

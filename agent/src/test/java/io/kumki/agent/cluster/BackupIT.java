@@ -58,11 +58,26 @@ class BackupIT {
                     .containsPattern("The diff backup \\S+D is complete");
             assertThat(kumkictl.exits(0, "backup")).containsSubsequence("| full |", "| diff |");
             assertThat(kumkictl.exits(0, "backup check")).contains("WAL reaches the repository");
+            assertThat(node.query("SHOW archive_timeout")).isEqualTo("1min");
+            assertThat(node.json("/patroni").at("/backup/interval_seconds").asInt())
+                    .isEqualTo(86_400);
+            assertThat(kumkictl.exits(2, "doctor")).doesNotContain("backups:");
 
             Files.move(cluster.home().resolve("repo/backup"), cluster.home().resolve("moved"));
             assertThat(kumkictl.exits(1, "backup run")).contains("missing stanza");
             assertThat(kumkictl.exits(1, "backup list")).contains("missing stanza");
             assertThat(kumkictl.exits(1, "backup check")).contains("the last attempt failed");
+
+            node.execute("ALTER SYSTEM SET archive_mode = off");
+            assertThat(node.send("POST", "/restart", "{}").orElseThrow().statusCode())
+                    .isEqualTo(200);
+            Await.until(
+                    "the finding about archiving",
+                    LIMIT,
+                    () ->
+                            kumkictl.exits(2, "doctor")
+                                    .contains("CRITICAL  backups: archive_mode is off on n1"),
+                    node::logTail);
         }
     }
 

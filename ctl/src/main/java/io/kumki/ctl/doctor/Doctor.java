@@ -19,6 +19,7 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.stream.Stream;
@@ -86,15 +87,15 @@ public record Doctor(Session session, ClusterAccess cluster, Set<Check> skipped)
         Login login = Login.superuser(session, SQL_LIMIT);
         List<Member> running =
                 reports.stream().filter(Report::running).map(Report::member).toList();
-        findings.addAll(
-                ServerChecks.of(
-                        view,
-                        Parallel.ask(
-                                running,
-                                member ->
-                                        skipped.contains(Check.sql)
-                                                ? ServerFacts.NONE
-                                                : ServerFacts.read(login, member))));
+        Map<Member, ServerFacts> servers =
+                Parallel.ask(
+                        running,
+                        member ->
+                                skipped.contains(Check.sql)
+                                        ? ServerFacts.NONE
+                                        : ServerFacts.read(login, member));
+        findings.addAll(ServerChecks.of(view, servers));
+        findings.addAll(BackupChecks.of(view, reports, servers, session.clock().instant()));
         // only a primary outside maintenance mode is guarded, and only Kumki reports how
         Report.ofLeader(view, reports)
                 .filter(leader ->

@@ -37,6 +37,7 @@ public record Finding(Severity severity, Check check, String problem, String rem
         parameters,
         restarts,
         archiver,
+        backups,
         dumps,
         pooler,
         disk,

@@ -40,7 +40,7 @@ class CheckCommandsTest {
         for (int i = 0; i < apis.size(); i++) {
             views.api("postgresql" + i, apis.get(i).url());
         }
-        reports(0, "'xlog': {'location': " + END + "}");
+        primary(", 'backup': {'age_seconds': 0}");
         apis.getFirst().answers("GET /metrics", 200, "kumki_watchdog_armed{name=\"a\"} 1.0\n");
         standby(1, 0, "");
         standby(2, 0, "");
@@ -58,6 +58,10 @@ class CheckCommandsTest {
                         200,
                         ("{'kumki': {}, 'state': 'running', 'timeline': 5, " + fields + "}")
                                 .replace('\'', '"'));
+    }
+
+    private void primary(String more) {
+        reports(0, "'xlog': {'location': " + END + "}" + more);
     }
 
     private void standby(int member, long lagBytes, String more) {
@@ -221,6 +225,57 @@ class CheckCommandsTest {
         views.config(Map.of("synchronous_mode", true)).sync("postgresql0", "postgresql1");
         assertThat(run("doctor --skip sql,clocks"))
                 .isEqualTo(new Result(0, "No problems found.\n", ""));
+    }
+
+    @Test
+    void doctor_reports_missing_failing_and_late_backups() {
+        primary("");
+        assertThat(doctor()).contains("NOTE      backups: Kumki takes no backups");
+        primary(", 'backup': {'failing': true}");
+        assertThat(doctor()).contains("no complete backup", "the backups on postgresql0 fail");
+        primary(", 'backup': {'age_seconds': 129601, 'interval_seconds': 86400}");
+        assertThat(doctor()).contains("WARNING   backups: the newest backup is 36 hours old");
+        primary(", 'backup': {'age_seconds': 129600, 'interval_seconds': 86400}");
+        assertThat(doctor()).doesNotContain("backups:");
+        apis.getFirst().close();
+        assertThat(doctor()).contains("the backups weren't checked");
+    }
+
+    @Test
+    void doctor_names_the_members_that_have_backups_off() {
+        primary("");
+        standby(1, 0, ", 'backup_verification': {}");
+        assertThat(doctor())
+                .contains(
+                        "CRITICAL  backups: postgresql0 has backups off",
+                        "WARNING   backups: postgresql2 has backups off");
+        standby(2, 0, ", 'kumki': {'version': '0.1.0'}");
+        assertThat(doctor()).doesNotContain("postgresql2 has backups off");
+    }
+
+    @Test
+    void the_newest_verification_of_all_members_counts() {
+        verified(1, "last_verdict", 19, "failed");
+        verified(2, "last", 20, "could_not_run");
+        assertThat(doctor())
+                .contains(
+                        "CRITICAL  backups: the last verification of a backup failed",
+                        "couldn't run",
+                        "no backup has been verified for");
+        verified(2, "last_verdict", 21, "passed");
+        assertThat(doctor()).doesNotContain("backups:");
+    }
+
+    private void verified(int member, String field, int day, String outcome) {
+        standby(
+                member,
+                0,
+                ", 'backup_verification': {'interval_seconds': 3600, '%s': {'ended': '2026-11-%dT00:00:00Z', 'outcome': '%s'}}"
+                        .formatted(field, day, outcome));
+    }
+
+    private String doctor() {
+        return run("doctor --skip sql,clocks").out();
     }
 
     @Test

@@ -61,6 +61,10 @@ public final class StatusDocument {
         probes.backup()
                 .filter(BackupStatus::onDuty)
                 .ifPresent(backup -> document.put("backup", backup.toDocument()));
+        probes.backup()
+                .ifPresent(backup ->
+                        document.put(
+                                "backup_verification", backup.verification().toOpenDocument()));
         probes.dumps().ifPresent(dumps -> document.put("dumps", dumps.toDocument()));
         probes.citus().ifPresent(citus -> document.put("citus", CitusDocument.summary(citus)));
         putMemory(document, node);

@@ -1,0 +1,185 @@
+package io.kumki.ctl.doctor;
+
+import com.fasterxml.jackson.databind.JsonNode;
+import io.kumki.ctl.doctor.Finding.Check;
+import io.kumki.ctl.members.Report;
+import io.kumki.ctl.output.Amounts;
+import io.kumki.ctl.session.Groups;
+import io.kumki.dcs.cluster.ClusterView;
+import io.kumki.dcs.cluster.Member;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+
+/** Checks whether one group could be restored from its backups. */
+final class BackupChecks {
+
+    /** How long a backup or verification may take after it became due. */
+    private static final Duration GRACE = Duration.ofHours(12);
+
+    private static final String VERIFICATION = "backup_verification";
+    private static final String SEE_CHECK = "kumkictl backup check shows the cause.";
+    private static final String SEE_RESULT = "kumkictl backup verify --last shows the reason.";
+
+    private final List<Report> reports;
+    private final List<Finding> findings = new ArrayList<>();
+
+    private BackupChecks(List<Report> reports) {
+        this.reports = reports;
+    }
+
+    static List<Finding> of(
+            ClusterView view, List<Report> reports, Map<Member, ServerFacts> servers, Instant now) {
+        // neither takes backups
+        if (Groups.settings(view).standbyCluster().isPresent()
+                || view.restore().started().isPresent()) {
+            return List.of();
+        }
+        BackupChecks checks = new BackupChecks(reports);
+        Report.ofLeader(view, reports)
+                .filter(Report::primary)
+                .ifPresentOrElse(
+                        checks::schedule,
+                        () ->
+                                checks.findings.add(
+                                        Check.backups.warning(
+                                                "the backups weren't checked, because no primary answers",
+                                                "Run doctor again when there is one.")));
+        reports.stream()
+                .filter(BackupChecks::hasBackups)
+                .forEach(report ->
+                        checks.member(
+                                view,
+                                report,
+                                servers.getOrDefault(report.member(), ServerFacts.NONE)));
+        checks.verification(now);
+        return checks.findings;
+    }
+
+    private static boolean hasBackups(Report report) {
+        return report.status().has("backup") || report.status().has(VERIFICATION);
+    }
+
+    private void schedule(Report leader) {
+        if (reports.stream().noneMatch(BackupChecks::hasBackups)) {
+            findings.add(
+                    Check.backups.note(
+                            "Kumki takes no backups, and standbys don't protect against deleted data",
+                            "See docs/tasks/backup.md. If another tool takes them, use --skip backups."));
+            return;
+        }
+        for (Report report : reports) {
+            if (!hasBackups(report) && (report.equals(leader) || wouldReportBackups(report))) {
+                findings.add(
+                        Check.backups
+                                .warning(
+                                        report.name()
+                                                + " has backups off, so the cluster has none while it leads",
+                                        "Give all members the same backup section.")
+                                .criticalIf(report.equals(leader)));
+            }
+        }
+        if (hasBackups(leader)) {
+            age(leader.status().path("backup"));
+        }
+    }
+
+    /** A standby with an older agent doesn't report whether it has backups on. */
+    private boolean wouldReportBackups(Report standby) {
+        return reports.stream()
+                .map(Report::status)
+                .anyMatch(other ->
+                        other.has(VERIFICATION)
+                                && other.path("kumki").equals(standby.status().path("kumki")));
+    }
+
+    private void age(JsonNode ofLeader) {
+        // the chosen standby sees its own backup before the leader does
+        Optional<Duration> age =
+                reports.stream()
+                        .map(report -> report.status().at("/backup/age_seconds"))
+                        .filter(JsonNode::isNumber)
+                        .map(seconds -> Duration.ofSeconds(seconds.asLong()))
+                        .min(Comparator.naturalOrder());
+        if (age.isEmpty()) {
+            findings.add(
+                    Check.backups.warning(
+                            "no complete backup is known",
+                            ofLeader.has("running_since")
+                                    ? "Wait for the one that is running."
+                                    : SEE_CHECK));
+        } else if (isLate(age.get(), ofLeader)) {
+            findings.add(
+                    Check.backups.warning(
+                            "the newest backup is "
+                                    + Amounts.count(age.get().toHours(), "hour")
+                                    + " old",
+                            SEE_CHECK));
+        }
+    }
+
+    private static boolean isLate(Duration age, JsonNode schedule) {
+        return schedule.has("interval_seconds")
+                && age.compareTo(GRACE.plusSeconds(schedule.path("interval_seconds").asLong())) > 0;
+    }
+
+    private void member(ClusterView view, Report report, ServerFacts server) {
+        if (report.status().at("/backup/failing").asBoolean()) {
+            findings.add(
+                    Check.backups.warning("the backups on " + report.name() + " fail", SEE_CHECK));
+        }
+        if ("off".equals(server.parameters().get("archive_mode"))) {
+            findings.add(
+                    Check.backups
+                            .warning(
+                                    "archive_mode is off on "
+                                            + report.name()
+                                            + ", so its commits can't be restored from the repository",
+                                    "Remove the parameter, also from postgresql.auto.conf, and restart that member.")
+                            .criticalIf(report.leads(view)));
+        }
+    }
+
+    private void verification(Instant now) {
+        Optional<JsonNode> verdict = newest("last_verdict");
+        verdict.filter(last -> last.path("outcome").asText().equals("failed"))
+                .ifPresent(_ ->
+                        findings.add(
+                                Check.backups.critical(
+                                        "the last verification of a backup failed", SEE_RESULT)));
+        newest("last")
+                .filter(last -> last.path("outcome").asText().equals("could_not_run"))
+                .ifPresent(_ ->
+                        findings.add(
+                                Check.backups.warning(
+                                        "the last verification of a backup couldn't run",
+                                        SEE_RESULT)));
+        verdict.map(last -> Duration.between(ended(last), now))
+                .filter(age ->
+                        reports.stream()
+                                .anyMatch(
+                                        report -> isLate(age, report.status().path(VERIFICATION))))
+                .ifPresent(age ->
+                        findings.add(
+                                Check.backups.warning(
+                                        "no backup has been verified for "
+                                                + Amounts.count(age.toHours(), "hour"),
+                                        "Run kumkictl backup verify.")));
+    }
+
+    /** Any member may have run the last one. */
+    private Optional<JsonNode> newest(String field) {
+        return reports.stream()
+                .map(report -> report.status().path(VERIFICATION).path(field))
+                .filter(JsonNode::isObject)
+                .max(Comparator.comparing(BackupChecks::ended));
+    }
+
+    private static Instant ended(JsonNode verification) {
+        return Instant.parse(verification.path("ended").asText());
+    }
+}
