@@ -17,9 +17,13 @@ import java.util.Objects;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /** One open socket with its connections and its thread. */
 final class Listener {
+
+    private static final Logger LOG = LoggerFactory.getLogger(Listener.class);
 
     private static final long SWEEP_MILLIS = 1_000;
 
@@ -211,10 +215,30 @@ final class Listener {
         return server.actualPort();
     }
 
-    /** Applies another configuration to later requests on the same socket. */
-    void adopt(Prepared next) {
-        prepared = next;
-        routes.adopt(access(next));
+    /**
+     * Applies another configuration to later requests on the same socket, and its TLS settings to
+     * later connections. If it fails, the old one stays.
+     */
+    Future<Void> adopt(Prepared next) {
+        Future<Void> secured =
+                next.tls().equals(prepared.tls())
+                        ? Future.succeededFuture()
+                        : renew(next.tls().orElseThrow());
+        return secured.map(_ -> {
+            prepared = next;
+            routes.adopt(access(next));
+            return null;
+        });
+    }
+
+    private Future<Void> renew(TlsMaterial tls) {
+        // forced, because Vert.x doesn't compare all options
+        return server.updateSSLOptions(
+                        tls.options().setSslHandshakeTimeout(HANDSHAKE_SECONDS), true)
+                .onSuccess(_ ->
+                        LOG.info(
+                                "the REST API uses its new TLS files and settings for new connections"))
+                .mapEmpty();
     }
 
     /**

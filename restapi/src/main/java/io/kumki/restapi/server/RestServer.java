@@ -112,7 +112,7 @@ public final class RestServer {
     }
 
     /**
-     * Applies another configuration. If the address, the TLS settings or a TLS file changed, the
+     * Applies another configuration. If the address changed, or TLS was turned on or off, the
      * listener reopens and running requests end. If that fails, the old listener is restored and
      * the future fails as in {@link #start}.
      */
@@ -141,8 +141,7 @@ public final class RestServer {
     private Future<Void> change(Listener.Prepared next) {
         Listener.Prepared now = listener.prepared();
         if (sameSocket(now, next)) {
-            listener.adopt(next);
-            return Future.succeededFuture();
+            return listener.adopt(next);
         }
         int oldPort = listener.port();
         return listener.close()
@@ -201,7 +200,7 @@ public final class RestServer {
     private static boolean sameSocket(Listener.Prepared now, Listener.Prepared next) {
         return now.config().listen().host().equals(next.config().listen().host())
                 && now.config().listen().port() == next.config().listen().port()
-                && Objects.equals(now.tls(), next.tls());
+                && now.tls().isPresent() == next.tls().isPresent();
     }
 
     /** Closes the listener and all connections, after the change that is under way. */

@@ -117,14 +117,33 @@ class TlsTest {
                                         VerifyClient.NONE));
         try (Api api = Api.start(config)) {
             assertThat(subject(api)).contains("CN=server");
+            int port = api.server.port();
             Files.copy(file("renewed.pem"), cert, StandardCopyOption.REPLACE_EXISTING);
             Files.copy(file("renewed.key"), key, StandardCopyOption.REPLACE_EXISTING);
             api.server.reconfigure(config).await(10, TimeUnit.SECONDS);
             assertThat(subject(api)).contains("CN=renewed");
+            assertThat(api.server.port()).as("a new socket would get another port").isEqualTo(port);
             Files.writeString(cert, "rubbish");
             assertThatThrownBy(() -> api.server.reconfigure(config).await(10, TimeUnit.SECONDS))
                     .isNotNull();
             assertThat(subject(api)).as("the old one serves on").contains("CN=renewed");
+        }
+    }
+
+    @Test
+    void aReloadChangesWhichClientsNeedACertificateOnTheSameSocket() throws Exception {
+        try (Api api = Api.start(verifying(VerifyClient.NONE))) {
+            int port = api.server.port();
+            assertThat(status(api, HttpMethod.GET, "/primary", false)).isEqualTo(200);
+
+            api.server.reconfigure(verifying(VerifyClient.REQUIRED)).await(10, TimeUnit.SECONDS);
+            assertThatThrownBy(() -> status(api, HttpMethod.GET, "/primary", false))
+                    .isNotInstanceOf(AssertionError.class);
+            assertThat(status(api, HttpMethod.POST, "/reload", true)).isEqualTo(202);
+
+            api.server.reconfigure(verifying(VerifyClient.NONE)).await(10, TimeUnit.SECONDS);
+            assertThat(status(api, HttpMethod.POST, "/reload", false)).isEqualTo(202);
+            assertThat(api.server.port()).isEqualTo(port);
         }
     }
 
