@@ -68,7 +68,7 @@ final class BackupChecks {
         if (reports.stream().noneMatch(BackupChecks::hasBackups)) {
             findings.add(
                     Check.backups.note(
-                            "Kumki takes no backups, and standbys don't protect against deleted data",
+                            "Kumki takes no backups, so it can't restore lost or deleted data",
                             "See docs/tasks/backup.md. If another tool takes them, use --skip backups."));
             return;
         }
