@@ -112,6 +112,11 @@ final class BackupChecks {
                             ofLeader.has("running_since")
                                     ? "Wait for the one that is running."
                                     : SEE_CHECK));
+        } else if (!ofLeader.has("interval_seconds")) {
+            findings.add(
+                    Check.backups.note(
+                            "the age of the backups wasn't checked, because the leader reports no schedule",
+                            "Upgrade its agent, or read kumkictl backup list."));
         } else if (isLate(age.get(), ofLeader)) {
             findings.add(
                     Check.backups.warning(
@@ -139,13 +144,22 @@ final class BackupChecks {
                                     "archive_mode is off on "
                                             + report.name()
                                             + ", so its commits can't be restored from the repository",
-                                    "Remove the parameter, also from postgresql.auto.conf, and restart that member.")
+                                    "If you have set it, for example with ALTER SYSTEM, remove it. Then restart that member.")
                             .criticalIf(report.leads(view)));
         }
     }
 
     private void verification(Instant now) {
         Optional<JsonNode> verdict = newest("last_verdict");
+        if (verdict.isEmpty()
+                && reports.stream()
+                        .anyMatch(report ->
+                                report.status().path(VERIFICATION).has("interval_seconds"))) {
+            findings.add(
+                    Check.backups.note(
+                            "verifications are scheduled, but no member reports a completed one",
+                            "Run kumkictl backup verify."));
+        }
         verdict.filter(last -> last.path("outcome").asText().equals("failed"))
                 .ifPresent(_ ->
                         findings.add(

@@ -40,7 +40,7 @@ class CheckCommandsTest {
         for (int i = 0; i < apis.size(); i++) {
             views.api("postgresql" + i, apis.get(i).url());
         }
-        primary(", 'backup': {'age_seconds': 0}");
+        primary(", 'backup': {'age_seconds': 0, 'interval_seconds': 86400}");
         apis.getFirst().answers("GET /metrics", 200, "kumki_watchdog_armed{name=\"a\"} 1.0\n");
         standby(1, 0, "");
         standby(2, 0, "");
@@ -264,6 +264,16 @@ class CheckCommandsTest {
                         "no backup has been verified for");
         verified(2, "last_verdict", 21, "passed");
         assertThat(doctor()).doesNotContain("backups:");
+    }
+
+    @Test
+    void doctor_says_what_it_could_not_check_about_backups() {
+        primary(", 'backup': {'age_seconds': 9999999}");
+        standby(1, 0, ", 'backup_verification': {'interval_seconds': 3600}");
+        assertThat(doctor())
+                .contains(
+                        "the age of the backups wasn't checked",
+                        "no member reports a completed one");
     }
 
     private void verified(int member, String field, int day, String outcome) {
