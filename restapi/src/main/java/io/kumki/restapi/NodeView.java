@@ -1,6 +1,7 @@
 package io.kumki.restapi;
 
 import io.kumki.dcs.cluster.Lsn;
+import io.kumki.dcs.tls.CertificateReport;
 import io.vertx.core.Future;
 import java.time.Duration;
 import java.util.List;
@@ -58,6 +59,11 @@ public interface NodeView {
     /** Empty if dumps are off. */
     default Optional<DumpStatus> dumpStatus() {
         return dumps().flatMap(DumpControl::status);
+    }
+
+    /** The last look at the certificates in use. */
+    default CertificateReport certificates() {
+        return CertificateReport.NONE;
     }
 
     /** How many records the log file couldn't take, as on a full disk. */

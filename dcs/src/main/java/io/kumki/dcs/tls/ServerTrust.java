@@ -103,7 +103,7 @@ final class ServerTrust {
         }
     }
 
-    private static final class AnyServer extends X509ExtendedTrustManager {
+    static class AnyServer extends X509ExtendedTrustManager {
 
         private static final X509Certificate[] NOBODY = {};
 
