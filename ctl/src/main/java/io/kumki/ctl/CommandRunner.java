@@ -20,6 +20,7 @@ import java.util.Set;
 import java.util.function.Supplier;
 import java.util.stream.Stream;
 import picocli.CommandLine;
+import picocli.CommandLine.Model.UsageMessageSpec;
 import picocli.CommandLine.ParameterException;
 import picocli.CommandLine.UnmatchedArgumentException;
 
@@ -51,6 +52,8 @@ public final class CommandRunner {
         line.registerConverter(OutputFormat.class, text -> choice(text, OutputFormat.values()));
         line.registerConverter(Readiness.class, text -> choice(text, Readiness.values()));
         line.registerConverter(Finding.Check.class, text -> choice(text, Finding.Check.values()));
+        line.getHelpSectionMap().remove(UsageMessageSpec.SECTION_KEY_COMMAND_LIST_HEADING);
+        line.getHelpSectionMap().put(UsageMessageSpec.SECTION_KEY_COMMAND_LIST, Commands::inGroups);
         line.setOut(surroundings.console().writer());
         line.setParameterExceptionHandler((failure, _) -> usage(failure));
         line.setExecutionExceptionHandler((failure, _, _) -> failed(failure));

@@ -1,48 +1,89 @@
 package io.kumki.ctl.command;
 
 import java.util.LinkedHashMap;
+import java.util.List;
 import java.util.Map;
 import java.util.function.Supplier;
+import picocli.CommandLine.Help;
 
-/** All commands by name. */
+/** All commands by name, in the groups of the help text. */
 public final class Commands {
 
+    private record Group(String title, Map<String, Supplier<Object>> commands) {
+        Group(String title) {
+            this(title, new LinkedHashMap<>());
+        }
+
+        Group with(String name, Supplier<Object> command) {
+            commands.put(name, command);
+            return this;
+        }
+    }
+
     private Commands() {}
+
+    private static List<Group> groups() {
+        return List.of(
+                new Group("Look at a cluster")
+                        .with("list", ListCommand::new)
+                        .with("topology", TopologyCommand::new)
+                        .with("why", WhyCommand::new)
+                        .with("doctor", DoctorCommand::new)
+                        .with("rehearse", RehearseCommand::new)
+                        .with("events", EventsCommand::new)
+                        .with("history", HistoryCommand::new)
+                        .with("version", VersionCommand::new),
+                new Group("Change the leader")
+                        .with("switchover", SwitchoverCommand::new)
+                        .with("failover", FailoverCommand::new)
+                        .with("flush", FlushCommand::new),
+                new Group("Maintain")
+                        .with("pause", PauseCommand::new)
+                        .with("resume", ResumeCommand::new)
+                        .with("reload", ReloadCommand::new)
+                        .with("restart", RestartCommand::new)
+                        .with("reinit", ReinitCommand::new)
+                        .with("reconnect", ReconnectCommand::new)
+                        .with("upgrade", UpgradeCommand::new)
+                        .with("remove", RemoveCommand::new),
+                new Group("Configure")
+                        .with("show-config", ShowConfigCommand::new)
+                        .with("edit-config", EditConfigCommand::new)
+                        .with("passwords", PasswordsCommand::new),
+                new Group("Back up and restore")
+                        .with("backup", BackupCommand::new)
+                        .with("dump", DumpCommand::new)
+                        .with("restore", RestoreCommand::new),
+                new Group("For scripts")
+                        .with("wait", WaitCommand::new)
+                        .with("query", QueryCommand::new)
+                        .with("dsn", DsnCommand::new),
+                new Group("Standby clusters and Citus")
+                        .with("demote-cluster", DemoteClusterCommand::new)
+                        .with("promote-cluster", PromoteClusterCommand::new)
+                        .with("citus", CitusCommand::new));
+    }
 
     /** In the order of the help text; each is created on demand. */
     public static Map<String, Supplier<Object>> all() {
         Map<String, Supplier<Object>> commands = new LinkedHashMap<>();
-        commands.put("list", ListCommand::new);
-        commands.put("topology", TopologyCommand::new);
-        commands.put("why", WhyCommand::new);
-        commands.put("doctor", DoctorCommand::new);
-        commands.put("rehearse", RehearseCommand::new);
-        commands.put("events", EventsCommand::new);
-        commands.put("history", HistoryCommand::new);
-        commands.put("switchover", SwitchoverCommand::new);
-        commands.put("failover", FailoverCommand::new);
-        commands.put("pause", PauseCommand::new);
-        commands.put("resume", ResumeCommand::new);
-        commands.put("show-config", ShowConfigCommand::new);
-        commands.put("edit-config", EditConfigCommand::new);
-        commands.put("reload", ReloadCommand::new);
-        commands.put("restart", RestartCommand::new);
-        commands.put("reinit", ReinitCommand::new);
-        commands.put("reconnect", ReconnectCommand::new);
-        commands.put("backup", BackupCommand::new);
-        commands.put("dump", DumpCommand::new);
-        commands.put("restore", RestoreCommand::new);
-        commands.put("upgrade", UpgradeCommand::new);
-        commands.put("passwords", PasswordsCommand::new);
-        commands.put("flush", FlushCommand::new);
-        commands.put("wait", WaitCommand::new);
-        commands.put("query", QueryCommand::new);
-        commands.put("dsn", DsnCommand::new);
-        commands.put("version", VersionCommand::new);
-        commands.put("remove", RemoveCommand::new);
-        commands.put("demote-cluster", DemoteClusterCommand::new);
-        commands.put("promote-cluster", PromoteClusterCommand::new);
-        commands.put("citus", CitusCommand::new);
+        groups().forEach(group -> commands.putAll(group.commands()));
         return commands;
+    }
+
+    /** The loaded commands under their groups' titles. */
+    public static String inGroups(Help help) {
+        StringBuilder text = new StringBuilder();
+        for (Group group : groups()) {
+            Map<String, Help> commands = new LinkedHashMap<>(help.subcommands());
+            commands.keySet().retainAll(group.commands().keySet());
+            if (!commands.isEmpty()) {
+                text.append('\n')
+                        .append(group.title())
+                        .append(":\n")
+                        .append(help.commandList(commands));
+            }
+        }
+        return text.toString();
     }
 }

@@ -353,7 +353,10 @@ class ClusterCommandsTest {
         Result result = kumkictl.run();
         assertThat(result.exitCode()).isZero();
         assertThat(result.out()).startsWith("Usage: kumkictl").contains("  switchover ");
-        assertThat(kumkictl.run("--help").out()).contains("  edit-config ");
+        assertThat(kumkictl.run("--help").out())
+                .containsSubsequence("Look at a cluster:\n  list ", "Configure:", "  edit-config ");
+        assertThat(kumkictl.run("backup", "--help").out())
+                .containsSubsequence("Commands:", "  verify ");
         assertThat(kumkictl.run("list", "--help").out()).startsWith("Usage: kumkictl list");
     }
 
