@@ -212,3 +212,28 @@ groups:
         annotations:
           summary: "the agent of {{ $labels.name }} is short of memory"
           action: "Please report it with the number of members and slots."
+  - name: kumki-certificates
+    rules:
+      # The part of the lifetime keeps short-lived certificates quiet while their automatic renewal works.
+      - alert: KumkiCertificateDue
+        expr: |
+          kumki_certificate_expiry_timestamp_seconds - time() < clamp_max(kumki_certificate_lifetime_seconds / 4, 30 * 86400)
+            or (kumki_certificate_expiry_timestamp_seconds - time() < 2 * 86400 and kumki_certificate_lifetime_seconds >= 2 * 86400)
+        for: 10m
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.name }}: the certificate at {{ $labels.where }} ({{ $labels.use }}) has {{ $value | humanizeDuration }} left"
+          action: "Renew it, as docs/tasks/tls.md describes."
+      - alert: KumkiCertificateExpiring
+        expr: kumki_certificate_expiry_timestamp_seconds - time() < clamp_max(kumki_certificate_lifetime_seconds / 10, 7 * 86400)
+        labels: {severity: critical}
+        annotations:
+          summary: "{{ $labels.name }}: the certificate at {{ $labels.where }} ({{ $labels.use }}) is about to expire, or has expired"
+          action: "Renew it now, as docs/tasks/tls.md describes. Without etcd, the primary stops."
+      - alert: KumkiCertificateRefused
+        expr: kumki_certificate_files_refused > 0
+        for: 10m
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.name }} can't use some of its certificate files, so its next start may fail"
+          action: "Its log names the file and the reason."

@@ -1,5 +1,6 @@
 package io.kumki.agent;
 
+import io.kumki.agent.certificates.CertificateWatch;
 import io.kumki.agent.citus.CitusNode;
 import io.kumki.agent.config.NodeConfig;
 import io.kumki.agent.config.RefusedConfigException;
@@ -54,6 +55,7 @@ public final class Agent {
     private final LocalConfigLoader loader;
     private final IntConsumer exit;
     private final AgentParts parts;
+    private final CertificateWatch certificates;
     private @Nullable RestServer rest;
     private @Nullable LagMeter lag;
     private boolean ending;
@@ -69,6 +71,13 @@ public final class Agent {
         this.loader = loader;
         this.exit = exit;
         this.parts = new AgentParts(vertx, node, this::loopEnded);
+        this.certificates =
+                new CertificateWatch(
+                        parts::node,
+                        parts.configuration::postgres,
+                        () -> parts.clock.execute(this::renewCertificates),
+                        parts.server::renewCertificates);
+        parts.loop.accompany(certificates);
         parts.loop.accompany(_ -> endWithoutConfiguration());
         parts.loop.accompany(_ -> manager.turned(parts.loop.snapshot(), ending));
     }
@@ -126,7 +135,8 @@ public final class Agent {
                                         parts.backups::status,
                                         parts.slices,
                                         Optional.of(parts.pooler))
-                                .with(parts.dumps),
+                                .with(parts.dumps)
+                                .with(certificates),
                         new AgentControl(
                                         parts.loop,
                                         parts.ofLoop,
@@ -228,7 +238,7 @@ public final class Agent {
                     throw new IllegalArgumentException("adding or removing etcd needs a restart");
                 }
                 restConfig = Mapping.rest(fresh.rest());
-                freshTls = PeerTls.options(fresh.ctl());
+                freshTls = PeerTls.options(fresh.ctl(), fresh.rest().tls());
                 LogOutput.configure(fresh.log());
                 if (parts.store instanceof EtcdClusterStore etcd) {
                     etcd.reconfigure(Mapping.etcd(fresh.etcd()));
@@ -263,6 +273,18 @@ public final class Agent {
                     .onComplete(_ -> manager.reloaded());
             parts.loop.wake();
         });
+    }
+
+    /** Reads only the TLS files again, because somebody may be editing the configuration. */
+    private void renewCertificates() {
+        if (rest != null && !ending) {
+            Future.join(rest.renewCertificates(), parts.renewPeerTls())
+                    .onFailure(failure ->
+                            LOG.atError()
+                                    .addKeyValue("error", failure.getMessage())
+                                    .log(
+                                            "changed TLS files are refused; the previous ones stay in force"));
+        }
     }
 
     /** The others learn of the address, and of http or https, once it is served. */

@@ -47,6 +47,7 @@ import io.kumki.dcs.environment.ImageFiles;
 import io.kumki.dcs.etcd.EtcdClusterStore;
 import io.kumki.dcs.etcd.FileClusterStore;
 import io.vertx.core.Context;
+import io.vertx.core.Future;
 import io.vertx.core.Vertx;
 import io.vertx.core.net.ClientSSLOptions;
 import java.io.IOException;
@@ -172,6 +173,20 @@ final class AgentParts {
 
     ClientSSLOptions peerTls() {
         return peerTls;
+    }
+
+    /**
+     * Reads the files for calls to other members again. A missing file never ends the verification.
+     */
+    Future<Void> renewPeerTls() {
+        NodeConfig asked = node;
+        return vertx.executeBlocking(() -> PeerTls.options(asked.ctl(), asked.rest().tls()))
+                .onSuccess(fresh -> {
+                    if (asked.equals(node) && (peerTls.isTrustAll() || !fresh.isTrustAll())) {
+                        peerTls = fresh;
+                    }
+                })
+                .mapEmpty();
     }
 
     /** Applies a local configuration that was read again. */
@@ -333,7 +348,7 @@ final class AgentParts {
 
     private static ClientSSLOptions peerTls(NodeConfig node) throws RefusedConfigException {
         try {
-            return PeerTls.options(node.ctl());
+            return PeerTls.options(node.ctl(), node.rest().tls());
         } catch (IllegalArgumentException e) {
             throw new RefusedConfigException(String.valueOf(e.getMessage()));
         }

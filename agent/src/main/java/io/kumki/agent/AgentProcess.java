@@ -94,7 +94,7 @@ public final class AgentProcess {
     }
 
     /** One event loop: the state has one owner, and probes cost too little to need a second. */
-    private static Vertx vertx() {
+    static Vertx vertx() {
         return Vertx.vertx(
                 new VertxOptions()
                         .setEventLoopPoolSize(1)

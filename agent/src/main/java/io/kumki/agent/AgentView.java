@@ -1,11 +1,13 @@
 package io.kumki.agent;
 
+import io.kumki.agent.certificates.CertificateWatch;
 import io.kumki.agent.citus.CitusNode;
 import io.kumki.agent.host.LogOutput;
 import io.kumki.agent.kubernetes.EndpointSlices;
 import io.kumki.agent.node.NodePublisher;
 import io.kumki.agent.time.LoopClock;
 import io.kumki.dcs.cluster.Lsn;
+import io.kumki.dcs.tls.CertificateReport;
 import io.kumki.restapi.BackupStatus;
 import io.kumki.restapi.CitusStatus;
 import io.kumki.restapi.DecisionEntry;
@@ -33,6 +35,7 @@ final class AgentView implements NodeView {
     private final Optional<EndpointSlices> slices;
     private final Supplier<Optional<BackupStatus>> backup;
     private Optional<DumpControl> dumps = Optional.empty();
+    private Supplier<CertificateReport> certificates = () -> CertificateReport.NONE;
 
     /**
      * @param walPosition asks the server, on threads of its own
@@ -57,6 +60,16 @@ final class AgentView implements NodeView {
     @Override
     public Optional<BackupStatus> backup() {
         return backup.get();
+    }
+
+    AgentView with(CertificateWatch watch) {
+        certificates = watch::report;
+        return this;
+    }
+
+    @Override
+    public CertificateReport certificates() {
+        return certificates.get();
     }
 
     AgentView with(DumpControl control) {

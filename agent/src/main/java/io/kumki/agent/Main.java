@@ -10,11 +10,13 @@ import io.kumki.agent.image.ImageConventions;
 import io.kumki.dcs.config.InvalidConfigException;
 import io.kumki.dcs.config.Problem;
 import io.kumki.dcs.logging.FieldLogging;
+import java.io.Console;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
+import java.util.logging.LogManager;
 
 /** The agent's command line: {@code kumki [options] [CONFIG]}. */
 public final class Main {
@@ -120,23 +122,30 @@ public final class Main {
     }
 
     private static int validate(List<String> options, LocalConfig local)
-            throws InvalidConfigException {
+            throws InvalidConfigException, RefusedConfigException {
         boolean ignorePorts = options.contains("--ignore-listen-port") || options.contains("-i");
-        List<String> findings =
-                StrictValidator.validate(
-                                local, ignorePorts, System.getenv().getOrDefault("PATH", ""))
-                        .stream()
-                        .map(Problem::line)
-                        .toList();
-        findings.forEach(System.err::println);
-        if (findings.isEmpty()) {
-            // a node runs with it, and says so at its start as well
-            NodeConfigReader.read(local).warnings().forEach(System.err::println);
+        // only findings are printed, and not the log of the etcd client
+        LogManager.getLogManager().reset();
+        ConfigTrial trial =
+                new ConfigTrial(
+                        local,
+                        StrictValidator.validate(
+                                local, ignorePorts, System.getenv().getOrDefault("PATH", "")));
+        if (!trial.mistakes().isEmpty()) {
+            trial.mistakes().stream().map(Problem::line).forEach(System.err::println);
+            return 1;
         }
-        if (findings.isEmpty() && (options.contains("--print") || options.contains("-p"))) {
+        trial.warnings().forEach(System.err::println);
+        if (options.contains("--print") || options.contains("-p")) {
             System.out.print(local.toYaml());
+        } else if (Optional.ofNullable(System.console()).filter(Console::isTerminal).isPresent()) {
+            // scripts that were written for Patroni may take any output for a mistake
+            System.out.println(
+                    trial.warnings().isEmpty()
+                            ? "The configuration is valid."
+                            : "The configuration is valid, but see the warnings above.");
         }
-        return findings.isEmpty() ? 0 : 1;
+        return 0;
     }
 
     private static String version() {

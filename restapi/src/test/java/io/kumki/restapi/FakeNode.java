@@ -10,6 +10,7 @@ import io.kumki.dcs.cluster.Member;
 import io.kumki.dcs.cluster.MemberName;
 import io.kumki.dcs.cluster.ProcedureState;
 import io.kumki.dcs.cluster.ScheduledRestart;
+import io.kumki.dcs.tls.CertificateReport;
 import io.kumki.restapi.NodeControl.Candidacy;
 import io.kumki.restapi.NodeControl.FailsafeAnswer;
 import io.kumki.restapi.NodeControl.FailsafeCall;
@@ -45,6 +46,7 @@ public final class FakeNode implements NodeView, NodeControl {
     public volatile Optional<BackupStatus> backup = Optional.empty();
     public volatile Optional<DumpStatus> dumps = Optional.empty();
     public volatile Optional<Boolean> slicesFailing = Optional.empty();
+    public volatile CertificateReport certificates = CertificateReport.NONE;
     public volatile Optional<BackupControl> backups = Optional.empty();
     public volatile Future<Void> citusDone = Future.succeededFuture();
     volatile long logRecordsLost;
@@ -149,6 +151,11 @@ public final class FakeNode implements NodeView, NodeControl {
     @Override
     public Optional<Boolean> slicesFailing() {
         return slicesFailing;
+    }
+
+    @Override
+    public CertificateReport certificates() {
+        return certificates;
     }
 
     @Override

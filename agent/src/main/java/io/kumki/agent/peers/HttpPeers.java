@@ -5,6 +5,7 @@ import io.kumki.agent.time.LoopClock;
 import io.kumki.agent.time.Within;
 import io.kumki.dcs.cluster.Member;
 import io.kumki.dcs.cluster.MemberName;
+import io.kumki.dcs.tls.HandshakeFailure;
 import io.kumki.restapi.CitusEvent;
 import io.kumki.restapi.Lease;
 import io.kumki.restapi.NodeControl.FailsafeCall;
@@ -33,8 +34,8 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Asks the other members over HTTP. Like Patroni, it verifies their certificates only if it has a
- * client certificate (see {@link PeerTls}). Only etcd grants the leader key.
+ * Asks the other members over HTTP. {@link PeerTls} says when it verifies their certificates. Only
+ * etcd grants the leader key.
  */
 public final class HttpPeers implements Peers {
 
@@ -274,7 +275,9 @@ public final class HttpPeers implements Peers {
 
     private static String message(Throwable failure) {
         String message = failure.getMessage();
-        return message == null ? failure.getClass().getSimpleName() : message;
+        return HandshakeFailure.explain(
+                        failure, "the member", "ctl.cacert or restapi.cafile", "ctl.certfile")
+                .orElse(message == null ? failure.getClass().getSimpleName() : message);
     }
 
     public Future<Void> close() {

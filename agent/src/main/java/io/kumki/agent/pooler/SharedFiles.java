@@ -6,6 +6,7 @@ import io.kumki.agent.config.PostgresConfig;
 import io.kumki.agent.postgres.files.AtomicFiles;
 import io.kumki.agent.postgres.sql.PgConnections;
 import io.kumki.agent.time.Deadline;
+import io.kumki.dcs.tls.PemFile;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -306,7 +307,7 @@ final class SharedFiles {
             if (value.getKey().contains("_tls_") && value.getKey().endsWith("_file")) {
                 // a renewed certificate changes the text, which causes a reload
                 text.append("; of ")
-                        .append(Path.of(value.getValue()).toFile().lastModified())
+                        .append(new PemFile(value.getKey(), Path.of(value.getValue())).stamp())
                         .append('\n');
             }
         }

@@ -341,6 +341,11 @@ public final class LocalPostgres implements PostgresServer {
         return run(() -> operations.configuration().reload());
     }
 
+    /** Makes a running server read its TLS files again. It writes no file, and blocks. */
+    public void renewCertificates() {
+        operations.configuration().renewCertificates();
+    }
+
     @Override
     public Future<OperationResult> setSynchronousStandbyNames(Optional<String> value) {
         return call(() -> operations.configuration().setSyncNames(value));

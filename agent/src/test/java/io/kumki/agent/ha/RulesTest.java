@@ -372,7 +372,7 @@ public class RulesTest {
     void aRejoinStepSaysHowLongItMayTakeAndWhyItIsTaken() {
         assertThat(Rules.decide(formerPrimary().verdict(DIVERGED).get()).reason())
                 .isEqualTo(
-                        "step 3 of 4: pg_rewind, at most 30 min for the dry run and 4 h to copy, because the local WAL has diverged");
+                        "the local WAL has diverged. This is step 3 of 4 to rejoin (pg_rewind), which takes at most 30 min for the dry run and 4 h to copy");
         assertThat(
                         Rules.decide(
                                         stalled(STRANDED)
@@ -381,12 +381,10 @@ public class RulesTest {
                                                 .copying("n2")
                                                 .get())
                                 .reason())
-                .startsWith(
-                        "step 4 of 4: new base backup, at most 7 days for each replica method, because")
-                .endsWith("its log is gone");
+                .endsWith(
+                        "its log is gone. This is step 4 of 4 to rejoin (new base backup), which takes at most 7 days for each replica method");
         assertThat(Rules.decide(stoppedStandby().get()).reason())
-                .startsWith("step 1 of 4: follow unchanged, ")
-                .endsWith("because it was a standby");
+                .startsWith("it was a standby. This is step 1 of 4 to rejoin");
     }
 
     public static Situations stalled(Divergence verdict) {

@@ -164,6 +164,16 @@ public record Decisions(Session session, OutputFormat format, int number, boolea
         session.console().print(line);
     }
 
+    /** Agents keep Patroni's texts, because tools search the log for them. */
+    private static String plain(String reason) {
+        return reason.replaceFirst(
+                        "^no action\\. I am \\(.*?\\), the (standby leader|leader) with the lock",
+                        "it is the $1 and holds the leader key")
+                .replaceFirst(
+                        "^no action\\. I am \\(.*?\\), a secondary, and following a leader \\((.*)\\)",
+                        "it is a streaming standby, and $1 is the leader");
+    }
+
     private void printLines(Entry entry) {
         String times = entry.repeated() > 1 ? " (" + entry.repeated() + " times)" : "";
         String time =
@@ -171,7 +181,7 @@ public record Decisions(Session session, OutputFormat format, int number, boolea
                         ? entry.time()
                         : Timestamps.seconds(entry.instant(), session.clock());
         print(time + " " + entry.member() + " " + entry.text("rule") + times);
-        print("    because " + entry.text("reason"));
+        print("    because " + plain(entry.text("reason")));
         if (!entry.actions().isEmpty()) {
             print(
                     "    did     "

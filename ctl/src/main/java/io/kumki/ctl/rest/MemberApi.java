@@ -5,6 +5,7 @@ import io.kumki.ctl.console.AbortedException;
 import io.kumki.dcs.cluster.Member;
 import io.kumki.dcs.cluster.UrlPlace;
 import io.kumki.dcs.json.JsonText;
+import io.kumki.dcs.tls.HandshakeFailure;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.URI;
@@ -195,6 +196,12 @@ public final class MemberApi {
 
     /** The first text in the chain of causes: Java's connection errors often have none. */
     private static String reason(IOException failure) {
+        Optional<String> tls =
+                HandshakeFailure.explain(
+                        failure, "the member", "ctl.cacert or restapi.cafile", "ctl.certfile");
+        if (tls.isPresent()) {
+            return tls.get();
+        }
         for (Throwable t = failure; t != null; t = t.getCause()) {
             if (t.getMessage() != null && !t.getMessage().isBlank()) {
                 return t.getMessage();

@@ -251,7 +251,7 @@ class ClusterCommandsTest {
                 "GET /decisions",
                 200,
                 """
-                [{"time":"2026-11-21T05:00:02Z","rule":"leader.renews","reason":"all is well",
+                [{"time":"2026-11-21T05:00:02Z","rule":"leader.renews","reason":"no action. I am (n1), the leader with the lock",
                   "actions":[],"outcome":"done","repeated":12},
                  {"time":"2026-11-21T05:00:01Z","rule":"election.wins","reason":"most WAL",
                   "actions":["acquire leader key","promote"],"outcome":"done","repeated":1}]
@@ -263,12 +263,12 @@ class ClusterCommandsTest {
                             because most WAL
                             did     acquire leader key; promote: done
                         2026-11-21 05:00:02 postgresql0 leader.renews (12 times)
-                            because all is well
+                            because it is the leader and holds the leader key
                         """);
         assertThat(kumkictl.run("why", "postgresql0", "-n", "1", "-f", "json").out())
                 .isEqualTo(
                         "[{\"Time\": \"2026-11-21T05:00:02Z\", \"Member\": \"postgresql0\","
-                                + " \"Rule\": \"leader.renews\", \"Reason\": \"all is well\","
+                                + " \"Rule\": \"leader.renews\", \"Reason\": \"no action. I am (n1), the leader with the lock\","
                                 + " \"Actions\": [], \"Outcome\": \"done\", \"Repeated\": 12}]\n");
         assertThat(kumkictl.run("why", "batman", "x").err())
                 .isEqualTo("Error: x is not a member of cluster batman\n");

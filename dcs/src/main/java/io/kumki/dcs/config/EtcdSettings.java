@@ -4,6 +4,7 @@ import io.kumki.dcs.cluster.LenientValues;
 import io.kumki.dcs.cluster.UrlPlace;
 import io.kumki.dcs.cluster.UrlUser;
 import io.kumki.dcs.etcd.EtcdConfig;
+import io.kumki.dcs.tls.PemFile;
 import java.net.URI;
 import java.net.URISyntaxException;
 import java.nio.file.Path;
@@ -92,6 +93,18 @@ public record EtcdSettings(
                 discovery,
                 srv.filter(_ -> endpoints.isEmpty())
                         .map(domain -> new EtcdConfig.Srv(domain, srvSuffix.orElse(""))));
+    }
+
+    public Optional<PemFile> caFile() {
+        return tls.caCert().map(path -> new PemFile("etcd3.cacert", path));
+    }
+
+    public Optional<PemFile> certFile() {
+        return tls.cert().map(path -> new PemFile("etcd3.cert", path));
+    }
+
+    public Optional<PemFile> keyFile() {
+        return tls.key().map(path -> new PemFile("etcd3.key", path));
     }
 
     public static Optional<String> srvDomain(Map<?, ?> section) {

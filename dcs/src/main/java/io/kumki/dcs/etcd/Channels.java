@@ -45,6 +45,10 @@ final class Channels {
         tls = newTls;
     }
 
+    TlsFiles tls() {
+        return tls;
+    }
+
     ManagedChannel connect(URI endpoint, InetAddress address) {
         UrlPlace place = UrlPlace.of(endpoint).orElseThrow();
         int port = place.port().orElse(EtcdConfig.DEFAULT_PORT);

@@ -20,6 +20,7 @@ import io.vertx.core.Vertx;
 import io.vertx.core.internal.ContextInternal;
 import io.vertx.core.internal.VertxInternal;
 import java.net.URI;
+import java.time.Instant;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -193,7 +194,7 @@ public final class EtcdClusterStore extends KeyValueStore {
 
     @Override
     public Future<ClusterView> read() {
-        return onContext(() -> readView().recover(EtcdClusterStore::unavailable));
+        return onContext(() -> readView().recover(this::unavailable));
     }
 
     private Future<ClusterView> readView() {
@@ -218,24 +219,23 @@ public final class EtcdClusterStore extends KeyValueStore {
         return onContext(() ->
                 range(EtcdApi.below(prefix), calls.deadlineNanos())
                         .map(parse)
-                        .recover(EtcdClusterStore::unavailable));
+                        .recover(this::unavailable));
     }
 
     @Override
     public Future<LeaseRenewal> refreshLease(OptionalLong current) {
-        return onContext(() ->
-                leases.refresh(current, calls.deadlineNanos())
-                        .recover(EtcdClusterStore::unavailable));
+        return onContext(
+                () -> leases.refresh(current, calls.deadlineNanos()).recover(this::unavailable));
     }
 
     @Override
     public Future<List<Scope>> readScopes() {
-        return onContext(() -> inspection.scopes().recover(EtcdClusterStore::unavailable));
+        return onContext(() -> inspection.scopes().recover(this::unavailable));
     }
 
     @Override
     public Future<StoreHealth> checkHealth() {
-        return onContext(() -> inspection.health().recover(EtcdClusterStore::unavailable));
+        return onContext(() -> inspection.health().recover(this::unavailable));
     }
 
     @Override
@@ -293,10 +293,11 @@ public final class EtcdClusterStore extends KeyValueStore {
         return promise.future();
     }
 
-    private static <T> Future<T> unavailable(Throwable failure) {
+    private <T> Future<T> unavailable(Throwable failure) {
+        String expired = channels.tls().expired(Instant.now()).map(text -> "; " + text).orElse("");
         return Future.failedFuture(
                 failure instanceof EtcdCallException
-                        ? new StoreUnavailableException(EtcdCalls.text(failure), failure)
+                        ? new StoreUnavailableException(EtcdCalls.text(failure) + expired, failure)
                         : failure);
     }
 }

@@ -2,6 +2,8 @@ package io.kumki.dcs.etcd;
 
 import io.grpc.netty.GrpcSslContexts;
 import io.kumki.dcs.etcd.EtcdConfig.Tls;
+import io.kumki.dcs.tls.CertificateInUse;
+import io.kumki.dcs.tls.CertificateUse;
 import io.kumki.dcs.tls.PemFile;
 import io.kumki.dcs.tls.TlsIdentity;
 import io.netty.handler.ssl.SslContext;
@@ -10,6 +12,7 @@ import io.netty.handler.ssl.SslProvider;
 import io.netty.handler.ssl.util.InsecureTrustManagerFactory;
 import java.io.IOException;
 import java.nio.file.Path;
+import java.time.Instant;
 import java.util.List;
 import java.util.Optional;
 import java.util.stream.Stream;
@@ -29,6 +32,7 @@ final class TlsFiles {
     private List<String> contents = List.of();
     private @Nullable SslContext context;
     private String lastProblem = "";
+    private Optional<CertificateInUse> shown = Optional.empty();
 
     TlsFiles(Tls tls) {
         this.tls = tls;
@@ -46,7 +50,7 @@ final class TlsFiles {
         try {
             List<String> now = contents(tls);
             if (known == null || !now.equals(contents)) {
-                known = sslContext(tls);
+                known = sslContext();
                 context = known;
                 contents = now;
             }
@@ -75,7 +79,14 @@ final class TlsFiles {
                 .toList();
     }
 
-    private static SslContext sslContext(Tls tls) {
+    /**
+     * Names the client's certificate if it has expired. etcd often only closes the connection then.
+     */
+    Optional<String> expired(Instant now) {
+        return shown.filter(own -> own.expired(now)).map(own -> own.describe(now));
+    }
+
+    private SslContext sslContext() {
         SslContextBuilder builder =
                 GrpcSslContexts.configure(SslContextBuilder.forClient(), SslProvider.JDK);
         if (tls.caCert().isPresent()) {
@@ -92,6 +103,12 @@ final class TlsFiles {
             TlsIdentity own =
                     TlsIdentity.load(cert, file("key", tls.key()).orElse(cert), Optional.empty());
             builder.keyManager(own.key(), own.chain());
+            shown =
+                    Optional.of(
+                            CertificateInUse.ofChain(
+                                    CertificateUse.ETCD_CLIENT,
+                                    cert.path().toString(),
+                                    own.chain()));
         }
         try {
             return builder.build();

@@ -1,6 +1,7 @@
 package io.kumki.dcs.etcd;
 
 import io.grpc.Status;
+import io.kumki.dcs.tls.HandshakeFailure;
 import java.util.List;
 import java.util.Locale;
 
@@ -77,7 +78,10 @@ record Trouble(Kind kind, String text) {
                 status.getCause() == null || status.getCause().getMessage() == null
                         ? ""
                         : " (" + status.getCause().getMessage() + ")";
-        String text = (status.getCode() + " " + description + cause).strip();
+        String words =
+                HandshakeFailure.explain(status.getCause(), "etcd", "etcd3.cacert", "etcd3.cert")
+                        .orElse(description.replaceAll("\\s*Channel Pipeline: .*", "") + cause);
+        String text = (status.getCode() + " " + words).strip();
         return new Trouble(
                 kind(status.getCode(), description.toLowerCase(Locale.ROOT), sent), text);
     }

@@ -47,10 +47,13 @@ public record CertificateInUse(
     /**
      * Whether less than 30 days and less than a quarter of its lifetime are left. Programs that
      * renew short-lived certificates usually do so when a third is left, which must cause no
-     * warning.
+     * warning. The last two days always count, unless the whole lifetime is shorter.
      */
     public boolean due(Instant now) {
-        return endsWithin(now, Duration.ofDays(30), 4);
+        Duration twoDays = Duration.ofDays(2);
+        boolean lastDays =
+                !notBefore.plus(twoDays).isAfter(notAfter) && now.plus(twoDays).isAfter(notAfter);
+        return lastDays || endsWithin(now, Duration.ofDays(30), 4);
     }
 
     /** Whether less than 7 days and less than a tenth of its lifetime are left. */

@@ -17,7 +17,10 @@ public record CertificateReport(List<CertificateInUse> certificates, List<Proble
     public enum Kind {
         /** A file can't be read, or holds no certificate. */
         UNREADABLE,
-        /** The key can't be used with the certificate. The previous pair stays in use. */
+        /**
+         * The key doesn't fit, or the program hasn't taken the files. The previous pair stays in
+         * use.
+         */
         REFUSED,
         /** A port showed no certificate. Its program may simply be down. */
         UNREACHABLE

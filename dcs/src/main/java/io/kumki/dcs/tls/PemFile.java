@@ -10,6 +10,7 @@ import java.security.cert.CertificateException;
 import java.security.cert.X509Certificate;
 import java.util.List;
 import java.util.Optional;
+import java.util.TreeMap;
 import javax.net.ssl.TrustManagerFactory;
 import org.jspecify.annotations.Nullable;
 
@@ -56,6 +57,18 @@ public record PemFile(String setting, Path path) {
                             + e.getMessage()
                             + (pem.contains("ENCRYPTED PRIVATE KEY") ? passwordHint : ""),
                     e);
+        }
+    }
+
+    /**
+     * Changes when the file is written or replaced, or gets another mode, also behind a symbolic
+     * link.
+     */
+    public String stamp() {
+        try {
+            return new TreeMap<>(Files.readAttributes(path, "unix:ino,size,ctime")).toString();
+        } catch (IOException e) {
+            return e.getClass().getSimpleName();
         }
     }
 

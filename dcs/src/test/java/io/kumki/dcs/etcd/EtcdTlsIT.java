@@ -7,12 +7,15 @@ import io.kumki.dcs.StoreUnavailableException;
 import io.kumki.dcs.cluster.ClusterSettings;
 import io.kumki.dcs.cluster.ClusterView;
 import io.kumki.dcs.etcd.EtcdConfig.Tls;
+import io.kumki.dcs.tls.PemFile;
+import io.kumki.dcs.tls.ServedChain;
 import io.vertx.core.Vertx;
 import java.io.IOException;
 import java.net.URI;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
+import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
 import org.junit.jupiter.api.AfterAll;
@@ -103,7 +106,45 @@ class EtcdTlsIT {
         assertThatThrownBy(
                         () -> read(tls("other.crt", "client.crt", "client.key"), StoreTests.SHORT))
                 .isInstanceOf(StoreUnavailableException.class)
-                .hasMessageContaining("UNAVAILABLE");
+                .hasMessageContaining("UNAVAILABLE")
+                .hasMessageNotContaining("Channel Pipeline");
+    }
+
+    @Test
+    void an_expired_certificate_is_named_and_can_still_be_fetched() throws IOException {
+        certificate("ended", "ca", List.of("-newkey", "rsa:2048"));
+        try (EtcdProcess ended = serve(EtcdProcess.Version.INSTALLED, "ended")) {
+            openssl(
+                    "x509",
+                    "-req",
+                    "-days",
+                    "0",
+                    "-in",
+                    file("ended.csr"),
+                    "-CA",
+                    file("ca.crt"),
+                    "-CAkey",
+                    file("ca.key"),
+                    "-extfile",
+                    file("ended.ext"),
+                    "-out",
+                    file("ended.crt"));
+            assertThat(
+                            ServedChain.of(
+                                    "127.0.0.1",
+                                    ended.endpoints().getFirst().getPort(),
+                                    Optional.empty(),
+                                    Duration.ofSeconds(30)))
+                    .isEqualTo(new PemFile("", directory.resolve("ended.crt")).certificates());
+            EtcdClusterStore store = open(ended, tls("ca.crt", "ended.crt", "ended.key"));
+            try {
+                assertThatThrownBy(() -> StoreTests.await(store.read()))
+                        .hasMessageContaining("etcd's certificate expired on ")
+                        .hasMessageContaining("ended.crt) expired on ");
+            } finally {
+                StoreTests.await(store.close());
+            }
+        }
     }
 
     @ParameterizedTest

@@ -26,10 +26,12 @@ public final class MetricsRegistry {
     private final PrometheusMeterRegistry registry =
             new PrometheusMeterRegistry(PrometheusConfig.DEFAULT);
     private final KumkiMetrics sampled = new KumkiMetrics(registry);
+    private final CertificateMetrics certificates;
     private boolean jvmBound;
 
     /** Every series gets the labels {@code scope} and {@code name}. */
     MetricsRegistry(NodeView view) {
+        certificates = new CertificateMetrics(registry, view);
         registry.config()
                 .meterFilter(MeterFilter.renameTag("netty", "name", "thread"))
                 .meterFilter(MeterFilter.deny(MetricsRegistry::isUnneeded))
@@ -72,6 +74,7 @@ public final class MetricsRegistry {
                     .forEach(binder -> binder.bindTo(registry));
         }
         sampled.update(probes, loop);
+        certificates.update();
         return Buffer.buffer(
                 PatroniMetrics.write(probes, format) + registry.scrape(format.contentType()));
     }

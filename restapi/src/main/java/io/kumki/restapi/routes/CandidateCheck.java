@@ -95,7 +95,7 @@ final class CandidateCheck {
         return tags.nosync() || tags.nostream() || cascades
                 ? Optional.of(
                         member.name()
-                                + " can't become synchronous while it has the tag nosync, nostream or replicatefrom")
+                                + " can't become synchronous while it has the tag nosync, nostream or replicatefrom; remove the tag and reload it, or choose another candidate")
                 : Optional.empty();
     }
 

@@ -126,6 +126,22 @@ public final class RestServer {
                                         Future.failedFuture(explained(config, failure)))));
     }
 
+    /** Reads the TLS files again, and keeps the port open. If that fails, the old ones stay. */
+    public Future<Void> renewCertificates() {
+        return on(
+                home,
+                next(() -> {
+                    Listener.Prepared now = listener.prepared();
+                    return ports.vertx()
+                            .executeBlocking(() ->
+                                    new Listener.Prepared(
+                                            now.config(),
+                                            now.config().tls().map(TlsMaterial::load),
+                                            now.allowlist()))
+                            .compose(renewed -> listener.adopt(Objects.requireNonNull(renewed)));
+                }));
+    }
+
     /** Runs changes one at a time. A failed change doesn't stop the next. */
     private synchronized Future<Void> next(Supplier<Future<Void>> change) {
         changes =

@@ -3,6 +3,9 @@ package io.kumki.restapi.metrics;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.kumki.dcs.cluster.Volumes;
+import io.kumki.dcs.tls.CertificateInUse;
+import io.kumki.dcs.tls.CertificateReport;
+import io.kumki.dcs.tls.CertificateUse;
 import io.kumki.restapi.BackupStatus;
 import io.kumki.restapi.DumpStatus;
 import io.kumki.restapi.FakeNode;
@@ -157,6 +160,17 @@ class MonitoringDocumentsTest {
         node.dumps =
                 Optional.of(new DumpStatus(true, Optional.empty(), false, false, Optional.empty()));
         node.slicesFailing = Optional.of(false);
+        node.certificates =
+                new CertificateReport(
+                        List.of(
+                                new CertificateInUse(
+                                        CertificateUse.REST,
+                                        "n1:8008",
+                                        "CN=n1",
+                                        "CN=ca",
+                                        Instant.EPOCH,
+                                        Instant.EPOCH)),
+                        List.of());
         node.backup =
                 Optional.of(
                         new BackupStatus(

@@ -4,7 +4,7 @@ import java.time.Duration;
 
 /** The steps by which a member rejoins, cheapest first, each with its time limit. */
 public enum RejoinStep {
-    FOLLOW(1, "follow unchanged", "however long the start takes"),
+    FOLLOW(1, "follow the leader with the data as it is", "as long as the start needs"),
     RESTART(2, "restart once", "at most primary_start_timeout"),
     REWIND(
             3,
@@ -47,18 +47,10 @@ public enum RejoinStep {
         this.limit = limit;
     }
 
-    /** The reason of a decision: the step, its time limit, and why it was chosen. */
+    /** The reason of a decision: why the step was chosen, and its time limit. */
     String because(String why) {
-        return "step "
-                + number
-                + " of "
-                + values().length
-                + ": "
-                + title
-                + ", "
-                + limit
-                + ", because "
-                + why;
+        return "%s. This is step %d of %d to rejoin (%s), which takes %s"
+                .formatted(why, number, values().length, title, limit);
     }
 
     static String text(Duration limit) {

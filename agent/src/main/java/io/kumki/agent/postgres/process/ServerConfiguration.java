@@ -126,6 +126,15 @@ public final class ServerConfiguration {
         write(true);
     }
 
+    /** Only signals the server, so files that were edited in maintenance mode stay as they are. */
+    public synchronized void renewCertificates() {
+        if (process.postmaster().filter(server -> process.signal(server, Signal.HUP)).isPresent()) {
+            LOG.atInfo()
+                    .addKeyValue("operation", "reload")
+                    .log("server told to reload, because its TLS files have changed");
+        }
+    }
+
     /**
      * @return done only if the server shows it as well, or doesn't run
      */

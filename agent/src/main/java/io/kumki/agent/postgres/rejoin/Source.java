@@ -381,6 +381,14 @@ public final class Source {
         try (Connection connection =
                 PgConnections.openReplication(
                         target(config.replication(), "clone"), STATEMENT_LIMIT)) {
+            // the leader has usually made it, and would log an error; PostgreSQL 14 can't be asked
+            if (connection.getMetaData().getDatabaseMajorVersion() >= 15
+                    && PgConnections.rows(connection, "READ_REPLICATION_SLOT \"" + name + "\"")
+                            .getFirst()
+                            .getFirst()
+                            .isPresent()) {
+                return;
+            }
             PgConnections.rows(
                     connection,
                     // in quotes, as the name of a member such as 10.0.0.1 begins with a digit

@@ -1,0 +1,129 @@
+package io.kumki.agent.cluster;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.kumki.agent.postgres.TestKeys;
+import io.kumki.agent.postgres.sql.PgConnections;
+import io.kumki.dcs.FreePort;
+import io.kumki.dcs.tls.ServedChain;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.nio.file.StandardCopyOption;
+import java.sql.Connection;
+import java.sql.DriverManager;
+import java.util.Optional;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.Test;
+
+/** The files lie behind a symbolic link that is switched, as in a Kubernetes Secret. */
+class CertificateRenewalIT {
+
+    private final int poolerPort = FreePort.next();
+
+    @Test
+    void allPortsTakeARenewedPairAndRefuseAMismatchedOne() throws Exception {
+        try (TestCluster cluster = TestCluster.prepare(1, TestCluster.Settings.USUAL)) {
+            TestNode node = cluster.nodes.getFirst();
+            TestKeys keys = new TestKeys(cluster.home().resolve("keys"));
+            keys.certificate("old", "old", "-newkey", "rsa:2048")
+                    .certificate("new", "new", "-newkey", "rsa:2048");
+            mount(keys, "old", "old");
+            String yaml = withTls(cluster.yaml(node), keys);
+            node.writeConfig(yaml);
+            node.asksOverTls(keys.context("old"));
+            node.start();
+            cluster.awaitHealthy();
+            awaitReported(node, "CN=old");
+            node.execute("CREATE ROLE app LOGIN PASSWORD 'app'");
+            try (Connection direct = node.connect();
+                    Connection pooled =
+                            DriverManager.getConnection(
+                                    "jdbc:postgresql://127.0.0.1:"
+                                            + poolerPort
+                                            + "/postgres?sslmode=require",
+                                    "app",
+                                    "app")) {
+                node.writeConfig(yaml.replace("ssl: true", "ssl: false"));
+
+                mount(keys, "new", "old");
+                Await.until(
+                        "the refusal",
+                        TestCluster.HEALTHY,
+                        () ->
+                                metric(node, "files_refused")
+                                                .anyMatch(line -> line.endsWith(" 1.0"))
+                                        && node.logText().contains("changed TLS files are refused"),
+                        node::logTail);
+                assertThat(shown(node)).containsOnly("CN=old");
+
+                mount(keys, "new", "new");
+                awaitReported(node, "CN=new");
+                assertThat(shown(node)).containsOnly("CN=new");
+                assertThat(metric(node, "files_refused"))
+                        .singleElement()
+                        .asString()
+                        .endsWith(" 0.0");
+                assertThat(PgConnections.rows(direct, "SHOW ssl"))
+                        .isEqualTo(PgConnections.rows(pooled, "SELECT 'on'"));
+            }
+            assertThat(node.logText()).doesNotContain("REST API reopened");
+        }
+    }
+
+    private String withTls(String yaml, TestKeys keys) {
+        String files = keys.file("current/tls");
+        return yaml.replaceFirst(
+                                "(?m)^restapi:.*\\R",
+                                "$0  certfile: %1$s.crt\n  keyfile: %1$s.key\n  cafile: %2$s\n"
+                                        .formatted(files, keys.file("ca.crt")))
+                        .replace(
+                                "    shared_buffers: 16MB\n",
+                                "    shared_buffers: 16MB\n    ssl: true\n    ssl_cert_file: %1$s.crt\n    ssl_key_file: %1$s.key\n"
+                                        .formatted(files))
+                + "\npgbouncer: {enabled: true, listen: '127.0.0.1:"
+                + poolerPort
+                + "'}\n";
+    }
+
+    private static void mount(TestKeys keys, String certificate, String key) throws IOException {
+        Path directory = Files.createDirectory(Path.of(keys.file(certificate + "-" + key)));
+        Files.copy(Path.of(keys.file(certificate + ".crt")), directory.resolve("tls.crt"));
+        Files.copy(Path.of(keys.file(key + ".key")), directory.resolve("tls.key"));
+        Files.move(
+                Files.createSymbolicLink(Path.of(keys.file("next")), directory),
+                Path.of(keys.file("current")),
+                StandardCopyOption.ATOMIC_MOVE);
+    }
+
+    private static void awaitReported(TestNode node, String subject) {
+        Await.until(
+                subject + " on three ports",
+                TestCluster.HEALTHY,
+                () ->
+                        metric(node, "expiry_timestamp_seconds")
+                                        .filter(line ->
+                                                line.contains(subject)
+                                                        && line.contains("127.0.0.1:"))
+                                        .count()
+                                == 3,
+                node::logTail);
+    }
+
+    private static Stream<String> metric(TestNode node, String name) {
+        return node.send("GET", "/metrics", "")
+                .orElseThrow()
+                .body()
+                .lines()
+                .filter(line -> line.startsWith("kumki_certificate_" + name));
+    }
+
+    private Stream<String> shown(TestNode node) throws IOException {
+        return Stream.of(
+                        ServedChain.of(
+                                "127.0.0.1", node.restPort, Optional.empty(), TestCluster.HEALTHY),
+                        ServedChain.ofPostgres("127.0.0.1", node.pgPort, TestCluster.HEALTHY),
+                        ServedChain.ofPostgres("127.0.0.1", poolerPort, TestCluster.HEALTHY))
+                .map(chain -> chain.getFirst().getSubjectX500Principal().getName());
+    }
+}
