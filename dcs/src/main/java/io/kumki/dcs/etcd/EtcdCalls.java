@@ -357,11 +357,15 @@ final class EtcdCalls {
         private void giveUp() {
             Trouble.Kind kind = inDoubt ? Trouble.Kind.IN_DOUBT : Trouble.Kind.NOT_APPLIED;
             double seconds = (nanoClock.getAsLong() - startNanos) / 1e9;
+            String advice =
+                    lastError.contains("certificate")
+                            ? "see docs/tasks/tls.md"
+                            : "check that etcd runs and that this host reaches it (\"etcdctl endpoint health\")";
             String message =
                     closed
                             ? "the connection to etcd has been closed"
-                            : "etcd at %s gave no usable answer in %.1f s (last: %s); check that etcd runs and that this host reaches it (\"etcdctl endpoint health\")"
-                                    .formatted(endpoints, seconds, lastError);
+                            : "etcd at %s gave no usable answer in %.1f s (last: %s); %s"
+                                    .formatted(endpoints, seconds, lastError, advice);
             if (!closed && !outage && repeat == Repeat.FREELY) {
                 outage = true;
                 LOG.atWarn()

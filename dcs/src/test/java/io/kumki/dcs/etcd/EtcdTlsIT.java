@@ -140,7 +140,8 @@ class EtcdTlsIT {
             try {
                 assertThatThrownBy(() -> StoreTests.await(store.read()))
                         .hasMessageContaining("etcd's certificate expired on ")
-                        .hasMessageContaining("ended.crt) expired on ");
+                        .hasMessageContaining("ended.crt) expired on ")
+                        .hasMessageNotContaining("check that etcd runs");
             } finally {
                 StoreTests.await(store.close());
             }
