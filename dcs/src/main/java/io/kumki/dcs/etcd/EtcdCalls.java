@@ -76,6 +76,7 @@ final class EtcdCalls {
     private Timing timing = Timing.DEFAULT;
     private Runnable roundLost = () -> {};
     private boolean outage;
+    private boolean certificateLogged;
     private boolean closed;
     private volatile String lastError = "";
 
@@ -298,6 +299,7 @@ final class EtcdCalls {
             endpoints.answered(endpoint);
             if (outage) {
                 outage = false;
+                certificateLogged = false;
                 LOG.atInfo().addKeyValue("endpoint", endpoint).log("etcd answers again");
             }
             promise.complete(new Answered<>(answer, endpoint, sentAtNanos, inDoubt));
@@ -357,8 +359,9 @@ final class EtcdCalls {
         private void giveUp() {
             Trouble.Kind kind = inDoubt ? Trouble.Kind.IN_DOUBT : Trouble.Kind.NOT_APPLIED;
             double seconds = (nanoClock.getAsLong() - startNanos) / 1e9;
+            boolean certificate = last.text().contains("certificate");
             String advice =
-                    lastError.contains("certificate")
+                    certificate
                             ? "see docs/tasks/tls.md"
                             : "check that etcd runs and that this host reaches it (\"etcdctl endpoint health\")";
             String message =
@@ -366,8 +369,11 @@ final class EtcdCalls {
                             ? "the connection to etcd has been closed"
                             : "etcd at %s gave no usable answer in %.1f s (last: %s); %s"
                                     .formatted(endpoints, seconds, lastError, advice);
-            if (!closed && !outage && repeat == Repeat.FREELY) {
+            // an expired certificate often shows only after something else has ended the connection
+            boolean news = !outage || (certificate && !certificateLogged);
+            if (!closed && news && repeat == Repeat.FREELY) {
                 outage = true;
+                certificateLogged = certificate;
                 LOG.atWarn()
                         .addKeyValue("endpoints", endpoints)
                         .addKeyValue("error", last.text())
