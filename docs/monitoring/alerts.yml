@@ -1,44 +1,78 @@
 # Alert rules for Prometheus ("promtool check rules alerts.yml"). Each action says what to check first.
+# The label "namespace" keeps clusters with one name apart. Outside Kubernetes it may be missing.
 groups:
+  - name: kumki-verdict
+    rules:
+      - alert: KumkiCritical
+        expr: max by (namespace, scope, check) (kumki_health_findings{level="critical"}) > 0
+        for: 2m
+        labels: {severity: critical}
+        annotations:
+          summary: "{{ $labels.scope }}: the check {{ $labels.check }} has a critical finding"
+          action: "kumkictl doctor names the cause and the remedy."
+      - alert: KumkiWarning
+        expr: max by (namespace, scope, check) (kumki_health_findings{level="warning"}) > 0
+        for: 10m
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.scope }}: the check {{ $labels.check }} has a warning"
+          action: "kumkictl doctor names the cause and the remedy."
+      - alert: KumkiUnknown
+        expr: max by (namespace, scope, check) (kumki_health_findings{level="unknown"}) > 0
+        for: 30m
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.scope }}: the check {{ $labels.check }} can't run"
+          action: "kumkictl doctor names the cause and the remedy."
+      - alert: KumkiNoVerdict
+        expr: patroni_primary == 1 unless on (namespace, scope, name) kumki_health_status
+        for: 30m
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.name }} leads, but reports no verdict on {{ $labels.scope }}"
+          action: "It needs Kumki 0.4 or newer, and a scrape_interval below five minutes."
   - name: kumki-cluster
     rules:
       - alert: KumkiTwoPrimaries
-        expr: sum by (scope) (patroni_primary) > 1 or max by (scope) (kumki_multiple_primaries) > 1
+        # each Citus group has a primary
+        expr: |
+          sum by (namespace, scope) (patroni_primary unless on (namespace, scope, name) kumki_citus_group) > 1
+          or max by (namespace, scope) (kumki_multiple_primaries) > 1
         for: 30s
         labels: {severity: critical}
         annotations:
           summary: "{{ $labels.scope }}: more than one member is a primary"
           action: "kumkictl list; stop the one that doesn't hold the leader key, and read its log before anything else."
       - alert: KumkiNoLeader
-        expr: min by (scope) (patroni_cluster_unlocked) == 1
+        expr: min by (namespace, scope) (patroni_cluster_unlocked) == 1
         for: 30s
         labels: {severity: critical}
         annotations:
           summary: "{{ $labels.scope }}: no member holds the leader key, or none reaches etcd"
           action: "etcdctl endpoint health; kumkictl why shows what each member waits for."
       - alert: KumkiNoPrimary
-        expr: max by (scope) (patroni_primary or patroni_standby_leader) == 0
+        expr: max by (namespace, scope) (patroni_standby_leader == 1 or patroni_primary) == 0
         for: 1m
         labels: {severity: critical}
         annotations:
           summary: "{{ $labels.scope }}: no member takes writes"
           action: "kumkictl list; kumkictl why --all."
       - alert: KumkiMemberGone
-        expr: up == 0 and on (instance) max_over_time(patroni_version[1d]) > 0
+        expr: up == 0 and on (namespace, instance) max_over_time(patroni_version[1d]) > 0
         for: 2m
         labels: {severity: warning}
         annotations:
           summary: "{{ $labels.instance }} delivers no metrics"
           action: "Does the agent run there? systemctl status kumki."
       - alert: KumkiPaused
-        expr: max by (scope) (patroni_is_paused) == 1
+        expr: max by (namespace, scope) (patroni_is_paused) == 1
         for: 4h
         labels: {severity: warning}
         annotations:
           summary: "{{ $labels.scope }} has been in maintenance mode for hours: there is no automatic failover"
           action: "kumkictl resume, or silence this alert during the work."
       - alert: KumkiFailsafe
-        expr: max by (scope) (patroni_failsafe_mode_is_active) == 1
+        expr: max by (namespace, scope) (patroni_failsafe_mode_is_active) == 1
         for: 1m
         labels: {severity: critical}
         annotations:
@@ -47,7 +81,7 @@ groups:
   - name: kumki-lease
     rules:
       - alert: KumkiLeaseShort
-        expr: patroni_primary == 1 and on (scope, name) kumki_lease_left_seconds < 5
+        expr: patroni_primary == 1 and on (namespace, scope, name) kumki_lease_left_seconds < 5
         for: 5s
         labels: {severity: critical}
         annotations:
@@ -55,7 +89,7 @@ groups:
           action: "etcdctl endpoint health from that host."
       - alert: KumkiLeaseBudget
         expr: |
-          histogram_quantile(0.05, sum by (scope, name, le) (rate(kumki_lease_budget_seconds_bucket[15m]))) < 8
+          histogram_quantile(0.05, sum by (namespace, scope, name, le) (rate(kumki_lease_budget_seconds_bucket[15m]))) < 8
         for: 15m
         labels: {severity: warning}
         annotations:
@@ -70,7 +104,7 @@ groups:
           action: "The log of that member, which can't reach etcd."
       - alert: KumkiStoreSlow
         expr: |
-          histogram_quantile(0.99, sum by (scope, name, le) (rate(kumki_store_request_seconds_bucket[10m]))) > 1
+          histogram_quantile(0.99, sum by (namespace, scope, name, le) (rate(kumki_store_request_seconds_bucket[10m]))) > 1
         for: 10m
         labels: {severity: warning}
         annotations:
@@ -85,7 +119,7 @@ groups:
   - name: kumki-member
     rules:
       - alert: KumkiServerDown
-        expr: patroni_postgres_running == 0 unless on (scope, name) kumki_clone_bytes
+        expr: patroni_postgres_running == 0 unless on (namespace, scope, name) kumki_clone_bytes
         for: 2m
         labels: {severity: warning}
         annotations:
@@ -99,12 +133,13 @@ groups:
           action: "pg_stat_wal_receiver on that member; the leader's log."
       - alert: KumkiStandbyLags
         expr: |
-          scalar(max(patroni_xlog_location)) - patroni_xlog_replayed_location > 1e9
-          and on (scope, name) patroni_replica == 1
+          max by (namespace, scope) (patroni_xlog_location unless on (namespace, scope, name) kumki_citus_group)
+          - on (namespace, scope) group_right patroni_xlog_replayed_location > 1e9
+          and on (namespace, scope, name) patroni_replica == 1
         for: 10m
         labels: {severity: warning}
         annotations:
-          summary: "{{ $labels.name }} is more than 1 GB behind (one cluster per Prometheus; else add a scope)"
+          summary: "{{ $labels.name }} is more than 1 GB behind"
           action: "Long queries on the standby, its disk, the network."
       - alert: KumkiSlotLost
         expr: kumki_slot_lost == 1
@@ -155,8 +190,8 @@ groups:
           action: "Its PostgreSQL log."
       - alert: KumkiWatchdog
         expr: |
-          kumki_watchdog_armed == 0 and on (scope, name) patroni_primary == 1
-          and on (scope, name) max_over_time(kumki_watchdog_armed[7d]) == 1
+          kumki_watchdog_armed == 0 and on (namespace, scope, name) patroni_primary == 1
+          and on (namespace, scope, name) max_over_time(kumki_watchdog_armed[7d]) == 1
         for: 1m
         labels: {severity: warning}
         annotations:
@@ -199,7 +234,7 @@ groups:
           action: "Which clients connect? ss -tn state established '( sport = :8008 )'."
       - alert: KumkiLag
         expr: |
-          histogram_quantile(0.99, sum by (scope, name, loop, le) (rate(kumki_event_loop_lag_seconds_bucket[10m]))) > 0.5
+          histogram_quantile(0.99, sum by (namespace, scope, name, loop, le) (rate(kumki_event_loop_lag_seconds_bucket[10m]))) > 0.5
         for: 10m
         labels: {severity: warning}
         annotations:

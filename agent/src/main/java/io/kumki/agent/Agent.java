@@ -136,7 +136,8 @@ public final class Agent {
                                         parts.slices,
                                         Optional.of(parts.pooler))
                                 .with(parts.dumps)
-                                .with(certificates),
+                                .with(certificates)
+                                .withHealth(parts::health),
                         new AgentControl(
                                         parts.loop,
                                         parts.ofLoop,

@@ -11,6 +11,9 @@ import io.kumki.agent.config.WatchdogSettings;
 import io.kumki.agent.dump.Dumps;
 import io.kumki.agent.ha.Rules;
 import io.kumki.agent.ha.model.Action;
+import io.kumki.agent.health.ClusterHealth;
+import io.kumki.agent.health.LocalFacts;
+import io.kumki.agent.health.RosterKeeper;
 import io.kumki.agent.host.CrashFile;
 import io.kumki.agent.host.DataDirectoryLock;
 import io.kumki.agent.host.RuntimeDirectory;
@@ -46,6 +49,8 @@ import io.kumki.dcs.cluster.MemberName;
 import io.kumki.dcs.environment.ImageFiles;
 import io.kumki.dcs.etcd.EtcdClusterStore;
 import io.kumki.dcs.etcd.FileClusterStore;
+import io.kumki.restapi.HealthControl;
+import io.kumki.restapi.NodeView;
 import io.vertx.core.Context;
 import io.vertx.core.Future;
 import io.vertx.core.Vertx;
@@ -84,7 +89,7 @@ final class AgentParts {
     final Optional<DataDirectoryLock> lock;
     final Optional<VolumeLock> volume;
     final Watchdog watchdog;
-    private NodeConfig node;
+    private volatile NodeConfig node;
     private ClientSSLOptions peerTls;
 
     private final Vertx vertx;
@@ -158,6 +163,9 @@ final class AgentParts {
         citus.ifPresent(loop::accompany);
         loop.accompany(roles);
         loop.accompany(new NameWarnings());
+        if (!node.standalone()) {
+            loop.accompany(new RosterKeeper(store)::afterTurn);
+        }
         loop.accompany(new RewindGrants(configuration::postgres));
         this.procedures = new AgentProcedures(vertx, this, clients);
         loop.accompany(verifications::afterTurn);
@@ -165,6 +173,14 @@ final class AgentParts {
         this.dumps = new Dumps(this::node, configuration::postgres, peers::takesDumps, clock);
         loop.accompany(dumps::afterTurn);
         image.ifPresent(duties -> loop.accompany(duties::afterTurn));
+    }
+
+    HealthControl health(NodeView view) {
+        return new ClusterHealth(
+                store,
+                peers,
+                clock,
+                new LocalFacts(this::node, configuration::postgres, view, clock::wall));
     }
 
     NodeConfig node() {

@@ -12,6 +12,7 @@ import io.kumki.restapi.BackupStatus;
 import io.kumki.restapi.CitusStatus;
 import io.kumki.restapi.DecisionEntry;
 import io.kumki.restapi.DumpControl;
+import io.kumki.restapi.HealthControl;
 import io.kumki.restapi.LoopMetrics;
 import io.kumki.restapi.NodeSnapshot;
 import io.kumki.restapi.NodeView;
@@ -22,6 +23,7 @@ import io.vertx.core.Promise;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
+import java.util.function.Function;
 import java.util.function.Supplier;
 
 /** Lets the REST API see the loop. */
@@ -36,6 +38,7 @@ final class AgentView implements NodeView {
     private final Supplier<Optional<BackupStatus>> backup;
     private Optional<DumpControl> dumps = Optional.empty();
     private Supplier<CertificateReport> certificates = () -> CertificateReport.NONE;
+    private Optional<HealthControl> health = Optional.empty();
 
     /**
      * @param walPosition asks the server, on threads of its own
@@ -85,6 +88,17 @@ final class AgentView implements NodeView {
     @Override
     public Optional<PoolerControl> pooler() {
         return pooler;
+    }
+
+    /** The checks read this view themselves. */
+    AgentView withHealth(Function<NodeView, HealthControl> checks) {
+        health = Optional.of(checks.apply(this));
+        return this;
+    }
+
+    @Override
+    public Optional<HealthControl> health() {
+        return health;
     }
 
     @Override

@@ -20,9 +20,12 @@ import io.kumki.dcs.cluster.Member;
 import io.kumki.dcs.cluster.MemberName;
 import io.kumki.dcs.cluster.ProcedureState;
 import io.kumki.dcs.cluster.RestoreState;
+import io.kumki.dcs.cluster.Roster;
 import io.kumki.dcs.cluster.SyncState;
 import io.kumki.dcs.cluster.TimelineHistory;
 import io.vertx.core.Future;
+import java.time.Duration;
+import java.util.Collections;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -43,7 +46,21 @@ public final class FakeStore implements OperatorStore {
     private boolean deleted;
     private final SortedMap<Integer, ClusterView> workers = new TreeMap<>();
     private LeaderChanges changes = LeaderChanges.NONE;
-    private StoreHealth health = new StoreHealth(3, List.of());
+    private StoreHealth health =
+            new StoreHealth(
+                    3,
+                    Collections.nCopies(
+                            3, new ServerHealth("e", Optional.of(Duration.ZERO), List.of())));
+
+    @Override
+    public Future<Roster> readRoster() {
+        return Future.succeededFuture(Roster.NONE);
+    }
+
+    @Override
+    public Future<WriteOutcome> putRoster(Roster other) {
+        throw notForClients();
+    }
 
     public void worker(int group, ClusterView other) {
         workers.put(group, other);

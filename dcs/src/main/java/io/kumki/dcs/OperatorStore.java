@@ -1,6 +1,7 @@
 package io.kumki.dcs;
 
 import io.kumki.dcs.cluster.RestoreState;
+import io.kumki.dcs.cluster.Roster;
 import io.vertx.core.Future;
 import java.time.Duration;
 import java.util.List;
@@ -22,12 +23,27 @@ public interface OperatorStore extends ClusterStore, GroupStore, LeaderChangeSto
     record ServerHealth(String endpoint, Optional<Duration> latency, List<String> problems) {}
 
     /** The number of etcd's voting members, and the state of each known server. */
-    record StoreHealth(int voters, List<ServerHealth> servers) {}
+    record StoreHealth(int voters, List<ServerHealth> servers, Optional<String> failure) {
+
+        public StoreHealth(int voters, List<ServerHealth> servers) {
+            this(voters, servers, Optional.empty());
+        }
+
+        /** Of an etcd that doesn't list its members. */
+        public static StoreHealth unlisted(Throwable failure) {
+            return new StoreHealth(0, List.of(), Optional.of(String.valueOf(failure.getMessage())));
+        }
+    }
 
     /** All clusters in the namespace, sorted by name. */
     Future<List<Scope>> readScopes();
 
     Future<StoreHealth> checkHealth();
+
+    Future<Roster> readRoster();
+
+    /** Writes the key {@code why/roster} if it still has the revision that it was read at. */
+    Future<WriteOutcome> putRoster(Roster roster);
 
     /** Writes the key {@code restore} if it still has the revision that it was read at. */
     Future<WriteOutcome> putRestore(RestoreState state);

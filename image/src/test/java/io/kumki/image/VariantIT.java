@@ -95,7 +95,7 @@ class VariantIT {
         assertThat(sql(node, "postgres", query)).isEqualTo("7|17|7MB");
         assertThat(sql(node, "postgres", "SHOW max_worker_processes")).isEqualTo("11");
         assertThat(docker("logs", node)).contains("collation version of database template1");
-        docker("exec", node, "kumkictl", "doctor", "--skip", "disk,maintenance");
+        docker("exec", node, "kumkictl", "doctor", "--skip", "disk,maintenance,backups");
         docker("stop", "-t", "60", node);
         String back =
                 healthy(

@@ -52,6 +52,11 @@ public interface NodeView {
         return Optional.empty();
     }
 
+    /** Empty on a node that can't check its cluster. */
+    default Optional<HealthControl> health() {
+        return Optional.empty();
+    }
+
     default Optional<DumpControl> dumps() {
         return Optional.empty();
     }

@@ -671,6 +671,42 @@ paths:
               schema: {type: string}
         '304': {$ref: '#/components/responses/Unchanged'}
         default: {$ref: '#/components/responses/Refused'}
+  /ui/actions.js:
+    get:
+      tags: [status]
+      summary: "Kumki's: the dashboard"
+      responses:
+        '200':
+          description: a file of the page
+          content:
+            text/javascript:
+              schema: {type: string}
+        '304': {$ref: '#/components/responses/Unchanged'}
+        default: {$ref: '#/components/responses/Refused'}
+  /ui/members.js:
+    get:
+      tags: [status]
+      summary: "Kumki's: the dashboard"
+      responses:
+        '200':
+          description: a file of the page
+          content:
+            text/javascript:
+              schema: {type: string}
+        '304': {$ref: '#/components/responses/Unchanged'}
+        default: {$ref: '#/components/responses/Refused'}
+  /ui/verdict.js:
+    get:
+      tags: [status]
+      summary: "Kumki's: the dashboard"
+      responses:
+        '200':
+          description: a file of the page
+          content:
+            text/javascript:
+              schema: {type: string}
+        '304': {$ref: '#/components/responses/Unchanged'}
+        default: {$ref: '#/components/responses/Refused'}
   /ui/dialogs.js:
     get:
       tags: [status]
@@ -966,6 +1002,42 @@ paths:
           content:
             text/html:
               schema: {type: string}
+        default: {$ref: '#/components/responses/Refused'}
+  /verdict:
+    get:
+      tags: [status]
+      summary: "Kumki's: the verdict on the cluster's health"
+      responses:
+        '200':
+          description: also if the cluster is unhealthy
+          content:
+            application/json:
+              schema: {$ref: '#/components/schemas/Verdict'}
+        default: {$ref: '#/components/responses/Refused'}
+  /facts:
+    get:
+      tags: [control]
+      summary: "Kumki's: what this member contributes to the verdict"
+      security: [{basic: []}, {}]
+      responses:
+        '200':
+          description: for other members and kumkictl doctor
+          content:
+            application/json:
+              schema:
+                type: object
+                required: [parameters, slots, sections, findings]
+                properties:
+                  parameters: {type: object, additionalProperties: {type: string}}
+                  slots: {type: array, items: {type: object, additionalProperties: true}}
+                  archiver_fails_on: {type: string}
+                  socket_in_data: {type: string}
+                  archived_until: {type: string}
+                  error: {type: string, description: why PostgreSQL couldn't be asked}
+                  sections: {type: object, additionalProperties: true}
+                  findings: {type: array, items: {$ref: '#/components/schemas/HealthFinding'}}
+        '401': {$ref: '#/components/responses/Unauthorized'}
+        '403': {$ref: '#/components/responses/Forbidden'}
         default: {$ref: '#/components/responses/Refused'}
   /transactions:
     get:
@@ -1720,6 +1792,49 @@ components:
         text/html:
           schema: {type: string}
   schemas:
+    HealthFinding:
+      type: object
+      required: [severity, check, problem, remedy, effects]
+      properties:
+        severity: {type: string, enum: [critical, warning, unknown, note]}
+        check: {type: string}
+        problem: {type: string}
+        remedy: {type: string}
+        open_problem: {type: string, description: the text for readers without a password}
+        effects: {type: object, additionalProperties: {type: string}, description: the answers that it causes}
+    Verdict:
+      type: object
+      required: [status, time, answers, findings]
+      properties:
+        status: {type: string, enum: [healthy, unknown, warning, changing, critical]}
+        time: {type: string}
+        answers:
+          type: object
+          description: for write, failover and restore
+          additionalProperties:
+            type: object
+            properties:
+              question: {type: string}
+              answer: {type: string, enum: ['yes', at_risk, unknown, changing, 'no', 'off']}
+              reason: {type: string}
+        findings: {type: array, items: {$ref: '#/components/schemas/HealthFinding'}}
+        restorable_until: {type: string}
+        last_backup: {type: string}
+        verified: {type: string, description: 'when the last test restore ended, if it passed'}
+        members:
+          type: array
+          items:
+            type: object
+            properties:
+              name: {type: string}
+              state: {type: string, description: 'as in /patroni, or unreachable, or vanished'}
+              left: {type: string}
+              replay_lag: {type: integer}
+              poolers: {type: array, items: {type: object, additionalProperties: true}}
+        leader_changes:
+          type: array
+          description: newest first, with time, from, to, reason and loss
+          items: {type: object, additionalProperties: {type: string}}
     Status:
       type: object
       required: [state, role, dcs_last_seen, patroni]

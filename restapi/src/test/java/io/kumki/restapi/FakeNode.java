@@ -10,6 +10,9 @@ import io.kumki.dcs.cluster.Member;
 import io.kumki.dcs.cluster.MemberName;
 import io.kumki.dcs.cluster.ProcedureState;
 import io.kumki.dcs.cluster.ScheduledRestart;
+import io.kumki.dcs.health.MemberFacts;
+import io.kumki.dcs.health.Verdict;
+import io.kumki.dcs.health.VerdictJson;
 import io.kumki.dcs.tls.CertificateReport;
 import io.kumki.restapi.NodeControl.Candidacy;
 import io.kumki.restapi.NodeControl.FailsafeAnswer;
@@ -22,6 +25,7 @@ import io.kumki.restapi.server.Api;
 import io.vertx.core.Future;
 import io.vertx.core.buffer.Buffer;
 import java.time.Duration;
+import java.time.Instant;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.Collections;
@@ -146,6 +150,31 @@ public final class FakeNode implements NodeView, NodeControl {
     @Override
     public Optional<CitusStatus> citus() {
         return citus;
+    }
+
+    @Override
+    public Optional<HealthControl> health() {
+        Verdict verdict = Verdict.withoutEtcd(Instant.EPOCH, "no answer from 192.0.2.9");
+        return Optional.of(
+                new HealthControl() {
+                    @Override
+                    public Future<Examination> examine() {
+                        return Future.succeededFuture(
+                                new Examination(
+                                        verdict, VerdictJson.write(verdict, Optional.empty())));
+                    }
+
+                    @Override
+                    public Future<MemberFacts> facts() {
+                        return Future.succeededFuture(
+                                MemberFacts.NONE.with(verdict.findings().getFirst()));
+                    }
+
+                    @Override
+                    public Optional<Verdict> sample() {
+                        return Optional.of(verdict);
+                    }
+                });
     }
 
     @Override

@@ -184,7 +184,18 @@ public final class LeaderChangeRecorder {
         if (s.cluster().leadership() instanceof Leadership.Held held && s.iHoldKey()) {
             store.putResignation(
                             new LeaderChanges.Resignation(
-                                    s.me(), held.createRevision(), reason, lastLsn, phases(s)))
+                                    s.me(),
+                                    held.createRevision(),
+                                    reason,
+                                    lastLsn,
+                                    phases(s),
+                                    Optional.of(s.wallClock())
+                                            .filter(_ ->
+                                                    lastLsn.isPresent()
+                                                            && s.cluster()
+                                                                    .failover()
+                                                                    .leader()
+                                                                    .equals(Optional.of(s.me())))))
                     .compose(LeaderChangeRecorder::applied)
                     .onFailure(LeaderChangeRecorder::warn);
         }

@@ -13,8 +13,6 @@ import io.kumki.dcs.cluster.ProcedureKind;
 import io.kumki.dcs.cluster.ProcedureRun;
 import io.kumki.dcs.cluster.SyncState;
 import java.time.Instant;
-import java.time.OffsetDateTime;
-import java.time.format.DateTimeParseException;
 import java.time.temporal.ChronoUnit;
 import java.util.ArrayList;
 import java.util.List;
@@ -96,21 +94,13 @@ record Takeover(Situation election, Optional<Leadership.Held> former, boolean le
 
     /** A switchover needs a leader that steps down, so it doesn't explain a lease that ran out. */
     private Optional<FailoverRequest> request() {
+        // the former leader's clock may be a little ahead
+        Instant latest = election.wallClock().plus(election.settings().timing().loopWait());
         return Optional.of(election.cluster().failover())
                 .filter(FailoverRequest::present)
                 .filter(request -> request.candidate().map(election.me()::equals).orElse(true))
                 .filter(request -> request.leader().isEmpty() || !leaseRanOut)
-                .filter(request -> request.scheduledAt().map(this::isDue).orElse(true));
-    }
-
-    private boolean isDue(String time) {
-        try {
-            // the former leader's clock may be a little ahead
-            Instant latest = election.wallClock().plus(election.settings().timing().loopWait());
-            return OffsetDateTime.parse(time.replace(' ', 'T')).toInstant().isBefore(latest);
-        } catch (DateTimeParseException _) {
-            return false; // no member carries out such a request
-        }
+                .filter(request -> request.isDueBefore(latest));
     }
 
     private String reason(Optional<LeaderChanges.Resignation> resignation) {

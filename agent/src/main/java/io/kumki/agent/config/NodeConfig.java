@@ -17,6 +17,7 @@ import org.jspecify.annotations.Nullable;
  * @param postgresql the local {@code postgresql} section as written; {@code EffectiveConfig} reads
  *     it together with the dynamic one
  * @param image present in the container image
+ * @param declinesBackups whether {@code backup.enabled} is false, and not just missing
  */
 public record NodeConfig(
         String scope,
@@ -37,6 +38,7 @@ public record NodeConfig(
         Optional<PoolerSettings> pooler,
         Optional<SliceSettings> slices,
         Optional<BackupSettings> backup,
+        boolean declinesBackups,
         Optional<DumpSettings> dumps) {
 
     // not the compact form: it loses the annotation on the map's values for other modules
@@ -59,10 +61,12 @@ public record NodeConfig(
             Optional<PoolerSettings> pooler,
             Optional<SliceSettings> slices,
             Optional<BackupSettings> backup,
+            boolean declinesBackups,
             Optional<DumpSettings> dumps) {
         this.pooler = pooler;
         this.slices = slices;
         this.backup = backup;
+        this.declinesBackups = declinesBackups;
         this.dumps = dumps;
         this.image = image;
         this.scope = scope;

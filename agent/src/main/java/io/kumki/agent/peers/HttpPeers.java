@@ -224,15 +224,26 @@ public final class HttpPeers implements Peers {
                                                                         + "; check that its restapi.authentication and restapi.allowlist admit this node"))));
     }
 
-    private record Reply(int status, MultiMap headers, String body) {}
+    /** A member's answer, with any status. */
+    public record Reply(int status, MultiMap headers, String body) {}
+
+    /** A {@code GET} request with this member's credentials. */
+    public Future<Reply> read(Member member, String path, Duration limit) {
+        return send(HttpMethod.GET, member.addresses().apiUrl().orElse(""), path, "", limit);
+    }
 
     private Future<Reply> post(String url, String path, String json, Duration limit) {
+        return send(HttpMethod.POST, url, path, json, limit);
+    }
+
+    private Future<Reply> send(
+            HttpMethod method, String url, String path, String json, Duration limit) {
         RequestOptions request;
         try {
             request =
                     new RequestOptions()
                             .setSslOptions(tls.get())
-                            .setMethod(HttpMethod.POST)
+                            .setMethod(method)
                             .setAbsoluteURI(URI.create(url).resolve(path).toString())
                             .setTimeout(limit.toMillis());
         } catch (VertxException | IllegalArgumentException invalid) {

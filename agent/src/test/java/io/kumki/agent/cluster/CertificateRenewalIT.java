@@ -56,10 +56,12 @@ class CertificateRenewalIT {
                                         && node.logText().contains("changed TLS files are refused"),
                         node::logTail);
                 assertThat(shown(node)).containsOnly("CN=old");
+                awaitFinding(node, true);
 
                 mount(keys, "new", "new");
                 awaitReported(node, "CN=new");
                 assertThat(shown(node)).containsOnly("CN=new");
+                awaitFinding(node, false);
                 assertThat(metric(node, "files_refused"))
                         .singleElement()
                         .asString()
@@ -94,6 +96,19 @@ class CertificateRenewalIT {
                 Files.createSymbolicLink(Path.of(keys.file("next")), directory),
                 Path.of(keys.file("current")),
                 StandardCopyOption.ATOMIC_MOVE);
+    }
+
+    private static void awaitFinding(TestNode node, boolean present) {
+        Await.until(
+                "the verdict on the files",
+                TestCluster.HEALTHY,
+                () ->
+                        node.json("/verdict")
+                                        .required("findings")
+                                        .toString()
+                                        .contains("can't be used")
+                                == present,
+                () -> node.json("/verdict").toString());
     }
 
     private static void awaitReported(TestNode node, String subject) {

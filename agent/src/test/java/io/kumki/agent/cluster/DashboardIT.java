@@ -66,12 +66,13 @@ class DashboardIT {
     }
 
     private void showsBothMembers() {
-        awaitText("members", standby.name + "\nReplica\nstreaming");
+        awaitText("members", "streaming");
+        awaitText("answers", standby.name + " would take over");
         awaitLive();
-        assertThat(browser.text("members")).startsWith(leader.name + "\n★ Leader\nrunning");
+        assertThat(browser.text("members")).containsSubsequence(leader.name, "★ Leader", "running");
         assertThat(browser.text("leader")).isEqualTo(leader.name);
         assertThat(browser.text("lease-text")).matches("[0-9]+\\.[0-9] s left of 20 s");
-        assertThat(browser.run("return document.querySelector('#members li li a').href").asText())
+        assertThat(browser.run("return document.querySelector('#members a').href").asText())
                 .as("where %s is restarted", standby.name)
                 .isEqualTo(standby.url("/ui"));
         browser.colours("light");
@@ -90,13 +91,16 @@ class DashboardIT {
                         + MARKUP
                         + "\",\"role\":\"replica\",\"conn_url\":\"postgres://127.0.0.1:1/x\","
                         + "\"api_url\":\"javascript:alert(1)\",\"version\":\"4.1.4\"}");
-        awaitText("members", name + "\nReplica\n" + MARKUP);
+        awaitText("members", name);
+        awaitText("findings", name);
         assertThat(browser.text("members"))
                 .contains("zone: " + MARKUP, "no REST address")
                 .doesNotContain("Page of <");
         assertThat(browser.run("return document.querySelectorAll('img').length").asInt()).isZero();
         assertThat(browser.run("return document.title").asText()).contains("leads");
         cluster.etcd.ctl("del", "/service/it/members/" + name);
+        awaitText("members", "vanished");
+        new InProcessCtl(leader).exits(0, "forget", name);
         Await.until(
                 "the member to be gone",
                 LIMIT,
@@ -187,6 +191,7 @@ class DashboardIT {
     private void saysThatNobodyAnswersAndComesBack() {
         leader.killAgent();
         awaitText("live-text", "no answer since");
+        awaitText("status", "Unknown");
         browser.screenshot(PICTURES.resolve("no-answer.png"));
         leader.start();
         awaitLive();
@@ -280,7 +285,7 @@ class DashboardIT {
         browser.type(Browser.ENTER);
         assertThat(browser.text("action")).contains("There is no automatic failover");
         confirmed("Maintenance mode is on (status 200)");
-        awaitText("notices", "Maintenance mode is on: there is no failover.");
+        awaitText("findings", "maintenance mode is on");
         assertThat(standby.json("/config").path("pause").asBoolean()).isTrue();
         awaitText("pause-button", "Resume…");
         browser.type(Browser.ENTER);

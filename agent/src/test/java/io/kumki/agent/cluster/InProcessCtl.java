@@ -14,6 +14,7 @@ import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.time.Clock;
 import java.util.Map;
+import java.util.OptionalInt;
 import java.util.Random;
 import java.util.stream.Stream;
 
@@ -25,7 +26,16 @@ record InProcessCtl(TestNode node) {
         return run(node.config(), expected, words, more);
     }
 
+    /** The output, whatever the exit code. */
+    String prints(String words) {
+        return run(node.config(), OptionalInt.empty(), words);
+    }
+
     static String run(Path config, int expected, String words, String... more) {
+        return run(config, OptionalInt.of(expected), words, more);
+    }
+
+    private static String run(Path config, OptionalInt expected, String words, String... more) {
         ByteArrayOutputStream bytes = new ByteArrayOutputStream();
         PrintStream out = new PrintStream(bytes, true, StandardCharsets.UTF_8);
         Console console = new Console(new BufferedReader(new StringReader("")), out, out, false);
@@ -52,7 +62,8 @@ record InProcessCtl(TestNode node) {
                                     Stream.concat(Stream.of(words.split(" ", -1)), Stream.of(more))
                                             .toList());
             String output = bytes.toString(StandardCharsets.UTF_8);
-            assertThat(code).as("%s printed: %s", words, output).isEqualTo(expected);
+            expected.ifPresent(wanted ->
+                    assertThat(code).as("%s printed: %s", words, output).isEqualTo(wanted));
             return output;
         }
     }

@@ -61,7 +61,7 @@ class VolumeUpgradeIT {
             db.kumkictl("upgrade --confirm --force");
             db.await("the deletion of the old data", () -> Files.notExists(shelf));
             assertThat(tablespaceVersions()).containsExactly("PG_17");
-            assertThat(db.kumkictl("doctor --skip disk")).doesNotContain("standby");
+            assertThat(db.kumkictl("doctor --skip disk,backups")).doesNotContain("standby");
         }
     }
 

@@ -2,17 +2,18 @@ package io.kumki.ctl.citus;
 
 import io.kumki.ctl.citus.Coordinator.Node;
 import io.kumki.ctl.console.CtlException;
-import io.kumki.ctl.members.Report;
+import io.kumki.ctl.members.Reports;
 import io.kumki.ctl.members.ServerAddress;
 import io.kumki.ctl.members.ShownRole;
 import io.kumki.ctl.output.Column;
 import io.kumki.ctl.output.Table;
 import io.kumki.ctl.session.Groups;
-import io.kumki.ctl.session.Parallel;
 import io.kumki.ctl.sql.Login;
-import io.kumki.ctl.sql.Sql;
 import io.kumki.dcs.cluster.ClusterView;
 import io.kumki.dcs.cluster.Member;
+import io.kumki.dcs.health.Parallel;
+import io.kumki.dcs.health.Report;
+import io.kumki.dcs.sql.Sql;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.time.Duration;
@@ -94,7 +95,7 @@ public final class FormationStatus {
         if (view.leader().isEmpty()) {
             problems.add("group " + group + " has no leader");
         }
-        List<Report> reports = Report.of(formation.session(), view.members().values());
+        List<Report> reports = Reports.of(formation.session(), view.members().values());
         Login login = formation.login(SQL_LIMIT);
         Map<Member, Optional<String>> citus =
                 Parallel.ask(

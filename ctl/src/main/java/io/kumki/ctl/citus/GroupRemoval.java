@@ -2,11 +2,12 @@ package io.kumki.ctl.citus;
 
 import io.kumki.ctl.citus.Coordinator.Node;
 import io.kumki.ctl.console.CtlException;
-import io.kumki.ctl.members.Report;
-import io.kumki.ctl.output.Amounts;
+import io.kumki.ctl.members.Reports;
 import io.kumki.ctl.session.ClusterAccess;
 import io.kumki.ctl.session.Groups;
 import io.kumki.dcs.WriteOutcome;
+import io.kumki.dcs.cluster.Amounts;
+import io.kumki.dcs.health.Report;
 import java.time.Duration;
 import java.util.List;
 import java.util.OptionalInt;
@@ -35,7 +36,7 @@ public record GroupRemoval(Formation formation, int group) {
                 throw refusal("neither etcd nor pg_dist_node has it");
             }
             List<String> running =
-                    Report.of(formation.session(), groups.view(group).members().values()).stream()
+                    Reports.of(formation.session(), groups.view(group).members().values()).stream()
                             .filter(report -> report.failure().isEmpty())
                             .map(Report::name)
                             .toList();

@@ -3,7 +3,7 @@ package io.kumki.ctl.citus;
 import io.kumki.ctl.console.Console;
 import io.kumki.ctl.console.CtlException;
 import io.kumki.ctl.console.Progress;
-import io.kumki.ctl.output.Amounts;
+import io.kumki.dcs.cluster.Amounts;
 import java.time.Duration;
 import java.util.Optional;
 

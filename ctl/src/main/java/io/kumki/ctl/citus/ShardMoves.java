@@ -2,8 +2,8 @@ package io.kumki.ctl.citus;
 
 import io.kumki.ctl.citus.Coordinator.Node;
 import io.kumki.ctl.console.CtlException;
-import io.kumki.ctl.output.Amounts;
 import io.kumki.ctl.session.Groups;
+import io.kumki.dcs.cluster.Amounts;
 import io.kumki.dcs.cluster.ClusterView;
 import io.kumki.dcs.cluster.Member;
 import io.kumki.dcs.cluster.Volumes;

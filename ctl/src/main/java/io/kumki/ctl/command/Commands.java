@@ -45,6 +45,7 @@ public final class Commands {
                         .with("reinit", ReinitCommand::new)
                         .with("reconnect", ReconnectCommand::new)
                         .with("upgrade", UpgradeCommand::new)
+                        .with("forget", ForgetCommand::new)
                         .with("remove", RemoveCommand::new),
                 new Group("Configure")
                         .with("show-config", ShowConfigCommand::new)

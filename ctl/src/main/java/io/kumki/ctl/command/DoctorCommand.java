@@ -3,16 +3,17 @@ package io.kumki.ctl.command;
 import io.kumki.ctl.console.CtlException;
 import io.kumki.ctl.console.Progress;
 import io.kumki.ctl.doctor.Doctor;
-import io.kumki.ctl.doctor.Finding;
-import io.kumki.ctl.doctor.Finding.Check;
-import io.kumki.ctl.output.Amounts;
 import io.kumki.ctl.output.Column;
 import io.kumki.ctl.output.OutputFormat;
 import io.kumki.ctl.output.OutputFormat.Missing;
 import io.kumki.ctl.output.Table;
 import io.kumki.ctl.session.ClusterAccess;
 import io.kumki.ctl.session.Groups;
-import java.util.Collections;
+import io.kumki.dcs.cluster.Amounts;
+import io.kumki.dcs.health.Finding;
+import io.kumki.dcs.health.Finding.Check;
+import io.kumki.dcs.health.Question;
+import io.kumki.dcs.health.Verdict;
 import java.util.List;
 import java.util.Set;
 import java.util.stream.Stream;
@@ -26,7 +27,7 @@ import picocli.CommandLine.Parameters;
         name = "doctor",
         description = {
             "Check the cluster and list its problems, worst first.",
-            "Exit code: 0 no problem, 1 warnings, 2 critical problems."
+            "Exit code: 0 no problem, 1 warnings or checks that couldn't run, 2 critical problems."
         })
 final class DoctorCommand extends ClusterCommand {
 
@@ -54,7 +55,8 @@ final class DoctorCommand extends ClusterCommand {
 
     @Override
     public Integer call() {
-        List<Finding> findings = examine();
+        Verdict verdict = examine();
+        List<Finding> findings = verdict.findings();
         if (format == OutputFormat.pretty) {
             for (Finding finding : findings) {
                 print(
@@ -62,7 +64,15 @@ final class DoctorCommand extends ClusterCommand {
                                 .formatted(finding.severity(), finding.check(), finding.problem()));
                 print("          " + finding.remedy());
             }
-            print(summary(findings));
+            print(summary(verdict));
+            print("");
+            for (Question question : Question.values()) {
+                Verdict.Reply reply = verdict.reply(question);
+                print(
+                        "%-46s %s: %s"
+                                .formatted(
+                                        question.text(), reply.answer().words(), reply.reason()));
+            }
         } else {
             print(
                     format.format(
@@ -73,19 +83,17 @@ final class DoctorCommand extends ClusterCommand {
         return findings.isEmpty() ? DONE : findings.getFirst().severity().exitCode();
     }
 
-    private List<Finding> examine() {
+    private Verdict examine() {
         try (ClusterAccess cluster = open(clusterName(name), chosenGroup());
                 Progress _ = console().progress("Checking " + cluster.name())) {
+            Doctor doctor = new Doctor(session(), cluster, Set.copyOf(skipped));
             Groups groups;
             try {
                 groups = existing(cluster);
             } catch (CtlException e) {
-                return List.of(
-                        Check.etcd.critical(
-                                String.valueOf(e.getMessage()),
-                                "Fix this first: nothing else could be checked."));
+                return doctor.withoutEtcd(String.valueOf(e.getMessage()));
             }
-            return new Doctor(session(), cluster, Set.copyOf(skipped)).examine(groups);
+            return doctor.examine(groups);
         }
     }
 
@@ -97,17 +105,15 @@ final class DoctorCommand extends ClusterCommand {
                 finding.remedy());
     }
 
-    private static String summary(List<Finding> findings) {
-        List<Finding.Severity> all = findings.stream().map(Finding::severity).toList();
-        return all.isEmpty()
+    private static String summary(Verdict verdict) {
+        long unknown = verdict.count(Finding.Severity.UNKNOWN);
+        return verdict.findings().isEmpty()
                 ? "No problems found."
-                : "%d critical, %s, %s"
+                : "%d critical, %s, %s%s"
                         .formatted(
-                                Collections.frequency(all, Finding.Severity.CRITICAL),
-                                Amounts.count(
-                                        Collections.frequency(all, Finding.Severity.WARNING),
-                                        "warning"),
-                                Amounts.count(
-                                        Collections.frequency(all, Finding.Severity.NOTE), "note"));
+                                verdict.count(Finding.Severity.CRITICAL),
+                                Amounts.count(verdict.count(Finding.Severity.WARNING), "warning"),
+                                Amounts.count(verdict.count(Finding.Severity.NOTE), "note"),
+                                unknown == 0 ? "" : ", " + unknown + " unknown");
     }
 }

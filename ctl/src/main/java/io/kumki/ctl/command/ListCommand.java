@@ -9,6 +9,8 @@ import io.kumki.ctl.output.Timestamps;
 import io.kumki.ctl.session.ClusterAccess;
 import io.kumki.ctl.session.Groups;
 import io.kumki.dcs.OperatorStore;
+import io.kumki.dcs.cluster.ClusterView;
+import io.kumki.dcs.cluster.Roster;
 import java.util.List;
 import java.util.Optional;
 import java.util.OptionalInt;
@@ -101,9 +103,24 @@ final class ListCommand extends ClusterCommand {
                             replay
                                     ? Optional.of(ReplayTime.ask(session(), groups))
                                     : Optional.empty()));
+            if (format == OutputFormat.pretty && !cluster.allGroups()) {
+                nameVanished(cluster, groups.view(cluster.group().orElse(0)));
+            }
             if (format == OutputFormat.pretty && !all && PoolerTable.configured(session())) {
                 print(PoolerTable.format(session(), groups, format));
             }
         }
+    }
+
+    /** On the error stream, so that scripts get the table alone. */
+    private void nameVanished(ClusterAccess cluster, ClusterView view) {
+        cluster.await(cluster.store().readRoster())
+                .vanished(view.members().keySet())
+                .forEach((name, left) ->
+                        console()
+                                .printError(
+                                        Roster.departure(name, left, session().clock().instant())
+                                                + ". If it left for good, run kumkictl forget "
+                                                + name));
     }
 }

@@ -10,7 +10,7 @@ import io.kumki.ctl.output.Timestamps;
 import io.kumki.ctl.session.ClusterAccess;
 import io.kumki.ctl.sql.Login;
 import io.kumki.ctl.sql.ResultTable;
-import io.kumki.ctl.sql.Sql;
+import io.kumki.dcs.sql.Sql;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.sql.Statement;

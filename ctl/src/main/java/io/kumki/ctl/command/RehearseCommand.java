@@ -1,16 +1,17 @@
 package io.kumki.ctl.command;
 
-import io.kumki.ctl.doctor.Rehearsal;
-import io.kumki.ctl.members.Report;
+import io.kumki.ctl.members.Reports;
 import io.kumki.ctl.members.ShownRole;
-import io.kumki.ctl.output.Amounts;
 import io.kumki.ctl.output.Column;
 import io.kumki.ctl.output.OutputFormat;
 import io.kumki.ctl.output.OutputFormat.Missing;
 import io.kumki.ctl.output.Table;
 import io.kumki.ctl.session.ClusterAccess;
+import io.kumki.dcs.cluster.Amounts;
 import io.kumki.dcs.cluster.ClusterSettings;
 import io.kumki.dcs.cluster.MemberName;
+import io.kumki.dcs.health.Rehearsal;
+import io.kumki.dcs.health.Report;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
@@ -53,7 +54,7 @@ final class RehearseCommand extends ClusterCommand {
                             groups.put(
                                     group,
                                     new Rehearsal(
-                                            view, Report.of(session(), view.members().values()))));
+                                            view, Reports.of(session(), view.members().values()))));
             print(format.format("", table(cluster, groups), Missing.LEAVE_OUT));
             if (format == OutputFormat.pretty) {
                 groups.forEach((group, rehearsal) -> {

@@ -3,7 +3,7 @@ package io.kumki.ctl.command;
 import io.kumki.ctl.console.CtlException;
 import io.kumki.ctl.console.Progress;
 import io.kumki.ctl.explain.EventFeed;
-import io.kumki.ctl.members.Report;
+import io.kumki.ctl.members.Reports;
 import io.kumki.ctl.members.RoleFilter;
 import io.kumki.ctl.rest.ApiAnswer;
 import io.kumki.ctl.rest.ApiUnreachableException;
@@ -11,6 +11,7 @@ import io.kumki.ctl.rest.MemberApi;
 import io.kumki.ctl.session.ClusterAccess;
 import io.kumki.ctl.session.Groups;
 import io.kumki.dcs.cluster.Member;
+import io.kumki.dcs.health.Report;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -151,7 +152,7 @@ final class ReinitCommand extends ClusterCommand {
                 announced = waiting.size();
             }
             session().sleep(POLL_INTERVAL);
-            List<Report> reports = Report.of(session(), waiting);
+            List<Report> reports = Reports.of(session(), waiting);
             progress.update(
                     reports.stream()
                             .map(report -> report.name() + ": " + report.activity())

@@ -1,13 +1,14 @@
 package io.kumki.ctl.command;
 
 import io.kumki.ctl.console.CtlException;
-import io.kumki.ctl.members.Readiness;
-import io.kumki.ctl.members.Report;
+import io.kumki.ctl.members.Reports;
 import io.kumki.ctl.session.ClusterAccess;
 import io.kumki.ctl.session.Groups;
 import io.kumki.ctl.session.Waiting;
 import io.kumki.dcs.cluster.ClusterView;
 import io.kumki.dcs.cluster.MemberName;
+import io.kumki.dcs.health.Readiness;
+import io.kumki.dcs.health.Report;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
@@ -84,7 +85,7 @@ final class WaitCommand extends ClusterCommand {
     }
 
     private long answering(Groups groups) {
-        return Report.of(session(), groups.members()).stream()
+        return Reports.of(session(), groups.members()).stream()
                 .filter(report -> report.failure().isEmpty())
                 .count();
     }
@@ -112,7 +113,7 @@ final class WaitCommand extends ClusterCommand {
                 continue;
             }
             List<Report> reports =
-                    Report.of(
+                    Reports.of(
                             session(),
                             condition == Readiness.leader
                                     ? view.leaderMember().stream().toList()

@@ -1,17 +1,21 @@
 package io.kumki.ctl.doctor;
 
 import io.kumki.ctl.config.CtlConfig;
-import io.kumki.ctl.doctor.Finding.Check;
-import io.kumki.ctl.output.Amounts;
+import io.kumki.dcs.health.CertificateChecks;
+import io.kumki.dcs.health.Finding;
+import io.kumki.dcs.health.Finding.Check;
+import io.kumki.dcs.tls.CertificateInUse;
+import io.kumki.dcs.tls.CertificateUse;
 import io.kumki.dcs.tls.PemFile;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.time.Instant;
+import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;
 import java.util.stream.Stream;
 
-/** Checks when certificates expire. */
+/** Checks the certificates that no agent reports. */
 final class Certificates {
 
     private static final int WARNING_DAYS = 30;
@@ -36,36 +40,48 @@ final class Certificates {
                 : Optional.of(
                         Check.certificates
                                 .warning(
-                                        subject
-                                                + (end.isBefore(now)
-                                                        ? " has expired"
-                                                        : " expires in "
-                                                                + Amounts.count(days, "day")),
-                                        "Renew it, then run kumkictl reload.")
+                                        subject + CertificateChecks.ending(end, now),
+                                        CertificateChecks.RENEW)
                                 .criticalIf(days < CRITICAL_DAYS));
     }
 
     /** The files that the local configuration names. */
-    static List<Finding> ofFiles(CtlConfig config, Instant now) {
+    static List<Finding> ofFiles(CtlConfig config, Instant now, List<Finding> reported) {
         return Stream.concat(OWN.stream(), AUTHORITIES.stream())
-                .flatMap(key -> config.value(key).flatMap(file -> ofFile(key, file, now)).stream())
+                .flatMap(key ->
+                        config
+                                .value(key)
+                                .filter(file ->
+                                        reported.stream()
+                                                .noneMatch(one -> one.problem().contains(file)))
+                                .flatMap(file -> ofFile(key, file, now))
+                                .stream())
                 .toList();
     }
 
     private static Optional<Finding> ofFile(String key, String file, Instant now) {
         String subject = key + " (" + file + ")";
         try {
-            List<Instant> ends =
+            List<CertificateInUse> all =
                     new PemFile(key, Path.of(file))
                             .certificates().stream()
-                                    .map(one -> one.getNotAfter().toInstant())
-                                    .sorted()
+                                    .map(one ->
+                                            CertificateInUse.of(
+                                                    CertificateUse.REST_CLIENT, file, one))
+                                    .sorted(Comparator.comparing(CertificateInUse::notAfter))
                                     .toList();
             // a chain needs all its certificates, but a bundle may keep old authorities
-            return check(subject, OWN.contains(key) ? ends.getFirst() : ends.getLast(), now);
+            return Optional.of(OWN.contains(key) ? all.getFirst() : all.getLast())
+                    .filter(one -> one.due(now))
+                    .map(one ->
+                            Check.certificates
+                                    .warning(
+                                            subject + CertificateChecks.ending(one.notAfter(), now),
+                                            CertificateChecks.RENEW)
+                                    .criticalIf(one.urgent(now)));
         } catch (IllegalArgumentException e) {
             return Optional.of(
-                    Check.certificates.note(
+                    Check.certificates.unknown(
                             subject + " can't be read: " + e.getMessage(),
                             "Check the path, and run doctor as the agent's user."));
         }

@@ -1,137 +1,150 @@
 package io.kumki.ctl.doctor;
 
 import io.kumki.ctl.config.StoreChoice;
-import io.kumki.ctl.console.CtlException;
-import io.kumki.ctl.doctor.Finding.Check;
-import io.kumki.ctl.members.Report;
+import io.kumki.ctl.console.AbortedException;
+import io.kumki.ctl.members.Reports;
+import io.kumki.ctl.rest.ApiAnswer;
 import io.kumki.ctl.rest.ApiUnreachableException;
 import io.kumki.ctl.rest.MemberApi;
 import io.kumki.ctl.session.ClusterAccess;
 import io.kumki.ctl.session.Groups;
-import io.kumki.ctl.session.Parallel;
 import io.kumki.ctl.session.Session;
 import io.kumki.ctl.sql.Login;
-import io.kumki.dcs.cluster.ClusterSettings;
-import io.kumki.dcs.cluster.ClusterView;
 import io.kumki.dcs.cluster.Member;
 import io.kumki.dcs.environment.ImageFiles;
+import io.kumki.dcs.health.Evidence;
+import io.kumki.dcs.health.FactsJson;
+import io.kumki.dcs.health.FencingCheck;
+import io.kumki.dcs.health.Finding;
+import io.kumki.dcs.health.Finding.Check;
+import io.kumki.dcs.health.MemberFacts;
+import io.kumki.dcs.health.Report;
+import io.kumki.dcs.health.ServerFacts;
+import io.kumki.dcs.health.Verdict;
+import io.kumki.dcs.sql.Sql;
+import java.sql.Connection;
+import java.sql.SQLException;
 import java.time.Duration;
-import java.util.ArrayList;
-import java.util.Comparator;
-import java.util.List;
-import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
+import java.util.OptionalInt;
 import java.util.Set;
-import java.util.stream.Stream;
+import java.util.SortedMap;
+import java.util.TreeMap;
+import java.util.concurrent.ExecutionException;
 
-/** Gathers facts from etcd, the agents and the servers, and runs all checks. It changes nothing. */
-public record Doctor(Session session, ClusterAccess cluster, Set<Check> skipped) {
+/** Runs the checks from this machine. It changes nothing. */
+public record Doctor(Session session, ClusterAccess cluster, Set<Check> skipped)
+        implements Evidence.Members {
 
     private static final Duration SQL_LIMIT = Duration.ofSeconds(5);
 
-    /** Worst first. */
-    public List<Finding> examine(Groups groups) {
-        List<Finding> findings = new ArrayList<>();
-        groups.views()
-                .forEach((group, view) ->
-                        examineGroup(view)
-                                .forEach(finding ->
-                                        findings.add(
-                                                cluster.allGroups()
-                                                        ? finding.inGroup(group)
-                                                        : finding)));
-        findings.addAll(Certificates.ofFiles(session.config(), session.clock().instant()));
-        findings.addAll(etcd(Groups.settings(groups.view(cluster.group().orElse(0)))));
-        return findings.stream()
-                .filter(finding -> !skipped.contains(finding.check()))
-                .flatMap(finding -> singleServer() ? ofSingleServer(finding) : Stream.of(finding))
-                .sorted(Comparator.comparing(Finding::severity).thenComparing(Finding::check))
-                .toList();
+    /** An agent may need the whole time-out of a login. */
+    private static final Duration FACTS_LIMIT = Duration.ofSeconds(10);
+
+    public Verdict examine(Groups groups) {
+        session.api(); // reports unusable TLS files before other threads need them
+        Verdict verdict;
+        if (cluster.allGroups()) {
+            SortedMap<Integer, Verdict> each = new TreeMap<>();
+            for (int number : groups.views().keySet()) {
+                try (ClusterAccess group = session.open(cluster.name(), OptionalInt.of(number))) {
+                    each.put(number, examine(group));
+                }
+            }
+            verdict = Verdict.ofGroups(each);
+        } else {
+            verdict = examine(cluster);
+        }
+        return withLocalFiles(verdict).without(skipped);
     }
 
-    /** One server without etcd has no standby, and no second primary to be fenced from. */
-    private static Stream<Finding> ofSingleServer(Finding finding) {
-        return switch (finding.check()) {
-            case standbys, fencing -> Stream.empty();
-            case sync ->
-                    Stream.of(finding).filter(_ -> finding.severity() != Finding.Severity.NOTE);
-            // its password may be random, and it may admit no client at its published address
-            case sql -> Stream.of(Check.sql.note(finding.problem(), finding.remedy()));
-            default -> Stream.of(finding);
-        };
+    /** An expired local certificate is a likely reason why etcd doesn't answer. */
+    public Verdict withoutEtcd(String error) {
+        return withLocalFiles(Verdict.withoutEtcd(session.clock().instant(), error));
     }
 
-    private boolean singleServer() {
+    private Verdict withLocalFiles(Verdict verdict) {
+        return verdict.with(
+                Certificates.ofFiles(
+                        session.config(), session.clock().instant(), verdict.findings()));
+    }
+
+    private Verdict examine(ClusterAccess group) {
+        try {
+            return Verdict.of(Evidence.gather(group.store(), this, session.clock()));
+        } catch (ExecutionException e) {
+            return Verdict.withoutEtcd(
+                    session.clock().instant(),
+                    String.valueOf(Objects.requireNonNullElse(e.getCause(), e).getMessage()));
+        } catch (InterruptedException e) {
+            Thread.currentThread().interrupt();
+            throw new AbortedException();
+        }
+    }
+
+    @Override
+    public boolean standalone() {
         return StoreChoice.etcd3(session.config().root()).containsKey(ImageFiles.STORE_KEY);
     }
 
-    private List<Finding> etcd(ClusterSettings settings) {
-        if (singleServer()) {
-            return List.of();
-        }
+    @Override
+    public Report report(Member member) {
+        return Reports.ask(session.api(), session.clock(), member);
+    }
+
+    @Override
+    public MemberFacts facts(Report report) {
         try {
-            return EtcdChecks.of(cluster.await(cluster.store().checkHealth()), settings);
-        } catch (CtlException e) {
-            return List.of(
-                    Check.etcd.warning(
-                            "etcd's members can't be listed: " + e.getMessage(),
-                            "Check them with etcdctl endpoint health --cluster."));
+            ApiAnswer answer =
+                    session.api().send(report.member(), "GET", "facts", null, FACTS_LIMIT);
+            MemberFacts facts = FactsJson.read(answer.status(), answer.body());
+            return skipped.contains(Check.sql) ? facts.with(ServerFacts.NONE) : facts;
+        } catch (ApiUnreachableException | IllegalArgumentException e) {
+            return fromOutside(report, String.valueOf(e.getMessage()));
         }
     }
 
-    private List<Finding> examineGroup(ClusterView view) {
-        List<Report> reports = Report.of(session, view.members().values());
-        List<Finding> findings = new ArrayList<>(GroupChecks.of(view, reports));
-        reports.forEach(report ->
-                findings.addAll(MemberChecks.of(view, report, session.clock().instant())));
-        Login login = Login.superuser(session, SQL_LIMIT);
-        List<Member> running =
-                reports.stream().filter(Report::running).map(Report::member).toList();
-        Map<Member, ServerFacts> servers =
-                Parallel.ask(
-                        running,
-                        member ->
-                                skipped.contains(Check.sql)
-                                        ? ServerFacts.NONE
-                                        : ServerFacts.read(login, member));
-        findings.addAll(ServerChecks.of(view, servers));
-        findings.addAll(BackupChecks.of(view, reports, servers, session.clock().instant()));
-        // only a primary outside maintenance mode is guarded, and only Kumki reports how
-        Report.ofLeader(view, reports)
-                .filter(leader ->
-                        leader.primary()
-                                && leader.status().has("kumki")
-                                && !Groups.settings(view).pause())
-                .flatMap(this::fencing)
-                .ifPresent(findings::add);
-        return findings;
+    /** What can be seen of Patroni, an older agent, or one that refuses this client. */
+    private MemberFacts fromOutside(Report report, String why) {
+        MemberFacts facts = MemberFacts.missing(why, server(report));
+        facts = fencing(report).map(facts::with).orElse(facts);
+        return report.certificateEnd()
+                .flatMap(end ->
+                        Certificates.check("the REST certificate", end, session.clock().instant()))
+                .map(facts::with)
+                .orElse(facts);
     }
 
-    private Optional<Finding> fencing(Report leader) {
-        String metrics;
-        try {
-            metrics =
-                    session.api()
-                            .send(leader.member(), "GET", "metrics", null, MemberApi.PROBE)
-                            .body();
-        } catch (ApiUnreachableException e) {
-            return Optional.of(
-                    Check.fencing.note(
-                            "the watchdog wasn't checked: " + e.getMessage(), "Run doctor again."));
+    private ServerFacts server(Report report) {
+        if (skipped.contains(Check.sql) || !report.running()) {
+            return ServerFacts.NONE;
         }
-        if (hasValue(metrics, "kumki_watchdog_armed", 1)) {
+        try (Connection connection = Login.superuser(session, SQL_LIMIT).connect(report.member())) {
+            return ServerFacts.read(connection);
+        } catch (SQLException e) {
+            return ServerFacts.failed(Sql.message(e));
+        }
+    }
+
+    private Optional<Finding> fencing(Report report) {
+        if (!report.primary() || !report.status().has("kumki") || report.status().has("pause")) {
             return Optional.empty();
         }
-        return Optional.of(
-                hasValue(metrics, "kumki_lease_guard_running", 0)
-                        ? Check.fencing.warning(
-                                leader.name()
-                                        + " has neither a watchdog nor a lease guard, so a hung agent can leave two primaries",
-                                "Set lease_guard: required, or see docs/options/watchdog.md.")
-                        : Check.fencing.note(
-                                leader.name()
-                                        + " has no armed watchdog, which would reset a frozen machine",
-                                "See docs/options/watchdog.md."));
+        try {
+            String metrics =
+                    session.api()
+                            .send(report.member(), "GET", "metrics", null, MemberApi.PROBE)
+                            .body();
+            return new FencingCheck(
+                            hasValue(metrics, "kumki_watchdog_armed", 1),
+                            !hasValue(metrics, "kumki_lease_guard_running", 0))
+                    .finding();
+        } catch (ApiUnreachableException e) {
+            return Optional.of(
+                    Check.fencing.unknown(
+                            "its watchdog wasn't checked: " + e.getMessage(), "Run doctor again."));
+        }
     }
 
     private static boolean hasValue(String metrics, String name, int value) {

@@ -3,8 +3,7 @@ package io.kumki.ctl.dump;
 import com.fasterxml.jackson.databind.JsonNode;
 import io.kumki.ctl.console.CtlException;
 import io.kumki.ctl.console.Progress;
-import io.kumki.ctl.members.Report;
-import io.kumki.ctl.output.Amounts;
+import io.kumki.ctl.members.Reports;
 import io.kumki.ctl.output.Column;
 import io.kumki.ctl.output.OutputFormat;
 import io.kumki.ctl.output.Table;
@@ -13,8 +12,10 @@ import io.kumki.ctl.rest.ApiAnswer;
 import io.kumki.ctl.rest.ApiUnreachableException;
 import io.kumki.ctl.rest.MemberApi;
 import io.kumki.ctl.session.Session;
+import io.kumki.dcs.cluster.Amounts;
 import io.kumki.dcs.cluster.ClusterView;
 import io.kumki.dcs.cluster.Member;
+import io.kumki.dcs.health.Report;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
@@ -48,7 +49,7 @@ public final class ClusterDumps {
         this.session = session;
         this.view = view;
         List<Report> all =
-                Report.of(
+                Reports.of(
                         session,
                         view.members().values().stream()
                                 .filter(member ->

@@ -2,9 +2,9 @@ package io.kumki.ctl.explain;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
-import io.kumki.ctl.output.Amounts;
 import io.kumki.ctl.output.Timestamps;
 import io.kumki.ctl.rest.EventStream.Event;
+import io.kumki.dcs.cluster.Amounts;
 import java.time.Clock;
 import java.time.Instant;
 import java.time.OffsetDateTime;

@@ -53,6 +53,6 @@ public record Groups(SortedMap<Integer, ClusterView> views) {
 
     /** The defaults if the group has no dynamic configuration. */
     public static ClusterSettings settings(ClusterView view) {
-        return view.config().map(ClusterSettings::of).orElse(ClusterSettings.DEFAULT);
+        return view.settings();
     }
 }

@@ -39,8 +39,10 @@ class CheckCommandsTest {
     void aHealthyCluster() {
         for (int i = 0; i < apis.size(); i++) {
             views.api("postgresql" + i, apis.get(i).url());
+            apis.get(i).answers("GET /facts", 200, "{\"sections\": {}}");
         }
-        primary(", 'backup': {'age_seconds': 0, 'interval_seconds': 86400}");
+        primary(
+                ", 'backup': {'last_success': '2026-11-21T01:00:00Z', 'age_seconds': 0, 'interval_seconds': 86400}");
         apis.getFirst().answers("GET /metrics", 200, "kumki_watchdog_armed{name=\"a\"} 1.0\n");
         standby(1, 0, "");
         standby(2, 0, "");
@@ -224,13 +226,23 @@ class CheckCommandsTest {
     void doctor_finds_nothing_in_a_healthy_cluster() {
         views.config(Map.of("synchronous_mode", true)).sync("postgresql0", "postgresql1");
         assertThat(run("doctor --skip sql,clocks"))
-                .isEqualTo(new Result(0, "No problems found.\n", ""));
+                .isEqualTo(
+                        new Result(
+                                0,
+                                """
+                                No problems found.
+
+                                Can clients write?                             yes: postgresql0 is the primary
+                                Would we survive the loss of the primary now?  yes: postgresql1 would take over with every synchronous commit
+                                Could we restore, and to when?                 yes: up to about 2026-11-21 01:00:00 UTC; no test restore has run yet
+                                """,
+                                ""));
     }
 
     @Test
     void doctor_reports_missing_failing_and_late_backups() {
         primary("");
-        assertThat(doctor()).contains("NOTE      backups: Kumki takes no backups");
+        assertThat(doctor()).contains("WARNING   backups: Kumki takes no backups");
         primary(", 'backup': {'failing': true}");
         assertThat(doctor()).contains("no complete backup", "the backups on postgresql0 fail");
         primary(", 'backup': {'age_seconds': 129601, 'interval_seconds': 86400}");
@@ -297,10 +309,15 @@ class CheckCommandsTest {
                 ", 'pending_restart': true, 'pending_restart_reason': {'shared_buffers': {}}, 'volumes': {'data': {'free_bytes': 5120, 'total_bytes': 102400}}");
         standby(2, 5 << 20, ", 'timeline': 4");
         apis.getFirst().answers("GET /metrics", 200, "kumki_lease_guard_running{name=\"a\"} 0.0\n");
+        apis.getFirst().answers("GET /facts", 200, "{}"); // an older agent
+        OperatorStore.ServerHealth quick =
+                new OperatorStore.ServerHealth("e2", Optional.of(Duration.ZERO), List.of());
         store.health(
                 new OperatorStore.StoreHealth(
                         3,
                         List.of(
+                                quick,
+                                quick,
                                 new OperatorStore.ServerHealth(
                                         "e1", Optional.of(Duration.ofMillis(900)), List.of()))));
         assertThat(run("doctor --skip sql,clocks"))
@@ -310,7 +327,7 @@ class CheckCommandsTest {
                                 """
                                 CRITICAL  archiver: the archiver of postgresql0 is stuck on 000000050000000000000003, so WAL piles up and backups are incomplete
                                           Check archive_command and PostgreSQL's log.
-                                WARNING   fencing: postgresql0 has neither a watchdog nor a lease guard, so a hung agent can leave two primaries
+                                WARNING   fencing: postgresql0: it has neither a watchdog nor a lease guard, so a hung agent can leave two primaries
                                           Set lease_guard: required, or see docs/options/watchdog.md.
                                 WARNING   lag: postgresql2 lacks 5.0 MB of WAL, more than maximum_lag_on_failover
                                           Check its network and disk.
@@ -322,9 +339,15 @@ class CheckCommandsTest {
                                           Free some space, or enlarge the volume.
                                 WARNING   etcd: etcd at e1 took 900 ms for one read, and retry_timeout is 10 s
                                           Check its disk and network, or raise retry_timeout and ttl.
+                                UNKNOWN   security: postgresql0: its security, certificates and local settings weren't checked, because its agent doesn't report them
+                                          This needs Kumki 0.4 or newer there. Its restapi.authentication and restapi.allowlist must admit the caller.
                                 NOTE      sync: replication is asynchronous, so a failover can lose the last commits
                                           To prevent that: kumkictl edit-config -s synchronous_mode=true
-                                1 critical, 6 warnings, 1 note
+                                1 critical, 6 warnings, 1 note, 1 unknown
+
+                                Can clients write?                             yes: postgresql0 is the primary
+                                Would we survive the loss of the primary now?  at risk: postgresql0: it has neither a watchdog nor a lease guard, so a hung agent can leave two primaries
+                                Could we restore, and to when?                 at risk: the archiver of postgresql0 is stuck on 000000050000000000000003, so WAL piles up and backups are incomplete
                                 """,
                                 ""));
     }

@@ -102,6 +102,11 @@ public record ClusterView(
         return withFailsafe(Optional.of(other));
     }
 
+    /** The defaults if there is no dynamic configuration. */
+    public ClusterSettings settings() {
+        return config.map(ClusterSettings::of).orElse(ClusterSettings.DEFAULT);
+    }
+
     /** The holder of the leader key, if it is known that there is one. */
     public Optional<MemberName> leader() {
         return leadership instanceof Leadership.Held held

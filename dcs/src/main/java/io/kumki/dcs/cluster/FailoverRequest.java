@@ -1,5 +1,8 @@
 package io.kumki.dcs.cluster;
 
+import java.time.Instant;
+import java.time.OffsetDateTime;
+import java.time.format.DateTimeParseException;
 import java.util.Optional;
 
 /**
@@ -68,5 +71,17 @@ public record FailoverRequest(
                 && (scheduledAt.isPresent()
                         || preparesCandidate
                         || !waitLimit.equals(WaitLimit.DEFAULT));
+    }
+
+    /** True for a request without a time. */
+    public boolean isDueBefore(Instant time) {
+        try {
+            return scheduledAt.isEmpty()
+                    || OffsetDateTime.parse(scheduledAt.get().replace(' ', 'T'))
+                            .toInstant()
+                            .isBefore(time);
+        } catch (DateTimeParseException _) {
+            return false; // no member carries out such a request
+        }
     }
 }

@@ -75,15 +75,26 @@ public record LeaderChanges(
      * @param term the create revision of the leader key
      * @param lastLsn the end of its WAL, if it stopped cleanly
      * @param phases its part of a planned hand-over
+     * @param switchoverAt when it stepped down, if an operator had asked for that
      */
     public record Resignation(
             MemberName member,
             long term,
             String reason,
             Optional<Lsn> lastLsn,
-            List<Phase> phases) {
+            List<Phase> phases,
+            Optional<Instant> switchoverAt) {
         public Resignation {
             phases = List.copyOf(phases);
+        }
+
+        public Resignation(
+                MemberName member,
+                long term,
+                String reason,
+                Optional<Lsn> lastLsn,
+                List<Phase> phases) {
+            this(member, term, reason, lastLsn, phases, Optional.empty());
         }
     }
 

@@ -235,7 +235,9 @@ public final class EtcdClusterStore extends KeyValueStore {
 
     @Override
     public Future<StoreHealth> checkHealth() {
-        return onContext(() -> inspection.health().recover(this::unavailable));
+
+        return onContext(
+                () -> inspection.health(config.discoverMembers()).recover(this::unavailable));
     }
 
     @Override

@@ -64,13 +64,20 @@ record Inspection(
                                 .toList());
     }
 
-    Future<StoreHealth> health() {
+    /**
+     * @param discovers whether the members that etcd lists now become endpoints
+     */
+    Future<StoreHealth> health(boolean discovers) {
         return calls.call(
                         EtcdApi.MEMBERS,
                         MemberListRequest.getDefaultInstance(),
                         Repeat.FREELY,
                         calls.deadlineNanos())
                 .compose(answer -> {
+                    if (discovers) {
+                        endpoints.discovered(
+                                Discovery.clientUrls(answer.message().getMembersList()));
+                    }
                     int voters =
                             (int)
                                     answer.message().getMembersList().stream()

@@ -13,6 +13,7 @@ import io.kumki.dcs.cluster.Member;
 import io.kumki.dcs.cluster.MemberName;
 import io.kumki.dcs.cluster.ProcedureState;
 import io.kumki.dcs.cluster.RestoreState;
+import io.kumki.dcs.cluster.Roster;
 import io.kumki.dcs.cluster.SyncState;
 import io.kumki.dcs.cluster.TimelineHistory;
 import io.kumki.dcs.json.ConfigJson;
@@ -23,6 +24,7 @@ import io.kumki.dcs.json.LeaderChangesJson;
 import io.kumki.dcs.json.MemberJson;
 import io.kumki.dcs.json.ProcedureJson;
 import io.kumki.dcs.json.RestoreJson;
+import io.kumki.dcs.json.RosterJson;
 import io.kumki.dcs.json.StatusJson;
 import io.kumki.dcs.json.SyncJson;
 import io.vertx.core.Future;
@@ -208,6 +210,21 @@ abstract class KeyValueStore implements OperatorStore {
                 LeaderChangeKeys.RESIGNATION,
                 LeaderChangesJson.write(resignation),
                 OptionalLong.empty());
+    }
+
+    @Override
+    public Future<Roster> readRoster() {
+        return readBelow(
+                path.key(LeaderChangeKeys.PREFIX),
+                keys -> LeaderChangeKeys.readRoster(path, keys.getKvsList()));
+    }
+
+    @Override
+    public Future<WriteOutcome> putRoster(Roster roster) {
+        return put(
+                LeaderChangeKeys.ROSTER,
+                RosterJson.write(roster),
+                OptionalLong.of(roster.modRevision()));
     }
 
     @Override

@@ -2,20 +2,23 @@ package io.kumki.dcs.etcd;
 
 import io.etcd.jetcd.api.KeyValue;
 import io.kumki.dcs.cluster.LeaderChanges;
+import io.kumki.dcs.cluster.Roster;
 import io.kumki.dcs.json.LeaderChangesJson;
 import io.kumki.dcs.json.Parsed;
+import io.kumki.dcs.json.RosterJson;
 import java.util.List;
 import java.util.Optional;
 import java.util.function.Function;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** The keys that explain changes of leader. */
+/** The keys that explain changes of leader and of members. */
 final class LeaderChangeKeys {
 
     static final String PREFIX = "why/";
     static final String CHANGES = PREFIX + "changes";
     static final String RESIGNATION = PREFIX + "resignation";
+    static final String ROSTER = PREFIX + "roster";
 
     private static final Logger LOG = LoggerFactory.getLogger(LeaderChangeKeys.class);
 
@@ -28,6 +31,12 @@ final class LeaderChangeKeys {
                 changes.map(KeyValue::getModRevision).orElse(0L),
                 find(keys, path.key(RESIGNATION))
                         .flatMap(key -> parse(key, LeaderChangesJson::readResignation)));
+    }
+
+    static Roster readRoster(ClusterPath path, List<KeyValue> keys) {
+        return find(keys, path.key(ROSTER))
+                .map(key -> parse(key, text -> RosterJson.read(text, key.getModRevision())))
+                .orElse(Roster.NONE);
     }
 
     private static Optional<KeyValue> find(List<KeyValue> keys, String name) {

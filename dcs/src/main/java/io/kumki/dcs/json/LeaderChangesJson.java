@@ -26,6 +26,9 @@ public final class LeaderChangesJson {
         fields.put("reason", resignation.reason());
         resignation.lastLsn().ifPresent(lsn -> fields.put("last_lsn", lsn.bytes()));
         putPhases(fields, resignation.phases());
+        resignation
+                .switchoverAt()
+                .ifPresent(time -> fields.put("switchover_ms", time.toEpochMilli()));
         return JsonText.write(fields);
     }
 
@@ -52,7 +55,10 @@ public final class LeaderChangesJson {
                                         fields.integer("term").orElse(0),
                                         fields.text("reason").orElse(""),
                                         fields.lsn("last_lsn"),
-                                        phases(item))),
+                                        phases(item),
+                                        fields.integer("switchover_ms").stream()
+                                                .mapToObj(Instant::ofEpochMilli)
+                                                .findFirst())),
                 problems);
     }
 

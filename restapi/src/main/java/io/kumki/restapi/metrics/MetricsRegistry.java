@@ -27,6 +27,7 @@ public final class MetricsRegistry {
             new PrometheusMeterRegistry(PrometheusConfig.DEFAULT);
     private final KumkiMetrics sampled = new KumkiMetrics(registry);
     private final CertificateMetrics certificates;
+    private final HealthMetrics health;
     private boolean jvmBound;
 
     /** Every series gets the labels {@code scope} and {@code name}. */
@@ -37,6 +38,7 @@ public final class MetricsRegistry {
                 .meterFilter(MeterFilter.deny(MetricsRegistry::isUnneeded))
                 .commonTags("scope", view.snapshot().scope(), "name", view.snapshot().name());
         view.loopMetrics().timings().bindTo(registry);
+        health = new HealthMetrics(registry, view);
     }
 
     /**
@@ -73,6 +75,7 @@ public final class MetricsRegistry {
                             new FileDescriptorMetrics())
                     .forEach(binder -> binder.bindTo(registry));
         }
+        health.update(probes);
         sampled.update(probes, loop);
         certificates.update();
         return Buffer.buffer(

@@ -12,6 +12,7 @@ import java.util.Arrays;
 import java.util.Collections;
 import java.util.HexFormat;
 import java.util.LinkedHashMap;
+import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.function.BiConsumer;
@@ -98,17 +99,20 @@ public final class Dashboard {
     }
 
     private static Map<String, File> files() {
-        return Map.of(
-                ROOT,
-                read("ui.html", "text/html;charset=utf-8"),
-                ROOT + "/ui.css",
-                read("ui.css", "text/css;charset=utf-8"),
-                ROOT + "/ui.js",
-                read("ui.js", SCRIPT),
-                ROOT + "/page.js",
-                read("page.js", SCRIPT),
-                ROOT + "/dialogs.js",
-                read("dialogs.js", SCRIPT));
+        Map<String, File> files = new LinkedHashMap<>();
+        files.put(ROOT, read("ui.html", "text/html;charset=utf-8"));
+        files.put(ROOT + "/ui.css", read("ui.css", "text/css;charset=utf-8"));
+        for (String script :
+                List.of(
+                        "ui.js",
+                        "page.js",
+                        "dialogs.js",
+                        "actions.js",
+                        "members.js",
+                        "verdict.js")) {
+            files.put(ROOT + "/" + script, read(script, SCRIPT));
+        }
+        return files;
     }
 
     private static File read(String name, String contentType) {

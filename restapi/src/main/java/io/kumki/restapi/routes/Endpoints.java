@@ -49,6 +49,11 @@ public final class Endpoints {
         Answer document = openApi();
         table.put("GET openapi.yaml", Endpoint.open(_ -> Future.succeededFuture(document)));
 
+        // callers share one check, so readers can't use up the places of commands
+        VerdictHandler verdict = new VerdictHandler(view);
+        table.put("GET verdict", Endpoint.open(verdict::verdict));
+        table.put("GET facts", Endpoint.unsafe(Body.NONE, verdict::facts).uncounted());
+
         ConfigHandler config = new ConfigHandler(vertx, view, control);
         table.put("GET config", Endpoint.open(config::get).counted());
         table.put("PATCH config", Endpoint.unsafe(Body.REQUIRED, config::patch));

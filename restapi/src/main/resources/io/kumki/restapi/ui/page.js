@@ -3,6 +3,13 @@
 export const base = new URL(".", location.href);
 export const $ = (id) => document.getElementById(id);
 
+export const ROLES = {
+  leader: "Leader", standby_leader: "Standby leader", sync_standby: "Sync standby",
+  quorum_standby: "Quorum standby", replica: "Replica",
+};
+export const isLeader = (member) => member.role === "leader" || member.role === "standby_leader";
+export const leaderOf = (view) => view?.members.find(isLeader) ?? null;
+
 export function el(tag, options = {}, ...children) {
   const made = document.createElement(tag);
   for (const [key, value] of Object.entries(options)) {
@@ -36,7 +43,7 @@ export function bytes(value) {
   let shown = value;
   let unit = 0;
   while (shown >= 1024 && unit < units.length - 1) { shown /= 1024; unit++; }
-  return unit === 0 ? `${value} B` : `${shown.toFixed(1)} ${units[unit]} (${value.toLocaleString("en")} B)`;
+  return unit === 0 ? `${value} B` : `${shown.toFixed(1)} ${units[unit]}`;
 }
 
 export function when(iso) {

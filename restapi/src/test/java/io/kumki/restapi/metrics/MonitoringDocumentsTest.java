@@ -59,16 +59,16 @@ class MonitoringDocumentsTest {
     @Tag("extra")
     @Test
     @Timeout(60)
-    void prometheusUnderstandsTheAlerts() throws Exception {
+    void theAlertsFireOnlyForTheClusterWithProblems() throws Exception {
         Path promtool = Path.of(System.getProperty("promtool", "/var/tmp/kumki-promtool/promtool"));
         Assumptions.assumeTrue(
                 Files.isExecutable(promtool), "no promtool: run tools/deps/fetch-all");
         Process check =
                 new ProcessBuilder(
                                 promtool.toString(),
-                                "check",
+                                "test",
                                 "rules",
-                                DIRECTORY.resolve("alerts.yml").toString())
+                                "src/test/resources/alert-tests.yml")
                         .redirectErrorStream(true)
                         .start();
         String said = new String(check.getInputStream().readAllBytes(), StandardCharsets.UTF_8);

@@ -48,6 +48,14 @@ class DashboardTest {
     }
 
     @Test
+    void theVerdictIsOpenButItsDetailsNeedThePassword() {
+        assertThat(api.get("/verdict").body()).contains("critical").doesNotContain("192.0.2.9");
+        assertThat(api.get("/facts").status()).isEqualTo(401);
+        assertThat(api.call("GET", "/facts", null, "Authorization", "Basic dTpw").body())
+                .contains("192.0.2.9");
+    }
+
+    @Test
     void aFileThatTheBrowserHasIsNotSentAgain() {
         Reply first = api.get("/ui/ui.js");
         String etag = first.header("ETag");

@@ -14,6 +14,12 @@ final class BackupReader {
 
     private BackupReader() {}
 
+    /** Whether the operator has switched backups off, and not just left them out. */
+    static boolean declined(Section root) {
+        Section section = BackupKey.SECTION.section(root);
+        return section.has("enabled") && !BackupKey.ENABLED.flag(section);
+    }
+
     /** Empty unless {@code backup.enabled} is true. */
     static Optional<BackupSettings> of(Section root) {
         Section section = BackupKey.SECTION.section(root);

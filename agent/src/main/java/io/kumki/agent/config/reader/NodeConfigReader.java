@@ -133,6 +133,7 @@ public final class NodeConfigReader {
                 PoolerReader.of(root, warnings),
                 SliceReader.of(root),
                 BackupReader.of(root),
+                BackupReader.declined(root),
                 DumpReader.of(root));
     }
 

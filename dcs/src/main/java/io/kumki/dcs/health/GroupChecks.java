@@ -1,10 +1,6 @@
-package io.kumki.ctl.doctor;
+package io.kumki.dcs.health;
 
-import io.kumki.ctl.doctor.Finding.Check;
-import io.kumki.ctl.members.Readiness;
-import io.kumki.ctl.members.Report;
-import io.kumki.ctl.output.Amounts;
-import io.kumki.ctl.session.Groups;
+import io.kumki.dcs.cluster.Amounts;
 import io.kumki.dcs.cluster.ApplicationNames;
 import io.kumki.dcs.cluster.ClusterSettings;
 import io.kumki.dcs.cluster.ClusterSettings.SynchronousMode;
@@ -13,7 +9,8 @@ import io.kumki.dcs.cluster.DynamicConfig;
 import io.kumki.dcs.cluster.DynamicKeys;
 import io.kumki.dcs.cluster.MajorUpgrade;
 import io.kumki.dcs.cluster.SettingsCheck;
-import io.kumki.dcs.cluster.SlotNames;
+import io.kumki.dcs.health.Finding.Check;
+import io.kumki.dcs.health.Question.Answer;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
@@ -31,7 +28,7 @@ final class GroupChecks {
 
     private GroupChecks(ClusterView view, List<Report> reports) {
         this.view = view;
-        this.settings = Groups.settings(view);
+        this.settings = view.settings();
         this.reports = reports;
         this.rehearsal = new Rehearsal(view, reports);
     }
@@ -39,9 +36,23 @@ final class GroupChecks {
     static List<Finding> of(ClusterView view, List<Report> reports) {
         GroupChecks checks = new GroupChecks(view, reports);
         checks.leader();
-        checks.departed();
+
         checks.failover();
         checks.sync();
+        view.procedure()
+                .ifPresent(now ->
+                        checks.findings.add(
+                                Check.maintenance
+                                        .unknown(
+                                                "the "
+                                                        + now.kind()
+                                                        + " is in progress: "
+                                                        + now.activity(),
+                                                "Look again when it has ended.")
+                                        .answers(
+                                                Answer.changing,
+                                                Question.write,
+                                                Question.failover)));
         view.upgrade().filter(MajorUpgrade::unconfirmed).ifPresent(checks::unconfirmed);
         ApplicationNames.clashes(view.members().keySet())
                 .forEach(clash ->
@@ -62,13 +73,19 @@ final class GroupChecks {
     }
 
     private void leader() {
+        // the server may outlive its agent
+        boolean silent = Report.ofLeader(view, reports).flatMap(Report::failure).isPresent();
         Readiness.leader
                 .obstacle(view, reports, Optional.empty())
                 .ifPresent(problem ->
                         findings.add(
-                                Check.leader.critical(
-                                        problem,
-                                        "kumkictl why --all shows what the members wait for.")));
+                                Check.leader
+                                        .critical(
+                                                problem,
+                                                "kumkictl why --all shows what the members wait for.")
+                                        .answers(
+                                                silent ? Answer.unknown : Answer.no,
+                                                Question.write)));
         Report.ofLeader(view, reports)
                 .flatMap(leader -> Readiness.cutOffFromSource(view, leader))
                 .ifPresent(problem ->
@@ -87,39 +104,27 @@ final class GroupChecks {
                                                 + ".")));
     }
 
-    /** A dead member has no key, but the leader keeps its slot for member_slots_ttl. */
-    private void departed() {
-        List<String> kept = view.status().retainSlots();
-        List<String> present = view.members().keySet().stream().map(SlotNames::of).toList();
-        if (kept.size() > present.size()) {
-            kept.stream()
-                    .filter(slot -> !present.contains(slot))
-                    .forEach(slot ->
-                            findings.add(
-                                    Check.members.warning(
-                                            "the member with the slot "
-                                                    + slot
-                                                    + " has left the cluster",
-                                            "Start its agent. If it was removed, this ends after member_slots_ttl.")));
-        }
-    }
-
     private void failover() {
         if (settings.pause()) {
             findings.add(
-                    Check.maintenance.warning(
-                            "maintenance mode is on, so there is no automatic failover",
-                            "Run kumkictl resume when the work is done."));
+                    Check.maintenance
+                            .warning(
+                                    "maintenance mode is on, so there is no automatic failover",
+                                    "Run kumkictl resume when the work is done.")
+                            .answers(Answer.no, Question.failover));
         }
         if (rehearsal.standbys().isEmpty()) {
             findings.add(
-                    Check.standbys.critical(
-                            "there is no standby", "Start or add a second member."));
+                    Check.standbys
+                            .critical("there is no standby", "Start or add a second member.")
+                            .answers(Answer.no, Question.failover));
         } else if (!settings.pause() && rehearsal.winners().isEmpty()) {
             findings.add(
-                    Check.standbys.critical(
-                            "no standby could take over",
-                            "kumkictl rehearse shows the reason for each."));
+                    Check.standbys
+                            .critical(
+                                    "no standby could take over",
+                                    "kumkictl rehearse shows the reason for each.")
+                            .answers(Answer.no, Question.failover));
         }
     }
 
@@ -158,12 +163,15 @@ final class GroupChecks {
         String remedy = "Start more standbys, and check their nosync tags.";
         if (streaming == 0) {
             findings.add(
-                    Check.sync.critical(
-                            "no synchronous standby streams, so commits "
-                                    + (settings.synchronousModeStrict()
-                                            ? "are blocked"
-                                            : "aren't protected"),
-                            remedy));
+                    Check.sync
+                            .critical(
+                                    "no synchronous standby streams, so commits "
+                                            + (settings.synchronousModeStrict()
+                                                    ? "are blocked"
+                                                    : "aren't protected"),
+                                    remedy)
+                            .answersIf(
+                                    settings.synchronousModeStrict(), Answer.no, Question.write));
         } else if (streaming < settings.synchronousNodeCount()) {
             findings.add(
                     Check.sync.warning(
@@ -174,9 +182,11 @@ final class GroupChecks {
                             remedy));
         } else if (settings.synchronousModeStrict() && rehearsal.standbys().size() == 1) {
             findings.add(
-                    Check.sync.warning(
-                            "with synchronous_mode_strict and two members, the loss of either blocks commits",
-                            "Add a third member."));
+                    Check.sync
+                            .warning(
+                                    "with synchronous_mode_strict and two members, the loss of either blocks commits",
+                                    "Add a third member.")
+                            .answers(Answer.no, Question.failover));
         }
     }
 

@@ -1,19 +1,18 @@
-package io.kumki.ctl.doctor;
+package io.kumki.dcs.health;
 
-import io.kumki.ctl.doctor.Finding.Check;
-import io.kumki.ctl.output.Amounts;
-import io.kumki.ctl.session.Groups;
+import io.kumki.dcs.cluster.Amounts;
 import io.kumki.dcs.cluster.ClusterSettings.SynchronousMode;
 import io.kumki.dcs.cluster.ClusterView;
 import io.kumki.dcs.cluster.Member;
 import io.kumki.dcs.cluster.MemberName;
 import io.kumki.dcs.cluster.SlotNames;
+import io.kumki.dcs.health.Finding.Check;
+import io.kumki.dcs.health.Question.Answer;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
-import java.util.stream.Collectors;
 
 /** Checks the slots, archivers and parameters of one group's servers. */
 final class ServerChecks {
@@ -31,13 +30,31 @@ final class ServerChecks {
             facts.failure()
                     .ifPresent(failure ->
                             findings.add(
-                                    Check.sql.warning(
-                                            "slots and parameters of "
-                                                    + member.name()
-                                                    + " weren't checked: "
-                                                    + failure,
-                                            "If the login failed, set PGUSER and PGPASSWORD. --skip sql omits these checks.")));
-            facts.slots().forEach(slot -> slot(view, member.name(), slot).ifPresent(findings::add));
+                                    Check.sql
+                                            .unknown(
+                                                    "slots and parameters of "
+                                                            + member.name()
+                                                            + " weren't checked: "
+                                                            + failure,
+                                                    "Read that server's log. For Patroni or an older agent, doctor may need PGUSER and PGPASSWORD.")
+                                            .answersIf(
+                                                    view.leadership().heldBy(member.name()),
+                                                    Answer.unknown,
+                                                    Question.write,
+                                                    Question.restore)
+                                            .openly(
+                                                    "PostgreSQL on "
+                                                            + member.name()
+                                                            + " couldn't be checked")));
+            facts.slots()
+                    .forEach(slot ->
+                            slot(view, member.name(), slot)
+                                    .map(found ->
+                                            found.openly(
+                                                    "a slot on "
+                                                            + member.name()
+                                                            + " is unused or far behind"))
+                                    .ifPresent(findings::add));
             facts.socketInData().ifPresent(directory -> findings.add(socket(member, directory)));
             Optional<String> stuck = member.volumes().archiverStuck();
             stuck.or(facts::archiverFailsOn)
@@ -53,7 +70,11 @@ final class ServerChecks {
                                                             + file
                                                             + ", so WAL piles up and backups are incomplete",
                                                     "Check archive_command and PostgreSQL's log.")
-                                            .criticalIf(stuck.isPresent())));
+                                            .criticalIf(stuck.isPresent())
+                                            .openly(
+                                                    "the archiver of "
+                                                            + member.name()
+                                                            + " fails")));
         });
         servers.values().stream()
                 .flatMap(facts -> facts.parameters().keySet().stream())
@@ -64,12 +85,14 @@ final class ServerChecks {
     }
 
     private static Finding socket(Member member, String directory) {
-        return Check.parameters.warning(
-                member.name()
-                        + " has a unix socket in its data directory ('"
-                        + directory
-                        + "'), so pg_rewind can't copy from it",
-                "Set unix_socket_directories to a directory outside, and restart that member.");
+        return Check.parameters
+                .warning(
+                        member.name()
+                                + " has a unix socket in its data directory ('"
+                                + directory
+                                + "'), so pg_rewind can't copy from it",
+                        "Set unix_socket_directories to a directory outside, and restart that member.")
+                .openly("pg_rewind can't copy from " + member.name());
     }
 
     private static Optional<Finding> slot(
@@ -108,28 +131,30 @@ final class ServerChecks {
         List<Finding> findings = new ArrayList<>();
         if (membersByValue.size() > 1) {
             findings.add(
-                    Check.parameters.warning(
-                            parameter
-                                    + " differs: "
-                                    + membersByValue.entrySet().stream()
-                                            .map(value ->
-                                                    "'"
-                                                            + value.getKey()
-                                                            + "' on "
-                                                            + value.getValue())
-                                            .collect(Collectors.joining("; ")),
-                            parameter.equals("server_version")
-                                    ? "Finish the upgrade on all members."
-                                    : "Look for ALTER SYSTEM, a value in a member's file, or a pending restart."));
+                    Check.parameters
+                            .warning(
+                                    SectionChecks.differs(parameter, membersByValue),
+                                    parameter.equals("server_version")
+                                            ? "Finish the upgrade on all members."
+                                            : "Look for ALTER SYSTEM, a value in a member's file, or a pending restart.")
+                            .openly("a parameter differs between the members"));
         }
         membersByValue.forEach((value, members) ->
                 risk(view, parameter + "=" + value)
                         .ifPresent(risk ->
                                 findings.add(
-                                        Check.parameters.warning(
-                                                parameter + " is " + value + " on " + members
-                                                        + ", so " + risk,
-                                                EDIT))));
+                                        Check.parameters
+                                                .warning(
+                                                        parameter + " is " + value + " on "
+                                                                + members + ", so " + risk,
+                                                        EDIT)
+                                                .openly(
+                                                        "a parameter has an unsafe value on "
+                                                                + members)
+                                                .answersIf(
+                                                        parameter.equals("synchronous_commit"),
+                                                        Answer.at_risk,
+                                                        Question.failover))));
         return findings;
     }
 
@@ -140,8 +165,7 @@ final class ServerChecks {
                     Optional.of("a dead replication connection can go unnoticed");
             case "synchronous_commit=off", "synchronous_commit=local" ->
                     Optional.of("synchronous_mode doesn't protect commits")
-                            .filter(_ ->
-                                    Groups.settings(view).synchronousMode() != SynchronousMode.OFF);
+                            .filter(_ -> view.settings().synchronousMode() != SynchronousMode.OFF);
             default -> Optional.empty();
         };
     }

@@ -1,5 +1,6 @@
-package io.kumki.ctl.output;
+package io.kumki.dcs.cluster;
 
+import java.time.Duration;
 import java.util.List;
 import java.util.Locale;
 
@@ -23,5 +24,16 @@ public final class Amounts {
     /** Such as {@code 1 shard} and {@code 2 shards}. */
     public static String count(long number, String noun) {
         return number + " " + noun + (number == 1 ? "" : "s");
+    }
+
+    /** Rounded down to one unit, such as {@code 90 seconds} and {@code 3 days}. */
+    public static String time(Duration time) {
+        if (time.toMinutes() < 2) {
+            return count(Math.max(0, time.toSeconds()), "second");
+        }
+        if (time.toHours() < 2) {
+            return count(time.toMinutes(), "minute");
+        }
+        return time.toDays() < 2 ? count(time.toHours(), "hour") : count(time.toDays(), "day");
     }
 }

@@ -1,4 +1,4 @@
-package io.kumki.ctl.sql;
+package io.kumki.dcs.sql;
 
 import java.sql.Connection;
 import java.sql.PreparedStatement;
@@ -8,7 +8,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 
-/** Runs kumkictl's own statements. */
+/** Runs queries with small results. */
 public final class Sql {
 
     /** Makes a value of the current row. */

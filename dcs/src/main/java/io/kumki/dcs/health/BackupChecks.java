@@ -1,18 +1,15 @@
-package io.kumki.ctl.doctor;
+package io.kumki.dcs.health;
 
 import com.fasterxml.jackson.databind.JsonNode;
-import io.kumki.ctl.doctor.Finding.Check;
-import io.kumki.ctl.members.Report;
-import io.kumki.ctl.output.Amounts;
-import io.kumki.ctl.session.Groups;
+import io.kumki.dcs.cluster.Amounts;
 import io.kumki.dcs.cluster.ClusterView;
-import io.kumki.dcs.cluster.Member;
+import io.kumki.dcs.health.Finding.Check;
+import io.kumki.dcs.health.Question.Answer;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
-import java.util.Map;
 import java.util.Optional;
 
 /** Checks whether one group could be restored from its backups. */
@@ -25,39 +22,73 @@ final class BackupChecks {
     private static final String SEE_CHECK = "kumkictl backup check shows the cause.";
     private static final String SEE_RESULT = "kumkictl backup verify --last shows the reason.";
 
+    private final Evidence evidence;
     private final List<Report> reports;
     private final List<Finding> findings = new ArrayList<>();
 
-    private BackupChecks(List<Report> reports) {
-        this.reports = reports;
+    private BackupChecks(Evidence evidence) {
+        this.evidence = evidence;
+        this.reports = evidence.reports();
     }
 
-    static List<Finding> of(
-            ClusterView view, List<Report> reports, Map<Member, ServerFacts> servers, Instant now) {
-        // neither takes backups
-        if (Groups.settings(view).standbyCluster().isPresent()
-                || view.restore().started().isPresent()) {
+    static List<Finding> of(Evidence evidence) {
+        ClusterView view = evidence.view();
+        if (view.settings().standbyCluster().isPresent() || declined(evidence)) {
             return List.of();
         }
-        BackupChecks checks = new BackupChecks(reports);
-        Report.ofLeader(view, reports)
+        if (view.restore().started().isPresent()) {
+            return List.of(
+                    Check.backups.unknown(
+                            "the backups weren't checked, because a restore is in progress",
+                            "Look again when it has ended."));
+        }
+        BackupChecks checks = new BackupChecks(evidence);
+        evidence.leader()
                 .filter(Report::primary)
                 .ifPresentOrElse(
                         checks::schedule,
                         () ->
                                 checks.findings.add(
-                                        Check.backups.warning(
+                                        Check.backups.unknown(
                                                 "the backups weren't checked, because no primary answers",
-                                                "Run doctor again when there is one.")));
-        reports.stream()
+                                                "Look again when there is one.")));
+        evidence.reports().stream()
                 .filter(BackupChecks::hasBackups)
-                .forEach(report ->
-                        checks.member(
-                                view,
-                                report,
-                                servers.getOrDefault(report.member(), ServerFacts.NONE)));
-        checks.verification(now);
+                .forEach(report -> checks.member(view, report, evidence.factsOf(report).server()));
+        checks.verification(evidence.now());
         return checks.findings;
+    }
+
+    /** Whether the cluster runs without Kumki's backups on purpose. */
+    static boolean declined(Evidence evidence) {
+        return evidence.reports().stream().noneMatch(BackupChecks::hasBackups)
+                && evidence.facts().values().stream().anyMatch(MemberFacts::declinesBackups);
+    }
+
+    /** The chosen standby sees its own backup before the leader does. */
+    static Optional<Instant> lastBackup(Evidence evidence) {
+        return evidence.reports().stream()
+                .map(report -> report.status().at("/backup/last_success"))
+                .filter(JsonNode::isTextual)
+                .map(time -> Instant.parse(time.asText()))
+                .max(Comparator.naturalOrder());
+    }
+
+    static Optional<Instant> restorableUntil(Evidence evidence) {
+        return lastBackup(evidence)
+                .map(backup ->
+                        evidence.leader()
+                                .flatMap(leader -> evidence.factsOf(leader).archivedUntil())
+                                .filter(backup::isBefore)
+                                .orElse(backup));
+    }
+
+    /** When the last completed verification ended, if it passed. */
+    static Optional<Instant> verified(Evidence evidence) {
+        return new BackupChecks(evidence)
+                .newest("last_verdict")
+                .filter(last -> last.path("outcome").asText().equals("passed"))
+                .map(BackupChecks::ended);
     }
 
     private static boolean hasBackups(Report report) {
@@ -66,10 +97,7 @@ final class BackupChecks {
 
     private void schedule(Report leader) {
         if (reports.stream().noneMatch(BackupChecks::hasBackups)) {
-            findings.add(
-                    Check.backups.note(
-                            "Kumki takes no backups, so it can't restore lost or deleted data",
-                            "See docs/tasks/backup.md. If another tool takes them, use --skip backups."));
+            findings.add(missing(leader));
             return;
         }
         for (Report report : reports) {
@@ -80,12 +108,35 @@ final class BackupChecks {
                                         report.name()
                                                 + " has backups off, so the cluster has none while it leads",
                                         "Give all members the same backup section.")
-                                .criticalIf(report.equals(leader)));
+                                .criticalIf(report.equals(leader))
+                                .answersIf(report.equals(leader), Answer.no, Question.restore));
             }
         }
         if (hasBackups(leader)) {
             age(leader.status().path("backup"));
         }
+    }
+
+    private Finding missing(Report leader) {
+        String remedy =
+                "See docs/tasks/backup.md. If this is on purpose, set backup.enabled to false, or BACKUP_ENABLED=false in a container.";
+        if (!evidence.factsOf(leader)
+                .server()
+                .parameters()
+                .getOrDefault("archive_mode", "off")
+                .equals("off")) {
+            return Check.backups.unknown(
+                    "Kumki takes no backups, and can't check those of another tool", remedy);
+        }
+        return reports.stream()
+                        .anyMatch(report -> report.status().path("dumps").has("last_success"))
+                ? Check.backups.warning(
+                        "Kumki takes no backups, so only the dumps can be restored", remedy)
+                : Check.backups
+                        .warning(
+                                "Kumki takes no backups, so it can't restore lost or deleted data",
+                                remedy)
+                        .answers(Answer.no, Question.restore);
     }
 
     /** A standby with an older agent doesn't report whether it has backups on. */
@@ -98,23 +149,31 @@ final class BackupChecks {
     }
 
     private void age(JsonNode ofLeader) {
-        // the chosen standby sees its own backup before the leader does
         Optional<Duration> age =
                 reports.stream()
                         .map(report -> report.status().at("/backup/age_seconds"))
                         .filter(JsonNode::isNumber)
                         .map(seconds -> Duration.ofSeconds(seconds.asLong()))
                         .min(Comparator.naturalOrder());
-        if (age.isEmpty()) {
+        if (age.isEmpty()
+                && !ofLeader.has("running_since")
+                && !ofLeader.path("failing").asBoolean()) {
             findings.add(
-                    Check.backups.warning(
-                            "no complete backup is known",
-                            ofLeader.has("running_since")
-                                    ? "Wait for the one that is running."
-                                    : SEE_CHECK));
+                    Check.backups.unknown(
+                            "the leader hasn't found a complete backup yet",
+                            "If this lasts, " + SEE_CHECK));
+        } else if (age.isEmpty()) {
+            findings.add(
+                    Check.backups
+                            .warning(
+                                    "no complete backup is known",
+                                    ofLeader.has("running_since")
+                                            ? "Wait for the one that is running."
+                                            : SEE_CHECK)
+                            .answers(Answer.no, Question.restore));
         } else if (!ofLeader.has("interval_seconds")) {
             findings.add(
-                    Check.backups.note(
+                    Check.backups.unknown(
                             "the age of the backups wasn't checked, because the leader reports no schedule",
                             "Upgrade its agent, or read kumkictl backup list."));
         } else if (isLate(age.get(), ofLeader)) {
@@ -145,6 +204,7 @@ final class BackupChecks {
                                             + report.name()
                                             + ", so its commits can't be restored from the repository",
                                     "If you have set it, for example with ALTER SYSTEM, remove it. Then restart that member.")
+                            .openly("archiving is off on " + report.name())
                             .criticalIf(report.leads(view)));
         }
     }
@@ -163,8 +223,11 @@ final class BackupChecks {
         verdict.filter(last -> last.path("outcome").asText().equals("failed"))
                 .ifPresent(_ ->
                         findings.add(
-                                Check.backups.critical(
-                                        "the last verification of a backup failed", SEE_RESULT)));
+                                Check.backups
+                                        .critical(
+                                                "the last verification of a backup failed",
+                                                SEE_RESULT)
+                                        .answers(Answer.no, Question.restore)));
         newest("last")
                 .filter(last -> last.path("outcome").asText().equals("could_not_run"))
                 .ifPresent(_ ->

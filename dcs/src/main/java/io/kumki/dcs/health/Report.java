@@ -1,21 +1,14 @@
-package io.kumki.ctl.members;
+package io.kumki.dcs.health;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.MissingNode;
-import io.kumki.ctl.output.Amounts;
-import io.kumki.ctl.rest.ApiAnswer;
-import io.kumki.ctl.rest.ApiUnreachableException;
-import io.kumki.ctl.rest.MemberApi;
-import io.kumki.ctl.session.Parallel;
-import io.kumki.ctl.session.Session;
+import io.kumki.dcs.cluster.Amounts;
 import io.kumki.dcs.cluster.ApplicationNames;
 import io.kumki.dcs.cluster.ClusterView;
 import io.kumki.dcs.cluster.Member;
-import java.time.Clock;
 import java.time.Duration;
 import java.time.Instant;
 import java.time.temporal.ChronoUnit;
-import java.util.Collection;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -33,12 +26,14 @@ public record Report(
         Duration clockOffset,
         Optional<Instant> certificateEnd) {
 
-    /** Asks all members at once. */
-    public static List<Report> of(Session session, Collection<Member> members) {
-        MemberApi api = session.api();
-        return List.copyOf(
-                Parallel.ask(List.copyOf(members), member -> ask(api, session.clock(), member))
-                        .values());
+    /** Of a member that gave no usable answer. */
+    public static Report failed(Member member, String why) {
+        return new Report(
+                member,
+                MissingNode.getInstance(),
+                Optional.of(why),
+                Duration.ZERO,
+                Optional.empty());
     }
 
     /** The report of the member that holds the leader key. */
@@ -46,32 +41,12 @@ public record Report(
         return reports.stream().filter(report -> report.leads(view)).findFirst();
     }
 
-    private static Report ask(MemberApi api, Clock clock, Member member) {
-        try {
-            Instant sent = clock.instant().truncatedTo(ChronoUnit.SECONDS);
-            ApiAnswer answer = api.send(member, "GET", "patroni?fresh=true", null, MemberApi.PROBE);
-            Instant received = clock.instant();
-            JsonNode status = answer.json();
-            if (!status.has("state")) {
-                throw new ApiUnreachableException(
-                        "GET /patroni gave no state (status " + answer.status() + ")");
-            }
-            Instant date = answer.date().orElse(sent);
-            Instant nearest = date.isBefore(sent) ? sent : date.isAfter(received) ? received : date;
-            return new Report(
-                    member,
-                    status,
-                    Optional.empty(),
-                    Duration.between(nearest, date),
-                    answer.certificateEnd());
-        } catch (ApiUnreachableException e) {
-            return new Report(
-                    member,
-                    MissingNode.getInstance(),
-                    Optional.of(String.valueOf(e.getMessage())),
-                    Duration.ZERO,
-                    Optional.empty());
-        }
+    /** The least offset of a clock that showed {@code date}, in whole seconds, during a request. */
+    public static Duration offset(Optional<Instant> date, Instant asked, Instant received) {
+        Instant sent = asked.truncatedTo(ChronoUnit.SECONDS);
+        Instant shown = date.orElse(sent);
+        Instant nearest = shown.isBefore(sent) ? sent : shown.isAfter(received) ? received : shown;
+        return Duration.between(nearest, shown);
     }
 
     public String name() {

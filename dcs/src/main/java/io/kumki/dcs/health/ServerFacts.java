@@ -1,8 +1,6 @@
-package io.kumki.ctl.doctor;
+package io.kumki.dcs.health;
 
-import io.kumki.ctl.sql.Login;
-import io.kumki.ctl.sql.Sql;
-import io.kumki.dcs.cluster.Member;
+import io.kumki.dcs.sql.Sql;
 import java.nio.file.Path;
 import java.sql.Connection;
 import java.sql.SQLException;
@@ -21,14 +19,14 @@ import java.util.stream.Stream;
  * @param socketInData a socket directory that is inside the data directory
  * @param failure why the server couldn't be asked
  */
-record ServerFacts(
+public record ServerFacts(
         SortedMap<String, String> parameters,
         List<Slot> slots,
         Optional<String> archiverFailsOn,
         Optional<String> socketInData,
         Optional<String> failure) {
 
-    static final ServerFacts NONE =
+    public static final ServerFacts NONE =
             new ServerFacts(
                     new TreeMap<>(),
                     List.of(),
@@ -71,41 +69,37 @@ record ServerFacts(
             WHERE d.name = 'data_directory' AND s.name = 'unix_socket_directories'
             """;
 
-    record Slot(String name, boolean active, boolean lost, long heldBytes) {}
+    public record Slot(String name, boolean active, boolean lost, long heldBytes) {}
 
-    static ServerFacts read(Login login, Member member) {
-        try (Connection connection = login.connect(member)) {
-            SortedMap<String, String> parameters = new TreeMap<>();
-            Sql.rows(connection, row -> Map.entry(row.getString(1), row.getString(2)), PARAMETERS)
-                    .forEach(entry -> parameters.put(entry.getKey(), entry.getValue()));
-            return new ServerFacts(
-                    parameters,
-                    Sql.rows(
-                            connection,
-                            row ->
-                                    new Slot(
-                                            row.getString(1),
-                                            row.getBoolean(2),
-                                            row.getBoolean(3),
-                                            row.getLong(4)),
-                            SLOTS),
-                    Sql.value(connection, ARCHIVER),
-                    Sql.rows(
-                                    connection,
-                                    row -> socketInData(row.getString(1), row.getString(2)),
-                                    DIRECTORIES)
-                            .stream()
-                            .flatMap(Optional::stream)
-                            .findFirst(),
-                    Optional.empty());
-        } catch (SQLException e) {
-            return new ServerFacts(
-                    new TreeMap<>(),
-                    List.of(),
-                    Optional.empty(),
-                    Optional.empty(),
-                    Optional.of(Sql.message(e)));
-        }
+    public static ServerFacts read(Connection connection) throws SQLException {
+        SortedMap<String, String> parameters = new TreeMap<>();
+        Sql.rows(connection, row -> Map.entry(row.getString(1), row.getString(2)), PARAMETERS)
+                .forEach(entry -> parameters.put(entry.getKey(), entry.getValue()));
+        return new ServerFacts(
+                parameters,
+                Sql.rows(
+                        connection,
+                        row ->
+                                new Slot(
+                                        row.getString(1),
+                                        row.getBoolean(2),
+                                        row.getBoolean(3),
+                                        row.getLong(4)),
+                        SLOTS),
+                Sql.value(connection, ARCHIVER),
+                Sql.rows(
+                                connection,
+                                row -> socketInData(row.getString(1), row.getString(2)),
+                                DIRECTORIES)
+                        .stream()
+                        .flatMap(Optional::stream)
+                        .findFirst(),
+                Optional.empty());
+    }
+
+    public static ServerFacts failed(String why) {
+        return new ServerFacts(
+                new TreeMap<>(), List.of(), Optional.empty(), Optional.empty(), Optional.of(why));
     }
 
     static Optional<String> socketInData(String dataDir, String socketDirectories) {

@@ -1,16 +1,13 @@
-package io.kumki.ctl.doctor;
+package io.kumki.dcs.health;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.fasterxml.jackson.databind.ObjectMapper;
-import io.kumki.ctl.Views;
-import io.kumki.ctl.members.Report;
 import io.kumki.dcs.cluster.ClusterStatus;
 import io.kumki.dcs.cluster.ClusterView;
 import io.kumki.dcs.cluster.Member;
 import io.kumki.dcs.cluster.MemberName;
 import java.time.Duration;
-import java.time.Instant;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -23,25 +20,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 /** The boundaries of the checks that need no answer from a member. */
 class ChecksTest {
 
-    private static final Instant NOW = Instant.parse("2030-01-01T00:00:00Z");
-
-    private final ClusterView view = Views.batman().build();
-
-    @ParameterizedTest
-    @CsvSource({
-        "30, ''",
-        "29, WARNING it expires in 29 days",
-        "6, CRITICAL it expires in 6 days",
-        "-1, CRITICAL it has expired"
-    })
-    void certificates_are_reported_a_month_ahead(int days, String expected) {
-        assertThat(
-                        text(
-                                Certificates.check("it", NOW.plus(Duration.ofDays(days)), NOW)
-                                        .stream()
-                                        .toList()))
-                .isEqualTo(expected);
-    }
+    private final ClusterView view = new Scene().view;
 
     @ParameterizedTest
     @CsvSource({
@@ -68,7 +47,7 @@ class ChecksTest {
     }
 
     @Test
-    void checks_that_could_not_run_are_a_warning() {
+    void checks_that_could_not_run_are_unknown() {
         ServerFacts facts =
                 new ServerFacts(
                         new TreeMap<>(),
@@ -77,7 +56,7 @@ class ChecksTest {
                         Optional.empty(),
                         Optional.of("too many clients"));
         assertThat(text(ServerChecks.of(view, Map.of(Member.nameOnly(new MemberName("a")), facts))))
-                .isEqualTo("WARNING slots and parameters of a weren't checked: too many clients");
+                .isEqualTo("UNKNOWN slots and parameters of a weren't checked: too many clients");
     }
 
     @Test
@@ -86,8 +65,8 @@ class ChecksTest {
                 new ClusterStatus(
                         Optional.empty(),
                         new TreeMap<>(),
-                        List.of("postgresql0", "postgresql1", "pg_2"));
-        assertThat(text(GroupChecks.of(view.withStatus(status), List.of())))
+                        List.of("postgresql0", "postgresql1", "postgresql2", "pg_2"));
+        assertThat(text(Checks.keptSlots(view.withStatus(status))))
                 .containsOnlyOnce("has left")
                 .contains("WARNING the member with the slot pg_2 has left");
     }
@@ -126,10 +105,7 @@ class ChecksTest {
                         "{\"state\": \"%s\", \"replication_state\": \"streaming\"}"
                                 .formatted(state));
 
-        assertThat(
-                        GroupChecks.of(
-                                Views.batman().config(Map.of("synchronous_mode", true)).build(),
-                                List.of(leader, standby)))
+        assertThat(GroupChecks.of(view, List.of(leader, standby)))
                 .filteredOn(finding -> finding.problem().contains("connections from 192.0.2.7"))
                 .hasSize(expected);
     }

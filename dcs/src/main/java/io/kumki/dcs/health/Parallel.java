@@ -1,4 +1,4 @@
-package io.kumki.ctl.session;
+package io.kumki.dcs.health;
 
 import io.kumki.dcs.cluster.Member;
 import java.util.LinkedHashMap;

@@ -1,6 +1,5 @@
-package io.kumki.ctl.members;
+package io.kumki.dcs.health;
 
-import io.kumki.ctl.session.Groups;
 import io.kumki.dcs.cluster.ClusterSettings;
 import io.kumki.dcs.cluster.ClusterSettings.SynchronousMode;
 import io.kumki.dcs.cluster.ClusterView;
@@ -27,7 +26,7 @@ public enum Readiness {
         if (head == null) {
             return Optional.of("there is no leader");
         }
-        boolean follows = Groups.settings(view).standbyCluster().isPresent();
+        boolean follows = view.settings().standbyCluster().isPresent();
         if (!head.running() || head.primary() == follows) {
             return Optional.of(
                     "the leader " + head.name() + " isn't ready (" + head.activity() + ")");
@@ -83,7 +82,7 @@ public enum Readiness {
     public static Optional<String> cutOffFromSource(ClusterView view, Report leader) {
         boolean reportsState =
                 leader.status().has("kumki") || leader.status().has("replication_state");
-        return Groups.settings(view)
+        return view.settings()
                 .standbyCluster()
                 .flatMap(ClusterSettings.StandbyCluster::address)
                 .filter(_ -> reportsState && leader.running() && !leader.streams(List.of()))
@@ -92,7 +91,7 @@ public enum Readiness {
     }
 
     private static boolean lacksSyncStandby(ClusterView view, List<Report> standbys) {
-        ClusterSettings settings = Groups.settings(view);
+        ClusterSettings settings = view.settings();
         boolean expected =
                 settings.synchronousModeStrict()
                         || standbys.stream()

@@ -1,12 +1,11 @@
-package io.kumki.ctl.doctor;
+package io.kumki.dcs.health;
 
 import com.fasterxml.jackson.databind.JsonNode;
-import io.kumki.ctl.doctor.Finding.Check;
-import io.kumki.ctl.members.Report;
-import io.kumki.ctl.output.Amounts;
+import io.kumki.dcs.cluster.Amounts;
 import io.kumki.dcs.cluster.ClusterView;
+import io.kumki.dcs.health.Finding.Check;
+import io.kumki.dcs.health.Question.Answer;
 import java.time.Duration;
-import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -34,7 +33,7 @@ final class MemberChecks {
         this.name = report.name();
     }
 
-    static List<Finding> of(ClusterView view, Report report, Instant now) {
+    static List<Finding> of(ClusterView view, Report report) {
         if (report.failure().isPresent()) {
             return List.of(
                     Check.members.warning(
@@ -50,14 +49,11 @@ final class MemberChecks {
         }
         checks.parameters();
         checks.replay();
-        checks.volumes();
+        checks.volumes(report.leads(view) ? Question.write : Question.failover);
         checks.dumps();
         checks.pooler();
         checks.clock();
-        report.certificateEnd()
-                .flatMap(end ->
-                        Certificates.check("the REST certificate of " + report.name(), end, now))
-                .ifPresent(checks.findings::add);
+
         return checks.findings;
     }
 
@@ -162,17 +158,22 @@ final class MemberChecks {
 
     private void pooler() {
         JsonNode pooler = report.status().path("pooler");
+        boolean down = pooler.at("/primary/state").asText().equals("down");
         pooler.path("problems")
                 .forEach(problem ->
                         findings.add(
-                                Check.pooler.warning(
-                                        "the pooler of " + name + ": " + problem.asText(),
-                                        "See docs/tasks/pooler.md.")));
-        if (!pooler.has("problems") && pooler.at("/primary/state").asText().equals("down")) {
+                                Check.pooler
+                                        .warning(
+                                                "the pooler of " + name + ": " + problem.asText(),
+                                                "See docs/tasks/pooler.md.")
+                                        .answersIf(down, Answer.at_risk, Question.write)));
+        if (!pooler.has("problems") && down) {
             findings.add(
-                    Check.pooler.warning(
-                            "the pooler of " + name + " isn't running",
-                            "It starts once there is a primary. Otherwise read that member's log."));
+                    Check.pooler
+                            .warning(
+                                    "the pooler of " + name + " isn't running",
+                                    "It starts once there is a primary. Otherwise read that member's log.")
+                            .answers(Answer.at_risk, Question.write));
         }
         if (!pooler.path("named_statements").asBoolean(true)) {
             findings.add(
@@ -184,16 +185,16 @@ final class MemberChecks {
         }
     }
 
-    private void volumes() {
+    private void volumes(Question affected) {
         JsonNode data = report.status().path("volumes").path("data");
         JsonNode wal = report.status().path("volumes").path("wal");
-        volume("data", data);
+        volume("data", data, affected);
         if (!wal.equals(data)) {
-            volume("WAL", wal);
+            volume("WAL", wal, affected);
         }
     }
 
-    private void volume(String which, JsonNode volume) {
+    private void volume(String which, JsonNode volume, Question affected) {
         long free = volume.path("free_bytes").asLong();
         long onePercent = volume.path("total_bytes").asLong() / 100;
         long minutes = volume.path("full_in_minutes").asLong(Long.MAX_VALUE);
@@ -212,7 +213,8 @@ final class MemberChecks {
                                                     ? " and will be full in " + minutes + " min"
                                                     : ""),
                                     "Free some space, or enlarge the volume.")
-                            .criticalIf(free < onePercent * CRITICAL_FREE_PERCENT));
+                            .criticalIf(free < onePercent * CRITICAL_FREE_PERCENT)
+                            .answers(Answer.at_risk, affected));
         }
     }
 

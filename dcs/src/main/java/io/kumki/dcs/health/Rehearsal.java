@@ -1,7 +1,5 @@
-package io.kumki.ctl.doctor;
+package io.kumki.dcs.health;
 
-import io.kumki.ctl.members.Report;
-import io.kumki.ctl.session.Groups;
 import io.kumki.dcs.cluster.ClusterSettings;
 import io.kumki.dcs.cluster.ClusterSettings.SynchronousMode;
 import io.kumki.dcs.cluster.ClusterView;
@@ -215,7 +213,7 @@ public record Rehearsal(ClusterView view, List<Report> reports) {
     }
 
     private ClusterSettings settings() {
-        return Groups.settings(view);
+        return view.settings();
     }
 
     private Ranking ranking() {

@@ -1,0 +1,59 @@
+package io.kumki.agent.health;
+
+import io.kumki.agent.config.BackupSettings;
+import io.kumki.agent.config.NodeConfig;
+import io.kumki.agent.config.PoolerSettings;
+import io.kumki.dcs.config.schema.BackupKey;
+import java.util.Map;
+import java.util.TreeMap;
+
+/**
+ * The local settings that should be the same on all members. Paths and addresses may differ, so
+ * they are left out.
+ */
+final class SharedSettings {
+
+    private SharedSettings() {}
+
+    static Map<String, Map<String, String>> of(NodeConfig node) {
+        Map<String, String> off = Map.of("enabled", "false");
+        return Map.of(
+                "backup",
+                node.backup()
+                        .map(SharedSettings::backup)
+                        .orElse(node.declinesBackups() ? off : Map.of()),
+                "pgbouncer",
+                node.pooler().map(SharedSettings::pooler).orElse(off));
+    }
+
+    private static Map<String, String> backup(BackupSettings settings) {
+        Map<String, String> values = new TreeMap<>(Map.of("enabled", "true"));
+        values.put("stanza", settings.stanza());
+        values.put("hour", "" + settings.hour());
+        values.put(BackupKey.FULL_DAYS.setting().name(), "" + settings.full().days());
+        values.put(
+                BackupKey.DIFFERENTIAL_DAYS.setting().name(), "" + settings.differential().days());
+        settings.full()
+                .keep()
+                .ifPresent(count -> values.put(BackupKey.KEEP_FULL.setting().name(), "" + count));
+        settings.differential()
+                .keep()
+                .ifPresent(count ->
+                        values.put(BackupKey.KEEP_DIFFERENTIAL.setting().name(), "" + count));
+        settings.standby().ifPresent(name -> values.put("standby", name));
+        settings.verify()
+                .interval()
+                .ifPresent(time -> values.put("verify.interval_hours", "" + time.toHours()));
+        settings.verify().member().ifPresent(name -> values.put("verify.member", name));
+        return values;
+    }
+
+    private static Map<String, String> pooler(PoolerSettings settings) {
+        Map<String, String> values = new TreeMap<>(settings.parameters());
+        values.keySet().removeIf(name -> name.matches(".*_(file|dir)|peer_id|syslog_ident"));
+        values.put("enabled", "true");
+        values.put("drain_timeout", "" + settings.drainTimeout().toSeconds());
+        values.put("hold_timeout", "" + settings.holdTimeout().toSeconds());
+        return values;
+    }
+}

@@ -1,0 +1,355 @@
+package io.kumki.agent.cluster;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.junit.jupiter.api.Assumptions.assumeTrue;
+
+import com.fasterxml.jackson.databind.JsonNode;
+import io.kumki.dcs.FreePort;
+import io.kumki.dcs.etcd.EtcdProcess;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.sql.Connection;
+import java.sql.SQLException;
+import java.time.Duration;
+import java.time.Instant;
+import java.time.temporal.ChronoUnit;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.Predicate;
+import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.MethodOrderer;
+import org.junit.jupiter.api.Order;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.TestInstance;
+import org.junit.jupiter.api.TestMethodOrder;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+
+/**
+ * Causes findings in a real cluster with backups and poolers, and sees them come and go. Pictures
+ * of the dashboard go to target/dashboard.
+ */
+@TestInstance(TestInstance.Lifecycle.PER_CLASS)
+@TestMethodOrder(MethodOrderer.OrderAnnotation.class)
+class VerdictIT {
+
+    private static final Duration LIMIT = Duration.ofSeconds(90);
+
+    private final TestCluster cluster =
+            TestCluster.prepare(
+                    3,
+                    new TestCluster.Settings(20, 1, 5, "synchronous_mode: true", ""),
+                    EtcdProcess.three());
+    private final TestNode first = cluster.nodes.getFirst();
+    private final TestNode third = cluster.nodes.getLast();
+    private final InProcessCtl kumkictl = new InProcessCtl(first);
+
+    /** A promotion waits while this file exists. */
+    private final Path hold = cluster.home().resolve("hold");
+
+    @BeforeAll
+    void start() throws Exception {
+        for (TestNode node : cluster.nodes) {
+            configure(node);
+            node.start();
+            cluster.awaitLeader(LIMIT);
+        }
+        cluster.awaitHealthy();
+        awaitNoProblem();
+    }
+
+    @AfterAll
+    void stop() {
+        cluster.close();
+    }
+
+    @Test
+    @Order(1)
+    void aQuietClusterCanBeRestoredToAfterItsLastArchivedCommit() throws Exception {
+        Instant before = Instant.now().truncatedTo(ChronoUnit.SECONDS);
+        archiveSomething();
+        await(
+                "a later time",
+                verdict ->
+                        !Instant.parse(verdict.path("restorable_until").asText()).isBefore(before));
+        Await.until(
+                "the metrics",
+                LIMIT,
+                () -> metrics(first).contains("kumki_health_restorable_timestamp_seconds"),
+                first::logTail);
+        assertThat(metrics(first))
+                .containsPattern("kumki_health_answer\\{answer=\"yes\".*question=\"write\"");
+        assertThat(metrics(third)).doesNotContain("kumki_health");
+        assertThat(first.status("/facts")).isEqualTo(401);
+    }
+
+    @ParameterizedTest
+    @Order(2)
+    @CsvSource(
+            delimiter = '|',
+            quoteCharacter = '"',
+            textBlock =
+                    """
+                    work_mem | 77MB | parameters | work_mem differs
+                    synchronous_commit | local | parameters | doesn't protect commits
+                    default_transaction_read_only | on | parameters | so writes fail
+                    archive_command | /bin/false | backups | doesn't archive with pgBackRest
+                    """)
+    void aParameter(String name, String value, String check, String problem) throws Exception {
+        alter(first, "SET " + name + " = '" + value + "'");
+        awaitFinding(check, problem);
+        assertThat(verdict().toString()).doesNotContain(name);
+        alter(first, "RESET " + name);
+        awaitNoProblem();
+    }
+
+    @ParameterizedTest
+    @Order(3)
+    @CsvSource(
+            delimiter = '|',
+            quoteCharacter = '"',
+            textBlock =
+                    """
+                    stanza: it | stanza: it, hour: 5 | backups | backup.hour differs: '1' on n1, n2; '5' on n3
+                    backup: {enabled: true | backup: {enabled: false | backups | n3 has backups off
+                    pgbouncer: { | pgbouncer: {default_pool_size: 7, | pooler | pgbouncer.default_pool_size differs
+                    pgbouncer: {enabled: true | pgbouncer: {enabled: false | pooler | n3 has no pooler
+                    rewinder, password: test-Passw0rd | rewinder, password: REWIND-PASSWORD | security | n3: it uses an example password
+                    shared_buffers: 16MB | shared_buffers: 24MB | restarts | n3 needs a restart
+                    """)
+    void aMembersFile(String old, String changed, String check, String problem) throws Exception {
+        String good = Files.readString(third.config());
+        reload(third, good.replace(old, changed));
+        awaitFinding(check, problem);
+        reload(third, good);
+        awaitNoProblem();
+    }
+
+    @Test
+    @Order(4)
+    void archivingThatIsOff() throws Exception {
+        alter(third, "SET archive_mode = off");
+        kumkictl.exits(0, "restart --force it n3");
+        awaitFinding("backups", "archive_mode is off on n3");
+        alter(third, "RESET archive_mode");
+        kumkictl.exits(0, "restart --force it n3");
+        awaitNoProblem();
+    }
+
+    @Test
+    @Order(5)
+    void aLostRepository() throws Exception {
+        Path repository = cluster.home().resolve("repo");
+        Path away = Files.move(repository, cluster.home().resolve("away"));
+        archiveSomething();
+        kumkictl.exits(1, "backup run");
+        awaitFinding("archiver", "the archiver of n1");
+        awaitFinding("backups", "the backups on n1 fail");
+        Files.move(away, repository);
+        kumkictl.exits(0, "backup run");
+        awaitNoProblem();
+    }
+
+    @Test
+    @Order(6)
+    void aFailedVerification() throws Exception {
+        Path bundle = cluster.home().resolve("repo/backup/it/latest/bundle/1");
+        Path away = Files.move(bundle, cluster.home().resolve("bundle"));
+        kumkictl.exits(1, "backup verify");
+        awaitFinding("backups", "the last verification of a backup failed");
+        assertThat(verdict().at("/answers/restore/answer").asText()).isEqualTo("no");
+        Files.move(away, bundle);
+        kumkictl.exits(0, "backup verify");
+        awaitNoProblem();
+    }
+
+    @Test
+    @Order(7)
+    void pausedReplayAndMaintenanceMode() throws Exception {
+        third.query("SELECT pg_wal_replay_pause()");
+        kumkictl.exits(0, "pause");
+        awaitFinding("lag", "n3 has paused its replay");
+        awaitFinding("maintenance", "maintenance mode is on");
+        third.query("SELECT pg_wal_replay_resume()");
+        kumkictl.exits(0, "resume --wait");
+        awaitNoProblem();
+    }
+
+    @Test
+    @Order(8)
+    void aPrimaryWithoutFreeConnections() throws Exception {
+        first.execute("CREATE ROLE app LOGIN PASSWORD 'app'");
+        List<Connection> sessions = new ArrayList<>();
+        assertThatThrownBy(
+                        () -> {
+                            for (int i = 0; i < 50; i++) {
+                                sessions.add(first.connect("app", "app"));
+                            }
+                        })
+                .hasMessageContaining("reserved");
+        sessions.add(first.connect());
+        awaitFinding("leader", "all connections are in use");
+        for (Connection session : sessions) {
+            session.close();
+        }
+        awaitNoProblem();
+    }
+
+    @Test
+    @Order(9)
+    void theDashboardTellsASwitchoverFromADeadMachine() throws Exception {
+        assumeTrue(Files.isExecutable(Browser.DRIVER), "package chromium-driver isn't installed");
+        try (Browser browser =
+                new Browser(Files.createDirectory(cluster.home().resolve("browser")))) {
+            browser.open(first.url("/ui"));
+            awaitText(browser, "answers", "n1 is the primary");
+            Files.createFile(hold);
+            CompletableFuture<String> switched =
+                    CompletableFuture.supplyAsync(
+                            () -> kumkictl.prints("switchover --force --candidate n2"),
+                            Thread::startVirtualThread);
+            awaitText(browser, "findings", "a planned switchover from n1");
+
+            assertThat(browser.text("answers")).doesNotContain("\nNo\n");
+            assertThat(browser.text("switchover")).isEqualTo("Switch over…");
+            picture(browser, "changing");
+            Files.delete(hold);
+            switched.get();
+            awaitNoProblem();
+            awaitText(browser, "changes", "n1 → n2 switchover; nothing was lost");
+            awaitText(browser, "answers", "would take over");
+            assertThat(browser.text("members")).contains("→ n2: 0 connected");
+            assertThat(verdict().toString()).doesNotContain("admin");
+            picture(browser, "healthy");
+
+            cluster.killAndExpire(third);
+            cluster.etcd.kill(2);
+            awaitFinding("members", "n3 left the cluster");
+            awaitFinding("etcd", cluster.etcd.endpoint(2) + " doesn't answer");
+            awaitText(browser, "members", "vanished");
+            awaitText(browser, "findings", "an etcd member doesn't answer");
+            picture(browser, "machine-down");
+        }
+        assertThat(kumkictl.exits(0, "list")).contains("n3 left the cluster");
+        assertThat(kumkictl.exits(1, "forget n1")).contains("is still a member");
+        assertThat(kumkictl.exits(1, "forget n9")).contains("It expects [n1, n2, n3]");
+        cluster.etcd.relaunch(2);
+        kumkictl.exits(0, "forget n3");
+        awaitNoProblem();
+    }
+
+    private void configure(TestNode node) throws IOException {
+        Path config =
+                Files.writeString(
+                        node.dir.resolve("pgbackrest.conf"),
+                        """
+                        [global]
+                        repo1-path=%1$s/repo
+                        repo1-bundle=y
+                        log-path=%2$s
+                        lock-path=%2$s/lock
+                        spool-path=%2$s/spool
+                        compress-type=lz4
+                        job-retry=0
+                        """
+                                .formatted(cluster.home(), node.dir));
+        node.writeConfig(
+                cluster.yaml(node)
+                                .replace("fsync: \"off\"", "checkpoint_completion_target: 0")
+                                .replace(
+                                        "restapi:\n",
+                                        "restapi:\n  authentication: {username: admin, password: s3cret}\n")
+                                .replace(
+                                        "unix_socket_directories: ''",
+                                        "unix_socket_directories: " + cluster.home())
+                                .replace(
+                                        "  pg_hba:\n",
+                                        "  pre_promote: sh -c 'while [ -e "
+                                                + hold
+                                                + " ]; do sleep 0.1; done'\n  pg_hba:\n    - local all postgres trust\n    - local all all scram-sha-256\n")
+                        + "\nbackup: {enabled: true, stanza: it, config: "
+                        + config
+                        + "}\npgbouncer: {enabled: true, listen: '127.0.0.1:"
+                        + FreePort.next()
+                        + "'}\n");
+    }
+
+    private void archiveSomething() throws SQLException {
+        first.execute("CREATE TABLE public.t AS SELECT 1; DROP TABLE public.t");
+        first.query("SELECT pg_switch_wal()");
+    }
+
+    private static void alter(TestNode node, String change) throws SQLException {
+        node.execute("ALTER SYSTEM " + change);
+        node.query("SELECT pg_reload_conf()");
+    }
+
+    private static void reload(TestNode node, String yaml) {
+        node.writeConfig(yaml);
+        TestNode.signal("HUP", node.agentPid());
+    }
+
+    private static String metrics(TestNode node) {
+        return node.send("GET", "/metrics", "").orElseThrow().body();
+    }
+
+    private JsonNode verdict() {
+        return first.json("/verdict");
+    }
+
+    /** Without notes, and without what depends on the test's machine. */
+    private static List<String> problems(JsonNode verdict) {
+        return verdict.required("findings")
+                .valueStream()
+                .filter(one -> !one.path("severity").asText().equals("note"))
+                .map(one -> one.path("check").asText())
+                .filter(check -> !check.equals("disk"))
+                .toList();
+    }
+
+    private void awaitFinding(String check, String problem) {
+        await(check, verdict -> problems(verdict).contains(check));
+        Await.until(
+                problem,
+                LIMIT,
+                () ->
+                        doctor().lines()
+                                .anyMatch(line ->
+                                        line.contains(" " + check + ": ")
+                                                && line.contains(problem)),
+                this::doctor);
+    }
+
+    private String doctor() {
+        return kumkictl.prints("doctor");
+    }
+
+    private void awaitNoProblem() {
+        await("no problem", verdict -> problems(verdict).isEmpty());
+    }
+
+    private void await(String what, Predicate<JsonNode> condition) {
+        Await.until(
+                what,
+                LIMIT,
+                () -> condition.test(verdict()),
+                () -> verdict().path("findings") + "\n" + doctor() + cluster.describe());
+    }
+
+    private static void awaitText(Browser browser, String id, String text) {
+        Await.until(
+                text,
+                LIMIT,
+                () -> browser.text(id).contains(text),
+                () -> browser.text(id) + browser.complaints());
+    }
+
+    private static void picture(Browser browser, String name) {
+        browser.run("document.getElementById('news').hidden = true");
+        browser.screenshot(Path.of("target", "dashboard", name + ".png"));
+    }
+}

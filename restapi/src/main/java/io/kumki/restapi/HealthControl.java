@@ -1,0 +1,23 @@
+package io.kumki.restapi;
+
+import io.kumki.dcs.health.MemberFacts;
+import io.kumki.dcs.health.Verdict;
+import io.vertx.core.Future;
+import java.util.Map;
+import java.util.Optional;
+
+/** The verdict on the cluster's health. Calls and completions may happen on any thread. */
+public interface HealthControl {
+
+    /** A verdict, and the body of {@code GET /verdict} for it. */
+    record Examination(Verdict verdict, Map<String, Object> document) {}
+
+    /** Checks the cluster, unless that was done a moment ago. */
+    Future<Examination> examine();
+
+    /** What only this member can report. */
+    Future<MemberFacts> facts();
+
+    /** The last verdict, from memory, if it is recent. Starts the next check if one is due. */
+    Optional<Verdict> sample();
+}

@@ -1,0 +1,80 @@
+package io.kumki.restapi.metrics;
+
+import io.kumki.dcs.cluster.ClusterView;
+import io.kumki.dcs.health.Finding;
+import io.kumki.dcs.health.Question;
+import io.kumki.dcs.health.Verdict;
+import io.kumki.restapi.HealthControl;
+import io.kumki.restapi.NodeView;
+import io.kumki.restapi.probes.Probes;
+import io.micrometer.core.instrument.MeterRegistry;
+
+/**
+ * The verdict as {@code kumki_health_*}. The leader exports it, or every member while there is no
+ * leader.
+ */
+final class HealthMetrics {
+
+    private final SampledMeters meters;
+    private final NodeView view;
+
+    HealthMetrics(MeterRegistry registry, NodeView view) {
+        this.meters = new SampledMeters(registry);
+        this.view = view;
+    }
+
+    void update(Probes probes) {
+        boolean responsible =
+                probes.leads() || probes.cluster().flatMap(ClusterView::leader).isEmpty();
+        meters.replaceAll(() ->
+                view.health()
+                        .filter(_ -> responsible)
+                        .flatMap(HealthControl::sample)
+                        .ifPresent(this::export));
+    }
+
+    private void export(Verdict verdict) {
+        meters.gauge(
+                "kumki_health_timestamp_seconds",
+                "When the cluster was last checked",
+                verdict.time().getEpochSecond());
+        meters.gauge(
+                "kumki_health_status",
+                "1 for the verdict on the cluster",
+                1,
+                "status",
+                verdict.status().name());
+        for (Question question : Question.values()) {
+            meters.gauge(
+                    "kumki_health_answer",
+                    "1 for the answer to each question",
+                    1,
+                    "question",
+                    question.name(),
+                    "answer",
+                    verdict.reply(question).answer().name());
+        }
+        for (Finding one : verdict.findings()) {
+            long alike =
+                    verdict.findings().stream()
+                            .filter(other ->
+                                    other.check() == one.check()
+                                            && other.severity() == one.severity())
+                            .count();
+            meters.gauge(
+                    "kumki_health_findings",
+                    "Findings that kumkictl doctor explains",
+                    alike,
+                    "check",
+                    one.check().name(),
+                    "level",
+                    one.severity().label());
+        }
+        verdict.restorableUntil()
+                .ifPresent(time ->
+                        meters.gauge(
+                                "kumki_health_restorable_timestamp_seconds",
+                                "About the latest time that a restore could reach",
+                                time.getEpochSecond()));
+    }
+}
