@@ -112,6 +112,32 @@ walg:
   caSecret: ""
   # More options of pgBackRest, such as repo1-s3-key-type: web-id.
   options: {}
+  # Test restores. They need room for a second copy of the data, on its volume or in a directory of extraVolumeMounts.
+  verify:
+    # 0 turns the schedule off.
+    intervalHours: 0
+    # It must return true in that database (default: postgres).
+    query: ""
+    database: ""
+    directory: ""
+    # Default: the first streaming standby by name.
+    member: ""
+
+# Creates the cluster from the bucket of "walg", as docs/tasks/recover.md describes. It never touches existing data.
+fromBackup:
+  # "recovery" replaces a lost release, and "clone" copies another one.
+  mode: ""
+  # Such as "2026-12-18 10:32:40+01". Default: the end of the archive.
+  time: ""
+  # For Citus, instead of a time.
+  restorePoint: ""
+  # The timeline that leads there. 0 is the newest.
+  timeline: 0
+  # Ends the replay at a gap in the WAL, and loses all later commits.
+  acceptGap: false
+  # A clone's source: the name of its release, and its walg.path, which is /NAMESPACE/RELEASE by default.
+  stanza: ""
+  path: ""
 
 monitoring:
   # These two need the Prometheus Operator.

@@ -55,6 +55,13 @@ spec:
         {{- end }}
         {{- if $backups }}
         - {name: BACKUP_ENABLED, value: "true"}
+        {{- range $prefix, $values := dict "BACKUP_VERIFY" $backups.verify "FROM_BACKUP" .Values.fromBackup }}
+        {{- range $name, $value := $values }}
+        {{- if $value }}
+        - {name: {{ $prefix }}_{{ snakecase $name | upper }}, value: {{ include "kumki.literal" $value }}}
+        {{- end }}
+        {{- end }}
+        {{- end }}
         {{- range $name, $value := mergeOverwrite (include "kumki.repository" . | fromYaml) $backups.options }}
         {{- if kindIs "bool" $value }}{{ $value = ternary "y" "n" $value }}{{ end }}
         - {name: PGBACKREST_{{ upper $name | replace "-" "_" }}, value: {{ include "kumki.literal" $value }}}

@@ -35,6 +35,22 @@
 {{- fail "walg.enabled = true: without credentials, WAL would fill the volume; set walg.existingSecret, or a key type in walg.options" }}
 {{- end }}
 {{- end }}
+{{- if and (not .Values.walg.enabled) (.Values.walg.verify | default dict | values | compact) }}
+{{- fail "walg.verify: there are no backups to verify; set walg.enabled" }}
+{{- end }}
+{{- $from := .Values.fromBackup | default dict }}
+{{- if values $from | compact }}
+{{- if not (and $from.mode .Values.walg.enabled) }}
+{{- fail "fromBackup needs a mode and a bucket; set fromBackup.mode and walg.enabled" }}
+{{- end }}
+{{- $own := get (include "kumki.repository" . | fromYaml) "repo1-path" }}
+{{- if and (eq $from.mode "clone") (eq ($from.path | default $own) $own) (eq ($from.stanza | default .Release.Name) .Release.Name) }}
+{{- fail (printf "fromBackup.mode = clone: its own backups in %s would go into its source; name the source in fromBackup.stanza and fromBackup.path, and not in walg.path" $own) }}
+{{- end }}
+{{- if and (eq $from.mode "recovery") (or $from.path $from.stanza) }}
+{{- fail "fromBackup.mode = recovery: it continues its own backups; remove fromBackup.stanza and fromBackup.path, and use the lost release's name and walg.path" }}
+{{- end }}
+{{- end }}
 {{- $store := include "kumki.store" . }}
 {{- $before := lookup "apps/v1" "StatefulSet" .Release.Namespace .Release.Name | dig "metadata" "annotations" "kumki.io/store" $store }}
 {{- if ne $before $store }}

@@ -42,6 +42,7 @@ final class AgentConfiguration implements ConfigurationSource {
     private volatile List<Credentials> checkedRoles = List.of();
     private boolean cacheIsDue;
     private boolean confirmed;
+    private Optional<ClusterSettings> recovered = Optional.empty();
     private Consumer<PostgresConfig> onPostgres = _ -> {};
     private @Nullable Self self;
     private List<String> slotProblems = List.of();
@@ -202,6 +203,20 @@ final class AgentConfiguration implements ConfigurationSource {
             onPostgres.accept(postgres());
         }
         return effective.settings();
+    }
+
+    /**
+     * Takes over a backup's dynamic configuration, which the new leader then writes to the store.
+     */
+    void recover(Map<String, @Nullable Object> values) {
+        take(node, withLastAcceptedValues(values), false);
+        recovered = Optional.of(effective.settings());
+        take(node, values, false);
+    }
+
+    @Override
+    public Optional<ClusterSettings> recoveredSettings() {
+        return recovered;
     }
 
     /** Takes over a new local configuration, as on SIGHUP. */

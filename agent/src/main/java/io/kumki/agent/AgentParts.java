@@ -32,6 +32,7 @@ import io.kumki.agent.pooler.Pooler;
 import io.kumki.agent.postgres.LocalPostgres;
 import io.kumki.agent.postgres.files.VolumeLock;
 import io.kumki.agent.postgres.process.ServerHooks;
+import io.kumki.agent.recover.MemberRepository;
 import io.kumki.agent.restore.Restorer;
 import io.kumki.agent.roles.ClientHold;
 import io.kumki.agent.roles.OpenTransactions;
@@ -136,7 +137,16 @@ final class AgentParts {
                                 .toList(),
                         clock);
         this.transactions = new OpenTransactions(configuration::postgres, clock::nanos);
-        this.server = new LocalPostgres(configuration.postgres(), hooks(roles));
+        this.server =
+                new LocalPostgres(
+                        configuration.postgres(),
+                        hooks(roles),
+                        Optional.of(
+                                new MemberRepository(
+                                        this::node,
+                                        configuration::postgres,
+                                        configuration::recover,
+                                        clock)));
         configuration.onPostgresChange(this::applyPostgres);
         this.watchdog = watchdog(node.watchdog());
         this.verifications =

@@ -109,9 +109,10 @@ public record PgBackRest(
         return stanza;
     }
 
-    /** Newer versions print warnings about options before the JSON, whatever the log level is. */
-    private JsonNode stanza() throws IOException {
+    /** Like {@link #info()}, but the caller judges the status of each repository. */
+    public JsonNode stanza() throws IOException {
         String output = info("json");
+        // newer versions print warnings about options before the JSON, whatever the log level is
         Matcher start = JSON_START.matcher(output);
         if (!start.find()) {
             throw new IOException("pgbackrest info printed no JSON: " + output.strip());
@@ -128,7 +129,7 @@ public record PgBackRest(
     }
 
     /** For most errors, the stanza's message is only "other", and each repository has the cause. */
-    private static String cause(JsonNode part) {
+    public static String cause(JsonNode part) {
         return (part.path("repo").isEmpty() ? Stream.of(part) : part.path("repo").valueStream())
                 .map(each -> each.at("/status/message").asText().strip().replaceAll("\\s+", " "))
                 .map(text ->
@@ -145,21 +146,39 @@ public record PgBackRest(
      */
     public void restore(String label, int repository, Path data, Map<String, String> environment)
             throws IOException {
+        restore(
+                label,
+                repository,
+                data,
+                environment,
+                List.of("--reset-tablespace-map", "--tablespace-map-all=" + data + "-tablespaces"));
+    }
+
+    /**
+     * The same with other options for tablespaces. Without any, they return to their locations,
+     * which must be empty.
+     */
+    public void restore(
+            String label,
+            int repository,
+            Path data,
+            Map<String, String> environment,
+            List<String> tablespaces)
+            throws IOException {
         ProgramCall call =
-                call(
-                        List.of(
-                                "--pg1-path=" + data,
-                                "--repo=" + repository,
-                                "--set=" + label,
-                                "--target-timeline=current",
-                                "--no-delta",
-                                "--no-link-all",
-                                "--reset-link-map",
-                                "--reset-tablespace-map",
-                                "--tablespace-map-all=" + data + "-tablespaces",
-                                "--reset-db-include",
-                                "--reset-db-exclude",
-                                "restore"));
+                call(tablespaces)
+                        .plus(
+                                List.of(
+                                        "--pg1-path=" + data,
+                                        "--repo=" + repository,
+                                        "--set=" + label,
+                                        "--target-timeline=current",
+                                        "--no-delta",
+                                        "--no-link-all",
+                                        "--reset-link-map",
+                                        "--reset-db-include",
+                                        "--reset-db-exclude",
+                                        "restore"));
         for (Map.Entry<String, String> variable : environment.entrySet()) {
             call = call.with(variable.getKey(), variable.getValue());
         }
@@ -167,6 +186,23 @@ public record PgBackRest(
                 "restore",
                 call.with(MarkedProcesses.OF_COPY.variable(), data.toString())
                         .within(BACKUP_LIMIT));
+    }
+
+    /**
+     * The text of a timeline's history file, from an entry of the stanza's list {@code archive}.
+     */
+    public String history(JsonNode archive, int timeline) throws IOException {
+        return run(
+                "repo-get",
+                call(
+                        List.of(
+                                "--repo=" + archive.at("/database/repo-key").asInt(1),
+                                "repo-get",
+                                "archive/%s/%s/%08X.history"
+                                        .formatted(
+                                                settings.stanza(),
+                                                archive.path("id").asText(),
+                                                timeline))));
     }
 
     /** Of the backup that runs on this host. Older versions report it only as text. */

@@ -99,7 +99,7 @@ final class CitusDatabase {
         }
     }
 
-    private static String authinfo(Credentials superuser) {
+    static String authinfo(Credentials superuser) {
         Map<String, String> values = new TreeMap<>(superuser.options());
         values.keySet().retainAll(List.of("sslcert", "sslkey"));
         superuser.password().ifPresent(password -> values.put("password", password));

@@ -66,12 +66,17 @@ public record RestorePoints(CitusSettings settings, PostgresConfig postgres) {
 
     /** The oldest is first. */
     public List<Instant> list() throws SQLException {
-        return List.copyOf(read().keySet());
+        return listOn(local());
+    }
+
+    /** The points that the data of a coordinator lists, with the oldest first. */
+    public static List<Instant> listOn(PgConnections.Target server) throws SQLException {
+        return List.copyOf(read(server).keySet());
     }
 
     /** Fails unless the cluster, with the groups that it has now, can return to that point. */
     public void require(Instant point) throws IOException, SQLException {
-        String then = read().get(point);
+        String then = read(local()).get(point);
         if (then == null) {
             throw new IOException(
                     "there is no restore point at " + point + ". See kumkictl citus backup --list");
@@ -94,9 +99,10 @@ public record RestorePoints(CitusSettings settings, PostgresConfig postgres) {
         }
     }
 
-    private SortedMap<Instant, String> read() throws SQLException {
+    private static SortedMap<Instant, String> read(PgConnections.Target server)
+            throws SQLException {
         SortedMap<Instant, String> points = new TreeMap<>();
-        try (Connection own = connect(postgres.listen().database())) {
+        try (Connection own = PgConnections.openPatiently(server, LIMIT)) {
             if (!PgConnections.rows(own, EXISTS).isEmpty()) {
                 PgConnections.rows(
                                 own,
@@ -116,7 +122,10 @@ public record RestorePoints(CitusSettings settings, PostgresConfig postgres) {
     }
 
     private Connection connect(String database) throws SQLException {
-        return PgConnections.openPatiently(
-                PgConnections.Target.local(postgres, "restore point").to(database), LIMIT);
+        return PgConnections.openPatiently(local().to(database), LIMIT);
+    }
+
+    private PgConnections.Target local() {
+        return PgConnections.Target.local(postgres, "restore point");
     }
 }

@@ -15,6 +15,7 @@ import java.util.stream.Stream;
  * @param config pgBackRest's own file; empty for its default
  * @param hour of the day in UTC at which backups become due
  * @param standby the member that takes the backups while it streams from the primary
+ * @param path replaces the configured {@code repo1-path}
  */
 public record BackupSettings(
         String stanza,
@@ -23,7 +24,8 @@ public record BackupSettings(
         Cycle full,
         Cycle differential,
         Optional<String> standby,
-        Verify verify) {
+        Verify verify,
+        Optional<String> path) {
 
     /** Without a {@code verify} section. */
     public BackupSettings(
@@ -45,7 +47,8 @@ public record BackupSettings(
                         Optional.empty(),
                         "postgres",
                         Optional.empty(),
-                        Optional.empty()));
+                        Optional.empty()),
+                Optional.empty());
     }
 
     /**
@@ -72,6 +75,7 @@ public record BackupSettings(
     public List<String> program() {
         List<String> words = new ArrayList<>(List.of("pgbackrest", "--stanza=" + stanza));
         config.ifPresent(file -> words.add("--config=" + file));
+        path.ifPresent(other -> words.add("--repo1-path=" + other));
         return words;
     }
 

@@ -10,7 +10,7 @@ import java.util.Optional;
  * @param present whether the local configuration has the section; without it this node never
  *     bootstraps
  * @param dcs becomes the dynamic configuration
- * @param method {@code initdb}, or the name of a custom method
+ * @param method {@code initdb}, {@code from_backup}, or the name of a custom method
  * @param initdbOptions arguments for initdb, such as {@code --encoding=UTF8}
  * @param initdbProblems what is wrong in {@code bootstrap.initdb}: with any of it no cluster is
  *     created, since some of its options can't be changed later
@@ -28,7 +28,8 @@ public record BootstrapConfig(
         Map<String, Object> customMethod,
         Optional<String> postBootstrap,
         List<String> pgHba,
-        Listen listen) {
+        Listen listen,
+        Optional<FromBackup> fromBackup) {
 
     /** The values of {@code bootstrap.listen}. */
     public enum Listen {
@@ -55,6 +56,7 @@ public record BootstrapConfig(
                 customMethod,
                 postBootstrap,
                 pgHba,
-                Listen.ALL);
+                Listen.ALL,
+                Optional.empty());
     }
 }

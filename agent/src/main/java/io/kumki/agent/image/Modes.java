@@ -8,6 +8,7 @@ import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 import java.util.Optional;
+import java.util.stream.Stream;
 
 /** What the container is: one server or a cluster's member, with or without Citus. */
 final class Modes {
@@ -91,6 +92,31 @@ final class Modes {
                                 "PGBOUNCER_DEFAULT_POOL_SIZE"));
     }
 
+    private void applySource() {
+        String section = "bootstrap.from_backup.";
+        draft.copy(Variable.FROM_BACKUP_MODE, section + "mode");
+        draft.copy(Variable.FROM_BACKUP_TIME, section + "time");
+        draft.copy(Variable.FROM_BACKUP_RESTORE_POINT, section + "restore_point");
+        draft.copy(Variable.FROM_BACKUP_STANZA, section + "stanza");
+        draft.copy(Variable.FROM_BACKUP_PATH, section + "path");
+        draft.copy(Variable.FROM_BACKUP_CONFIG, section + "config");
+
+        draft.number(Variable.FROM_BACKUP_TIMELINE, 1)
+                .ifPresent(
+                        number -> draft.set(section + "timeline", number, "FROM_BACKUP_TIMELINE"));
+        draft.flag(Variable.FROM_BACKUP_ACCEPT_GAP)
+                .ifPresent(accepted ->
+                        draft.set(section + "accept_gap", accepted, "FROM_BACKUP_ACCEPT_GAP"));
+        String given =
+                draft.names(
+                        Stream.of(Variable.values())
+                                .filter(variable -> variable.name().startsWith("FROM_BACKUP_"))
+                                .toArray(Variable[]::new));
+        if (!given.isEmpty() && draft.at(section + "mode") == null) {
+            draft.refuse(given, "needs FROM_BACKUP_MODE=recovery or FROM_BACKUP_MODE=clone");
+        }
+    }
+
     private void applyVerification() {
         if (draft.at("backup.enabled") == null) {
             String given =
@@ -121,6 +147,7 @@ final class Modes {
         draft.flag(Variable.BACKUP_ENABLED)
                 .ifPresent(enabled -> draft.set("backup.enabled", enabled, "BACKUP_ENABLED"));
         applyVerification();
+        applySource();
         if (!draft.isTrue(Variable.BACKUP_ENABLED)) {
             return;
         }

@@ -93,6 +93,18 @@ enum Variable {
     BACKUP_ENABLED(
             Family.MODES,
             "`true`: scheduled [backups](../start/container.md#backups). Needs a repository in `PGBACKREST_REPO1_*`"),
+    FROM_BACKUP_MODE(
+            Family.MODES,
+            "`recovery` or `clone`: create the cluster [from a repository](../tasks/recover.md)"),
+    FROM_BACKUP_TIME(Family.MODES, "where the replay ends. Default: the end of the archive"),
+    FROM_BACKUP_RESTORE_POINT(Family.MODES, "with Citus, the restore point of all groups"),
+    FROM_BACKUP_TIMELINE(
+            Family.MODES, "the timeline that leads to that time or point. Default: the newest"),
+    FROM_BACKUP_ACCEPT_GAP(
+            Family.MODES, "`true`: end the replay at a gap in the WAL, and lose all later commits"),
+    FROM_BACKUP_STANZA(Family.MODES, "the stanza of a clone's source"),
+    FROM_BACKUP_PATH(Family.MODES, "the `repo1-path` of a clone's source"),
+    FROM_BACKUP_CONFIG(Family.MODES, "pgBackRest's configuration file for a clone's source"),
     BACKUP_VERIFY_INTERVAL_HOURS(
             Family.MODES,
             "hours between [test restores](../tasks/backup.md#verify-a-backup). Default: no schedule"),

@@ -6,6 +6,7 @@ import io.kumki.dcs.cluster.ClusterSettings;
 import io.kumki.dcs.cluster.DynamicConfig;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 
 /** The local configuration and what becomes of it under a dynamic configuration. */
 public interface ConfigurationSource {
@@ -23,6 +24,14 @@ public interface ConfigurationSource {
      * {@code bootstrap.dcs}.
      */
     ClusterSettings initialSettings();
+
+    /**
+     * The settings that a bootstrap has found in a backup. They keep the present times, because the
+     * lease depends on those.
+     */
+    default Optional<ClusterSettings> recoveredSettings() {
+        return Optional.empty();
+    }
 
     /**
      * Takes over a dynamic configuration with a revision not seen before; the old one stays in

@@ -5,6 +5,7 @@ import io.kumki.agent.ha.history.Following;
 import io.kumki.agent.ha.model.Crashes;
 import io.kumki.agent.ha.model.LocalServer;
 import io.kumki.agent.ha.model.Memory;
+import io.kumki.agent.ha.model.Operation;
 import io.kumki.agent.ha.model.OperationOutcome;
 import io.kumki.agent.ha.model.PeerAnswer;
 import io.kumki.agent.ha.model.Self;
@@ -240,6 +241,10 @@ final class Knowledge {
     /** Only between turns: a decision in progress would overwrite the memory. */
     void operationEnded(Situation.Ongoing ended, OperationOutcome outcome) {
         memory = AfterOperation.of(memory, ended, outcome, settings.timing().ttl(), clock.nanos());
+        if (ended.operation() instanceof Operation.Bootstrap) {
+            // synchronous mode must apply to the first commit
+            parts.config().recoveredSettings().ifPresent(this::settingsChanged);
+        }
         server = server.unseenSince(ended.operation());
         serverIsStale = true;
     }

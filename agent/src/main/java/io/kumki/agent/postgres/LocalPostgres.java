@@ -10,6 +10,7 @@ import io.kumki.agent.ha.model.RemoteFit;
 import io.kumki.agent.ha.model.SlotChange;
 import io.kumki.agent.ha.model.StandbyTarget;
 import io.kumki.agent.ha.model.Upstream;
+import io.kumki.agent.postgres.bootstrap.BackupRepository;
 import io.kumki.agent.postgres.health.WalPosition;
 import io.kumki.agent.postgres.process.ServerHooks;
 import io.kumki.agent.postgres.process.ShutdownListener;
@@ -63,11 +64,12 @@ public final class LocalPostgres implements PostgresServer {
 
     /** Touches nothing yet: a running server is adopted by the first {@link #observe}. */
     public LocalPostgres(PostgresConfig config) {
-        this(config, ServerHooks.NONE);
+        this(config, ServerHooks.NONE, Optional.empty());
     }
 
-    public LocalPostgres(PostgresConfig config, ServerHooks hooks) {
-        this.operations = new ServerOperations(config, hooks);
+    public LocalPostgres(
+            PostgresConfig config, ServerHooks hooks, Optional<BackupRepository> repository) {
+        this.operations = new ServerOperations(config, hooks, repository);
     }
 
     private <T> Future<T> call(Callable<T> work) {

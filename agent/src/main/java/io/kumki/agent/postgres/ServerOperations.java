@@ -8,6 +8,7 @@ import io.kumki.agent.ha.model.LocalServer;
 import io.kumki.agent.ha.model.PermanentSlot;
 import io.kumki.agent.ha.model.StandbyTarget;
 import io.kumki.agent.ha.model.Upstream;
+import io.kumki.agent.postgres.bootstrap.BackupRepository;
 import io.kumki.agent.postgres.bootstrap.Bootstrapper;
 import io.kumki.agent.postgres.bootstrap.CustomBootstrap;
 import io.kumki.agent.postgres.files.DataDirectories;
@@ -95,7 +96,8 @@ final class ServerOperations {
     private final RejoinOperations rejoin;
     private volatile Consumer<Path> alsoObserved = _ -> {};
 
-    ServerOperations(PostgresConfig config, ServerHooks hooks) {
+    ServerOperations(
+            PostgresConfig config, ServerHooks hooks, Optional<BackupRepository> repository) {
         installation = new Installation(config);
         process = new ServerProcess(installation);
         files = new ConfigFiles(installation);
@@ -132,7 +134,8 @@ final class ServerOperations {
                         installation,
                         starter,
                         new CustomBootstrap(installation, starter, stopper),
-                        hooks);
+                        hooks,
+                        repository);
         rejoin =
                 new RejoinOperations(
                         installation,
@@ -241,8 +244,9 @@ final class ServerOperations {
     /** A covered server must be found before the stop that follows. */
     OperationResult prepareClone(
             Optional<Upstream> source, Optional<Upstream> follows, ClonePurpose purpose)
-            throws InterruptedException {
+            throws IOException, InterruptedException {
         covered.kill();
+        bootstrapper.removeStagedBackup();
         return rejoin.prepareClone(source, follows, purpose);
     }
 

@@ -15,7 +15,8 @@ import java.util.Optional;
  * @param bytes its size when restored
  * @param damaged whether it has pages with wrong checksums
  */
-record BaseBackup(String label, int repository, Instant usableFrom, long bytes, boolean damaged) {
+public record BaseBackup(
+        String label, int repository, Instant usableFrom, long bytes, boolean damaged) {
 
     /**
      * The backups from which WAL leads to {@code timeline}, oldest first. That excludes those of
@@ -24,7 +25,7 @@ record BaseBackup(String label, int repository, Instant usableFrom, long bytes, 
      * @param stanza as {@code pgbackrest info} prints it
      * @param history the ancestors of {@code timeline}
      */
-    static List<BaseBackup> usable(
+    public static List<BaseBackup> usable(
             JsonNode stanza, String systemIdentifier, int timeline, TimelineHistory history) {
         return stanza.path("backup")
                 .valueStream()
@@ -69,7 +70,7 @@ record BaseBackup(String label, int repository, Instant usableFrom, long bytes, 
      * The newest sound one of {@code usable} that ended before {@code target}, or else the newest
      * damaged one.
      */
-    static Optional<BaseBackup> before(Instant target, List<BaseBackup> usable) {
+    public static Optional<BaseBackup> before(Instant target, List<BaseBackup> usable) {
         List<BaseBackup> earlier =
                 usable.reversed().stream()
                         .filter(backup -> !backup.usableFrom.isAfter(target))

@@ -18,7 +18,6 @@ import io.kumki.agent.postgres.isolated.IsolatedServer;
 import io.kumki.agent.postgres.isolated.ServerHome;
 import io.kumki.agent.postgres.programs.Cancellation;
 import io.kumki.agent.postgres.programs.PgPrograms;
-import io.kumki.agent.postgres.rejoin.HistoryFile;
 import io.kumki.agent.postgres.settings.Installation;
 import io.kumki.agent.postgres.sql.ConfiguredRoles;
 import io.kumki.agent.postgres.sql.PgConnections;
@@ -31,10 +30,7 @@ import java.sql.Connection;
 import java.sql.SQLException;
 import java.time.Duration;
 import java.time.Instant;
-import java.time.ZoneOffset;
-import java.time.format.DateTimeFormatter;
 import java.util.List;
-import java.util.Locale;
 import java.util.Map;
 import java.util.Optional;
 import java.util.function.Consumer;
@@ -52,9 +48,6 @@ record RestoreWork(
         Consumer<String> progress) {
 
     private static final Duration STATEMENT_LIMIT = Duration.ofMinutes(1);
-    private static final DateTimeFormatter TARGET =
-            DateTimeFormatter.ofPattern("uuuu-MM-dd HH:mm:ss.SSSSSSxxx", Locale.ROOT)
-                    .withZone(ZoneOffset.UTC);
 
     /** Work on the promoted server. */
     @FunctionalInterface
@@ -144,9 +137,7 @@ record RestoreWork(
                         List.of(
                                 restoreCommand(data),
                                 "recovery_target_timeline=" + s.timeline(),
-                                node.citus().isPresent()
-                                        ? "recovery_target_name=" + RestorePoints.name(target)
-                                        : "recovery_target_time=" + TARGET.format(target)),
+                                ReplayTarget.setting(target, node.citus().isPresent())),
                         catalog::visit);
         verify(data, ControlFile.read(new PgPrograms(postgres::files), data));
         String result = catalog.verdict(lastCommit);
@@ -200,16 +191,7 @@ record RestoreWork(
                         .equals(Optional.of(control.systemIdentifier()))) {
             throw new IOException("the restored data isn't on a new timeline of this cluster");
         }
-        // PostgreSQL 12 also promotes if the WAL ends early, and then records a time in the year
-        // 2000
-        String reason =
-                HistoryFile.read(data, control.timeline(), postgres.memberName(), ZoneOffset.UTC)
-                        .entries()
-                        .getLast()
-                        .reason();
-        if (!reason.matches("at restore point .*|(before|after) (?!2000-|1999-).*")) {
-            throw new IOException("the archived WAL ends before the target");
-        }
+        ReplayTarget.requireReached(data, control.timeline());
     }
 
     private String install(DataShelf shelf) throws IOException, SQLException, InterruptedException {

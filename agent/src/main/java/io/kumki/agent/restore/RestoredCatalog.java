@@ -12,7 +12,7 @@ import java.util.List;
 import java.util.Optional;
 
 /** Checks and adjusts the catalog of restored data, before any client sees it. Calls block. */
-final class RestoredCatalog {
+public final class RestoredCatalog {
 
     private static final Duration LIMIT = Duration.ofMinutes(1);
 
@@ -21,7 +21,7 @@ final class RestoredCatalog {
             "SELECT datname FROM pg_database WHERE datconnlimit = -2 OR (pg_stat_file('base/' || oid || '/PG_VERSION', true)).size IS NULL";
 
     private static final String SUBSCRIPTIONS =
-            "SELECT subname, datname FROM pg_subscription JOIN pg_database d ON d.oid = subdbid WHERE subenabled ORDER BY 1";
+            "SELECT subname, datname FROM pg_subscription JOIN pg_database d ON d.oid = subdbid WHERE datconnlimit <> -2 AND ";
 
     private final List<String> unusableNow;
     private final List<String> lost = new ArrayList<>();
@@ -32,20 +32,46 @@ final class RestoredCatalog {
         unusableNow = halfDropped(running);
     }
 
+    /** Without a running server to compare with. */
+    public RestoredCatalog() {
+        unusableNow = List.of();
+    }
+
     /** A running subscription would consume changes that an undo then lacks. */
-    void visit(PgConnections.Target restored) throws SQLException {
+    public void visit(PgConnections.Target restored) throws SQLException {
         lost.addAll(halfDropped(restored));
         lost.removeAll(unusableNow);
-        for (List<Optional<String>> row : rows(restored, SUBSCRIPTIONS)) {
+        disableSubscriptions(restored);
+    }
+
+    /**
+     * For a copy beside its source. {@code DROP SUBSCRIPTION} would otherwise drop the source's
+     * slot.
+     */
+    public void detachSubscriptions(PgConnections.Target restored) throws SQLException {
+        disableSubscriptions(restored);
+        alterSubscriptions(restored, "subslotname IS NOT NULL", "SET (slot_name = NONE)");
+    }
+
+    private void disableSubscriptions(PgConnections.Target restored) throws SQLException {
+        disabled.addAll(alterSubscriptions(restored, "subenabled", "DISABLE"));
+    }
+
+    private static List<String> alterSubscriptions(
+            PgConnections.Target restored, String condition, String change) throws SQLException {
+        List<String> names = new ArrayList<>();
+        for (List<Optional<String>> row :
+                rows(restored, SUBSCRIPTIONS + condition + " ORDER BY 1")) {
             String name = row.getFirst().orElseThrow();
             try (Connection connection =
                             PgConnections.openPatiently(
                                     restored.to(row.getLast().orElseThrow()), LIMIT);
                     Statement statement = connection.createStatement()) {
-                statement.execute("ALTER SUBSCRIPTION " + RoleSql.identifier(name) + " DISABLE");
+                statement.execute("ALTER SUBSCRIPTION " + RoleSql.identifier(name) + " " + change);
             }
-            disabled.add(name);
+            names.add(name);
         }
+        return names;
     }
 
     /**
@@ -54,7 +80,7 @@ final class RestoredCatalog {
      * @throws IOException if a database is lost. Replay stops at the first commit after the target,
      *     and a drop removes the files before its commit
      */
-    String verdict(Optional<String> lastCommit) throws IOException {
+    public String verdict(Optional<String> lastCommit) throws IOException {
         if (!lost.isEmpty()) {
             throw new IOException(
                     "the replay included the start of DROP DATABASE for "

@@ -101,6 +101,25 @@ class RegistrarIT {
     }
 
     @Test
+    void aCloneForgetsItsSourcesNodesAndPasswordAndRegistersItsOwn() throws SQLException {
+        givenRegistered();
+        c.sql(
+                "SET allow_system_table_mods = on",
+                "CREATE TABLE pg_catalog.pg_dist_poolinfo ()",
+                "CREATE TABLE pg_catalog.pg_dist_authinfo AS SELECT 0 AS nodeid, current_user AS rolename, 'password=lost'::text AS authinfo");
+
+        RestoredMetadata.adapt(
+                PgConnections.Target.local(c.config, "test"), c.config.superuser(), true);
+
+        assertThat(c.query("SELECT string_agg(nodename, ' ' ORDER BY nodeid) FROM pg_dist_node"))
+                .isEqualTo("node-1.invalid node-2.invalid");
+        assertThat(c.query("SELECT string_agg(authinfo, ',') FROM pg_dist_authinfo"))
+                .isEqualTo(CitusDatabase.authinfo(c.config.superuser()));
+        registrar.reconcile(cluster("primary", b));
+        assertThat(calls()).isEqualTo("move 1 to c, move 2 to b");
+    }
+
+    @Test
     void aSwitchoverIsOneTransactionThatHoldsQueriesBack() {
         givenRegistered();
 

@@ -1,5 +1,6 @@
 package io.kumki.agent.cluster;
 
+import static io.kumki.agent.cluster.TestRepository.awaitBackups;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.fasterxml.jackson.databind.JsonNode;
@@ -321,16 +322,7 @@ class BackupVerifyIT {
 
     /** Returns the repository's file with the end of the statement's WAL. */
     private Path archive(TestNode primary, String sql) throws Exception {
-        primary.execute(sql);
-        String segment = primary.query("SELECT pg_walfile_name(pg_switch_wal())");
-        await(
-                "the archiving of " + segment,
-                () ->
-                        primary.query(
-                                        "SELECT count(*) FROM pg_stat_archiver WHERE last_archived_wal >= '"
-                                                + segment
-                                                + "' COLLATE \"C\"")
-                                .equals("1"));
+        String segment = TestRepository.archive(primary, sql);
         return files(cluster.home().resolve("repo/archive"), segment + "-").getFirst();
     }
 
@@ -345,17 +337,6 @@ class BackupVerifyIT {
             }
         }
         return found;
-    }
-
-    private void awaitBackups(TestNode leader, int count) {
-        await(
-                "a backup",
-                () -> {
-                    JsonNode backups = leader.json("/backups");
-                    return backups.isArray()
-                            && backups.size() >= count
-                            && !leader.json("/backup").path("status").has("running_since");
-                });
     }
 
     private String awaitResult(TestNode node) {

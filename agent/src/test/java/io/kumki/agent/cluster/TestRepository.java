@@ -2,11 +2,13 @@ package io.kumki.agent.cluster;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import com.fasterxml.jackson.databind.JsonNode;
 import io.kumki.agent.postgres.InstalledPostgres;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.attribute.PosixFilePermissions;
+import java.sql.SQLException;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
@@ -138,5 +140,41 @@ final class TestRepository {
                 LIMIT,
                 () -> copy.query("SELECT pg_is_in_recovery()").equals("f"),
                 copy::logTail);
+    }
+
+    /**
+     * Runs the statement, waits until its WAL is archived, and returns the name of that segment.
+     */
+    static String archive(TestNode primary, String sql) throws SQLException {
+        primary.execute(sql);
+        String segment = primary.query("SELECT pg_walfile_name(pg_switch_wal())");
+        awaitSegment(primary, segment);
+        return segment;
+    }
+
+    static void awaitSegment(TestNode primary, String segment) {
+        Await.until(
+                "the archiving of " + segment,
+                LIMIT,
+                () ->
+                        primary.query(
+                                        "SELECT last_archived_wal >= '"
+                                                + segment
+                                                + "' COLLATE \"C\" IS TRUE FROM pg_stat_archiver")
+                                .equals("t"),
+                primary::logTail);
+    }
+
+    static void awaitBackups(TestNode leader, int count) {
+        Await.until(
+                "a backup",
+                LIMIT,
+                () -> {
+                    JsonNode backups = leader.json("/backups");
+                    return backups.isArray()
+                            && backups.size() >= count
+                            && !leader.json("/backup").path("status").has("running_since");
+                },
+                leader::logTail);
     }
 }

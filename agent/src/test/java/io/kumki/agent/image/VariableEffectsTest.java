@@ -4,12 +4,14 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.kumki.agent.config.BackupSettings;
+import io.kumki.agent.config.FromBackup;
 import io.kumki.agent.config.PostgresConfig;
 import io.kumki.agent.config.merge.ResultingConfig;
 import io.kumki.agent.config.source.LocalConfig;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.time.Instant;
 import java.util.Optional;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -147,5 +149,42 @@ class VariableEffectsTest {
                                 "shop",
                                 Optional.of(Path.of("/scratch")),
                                 Optional.of("pg-3")));
+    }
+
+    @Test
+    void aClonesSourceIsSetByVariables() throws Exception {
+        FromBackup from =
+                container
+                        .node(
+                                "FROM_BACKUP_MODE=clone;FROM_BACKUP_TIME=2026-12-18 10:32:40+01;FROM_BACKUP_TIMELINE=3;FROM_BACKUP_ACCEPT_GAP=true;FROM_BACKUP_STANZA=shop;FROM_BACKUP_PATH=/live;FROM_BACKUP_CONFIG=/live.conf")
+                        .bootstrap()
+                        .fromBackup()
+                        .orElseThrow();
+
+        assertThat(from.isClone()).isTrue();
+        assertThat(from.acceptGap()).isTrue();
+        assertThat(from.time()).contains(Instant.parse("2026-12-18T09:32:40Z"));
+        assertThat(from.timeline()).hasValue(3);
+        assertThat(from.source().program())
+                .containsExactly(
+                        "pgbackrest", "--stanza=shop", "--config=/live.conf", "--repo1-path=/live");
+    }
+
+    @ParameterizedTest
+    @CsvSource(
+            delimiter = '|',
+            textBlock =
+                    """
+                    FROM_BACKUP_STANZA=shop | needs FROM_BACKUP_MODE
+                    FROM_BACKUP_MODE=copy | one of recovery, clone
+                    FROM_BACKUP_MODE=recovery | backup.enabled
+                    FROM_BACKUP_MODE=recovery;FROM_BACKUP_PATH=/a | the stanza that it continues
+                    FROM_BACKUP_MODE=clone;BACKUP_ENABLED=true;PGBACKREST_REPO1_TYPE=s3 | into its source
+                    FROM_BACKUP_MODE=clone;FROM_BACKUP_TIME=2026-12-18 10:32:40 | with its zone
+                    FROM_BACKUP_MODE=clone;FROM_BACKUP_TIMELINE=2 | needs a time
+                    FROM_BACKUP_MODE=clone;FROM_BACKUP_TIME=2026-12-18 10:32Z;FROM_BACKUP_RESTORE_POINT=2026-12-18T10:32:00.123Z | remove one
+                    """)
+    void aMistakeInTheSourceEndsTheStart(String variables, String message) {
+        assertThatThrownBy(() -> container.node(variables)).hasMessageContaining(message);
     }
 }

@@ -164,6 +164,21 @@ class ChartTest {
         assertThat(variables(all, MEMBERS)).containsEntry("AUTO_UPGRADE", "true");
     }
 
+    @Test
+    void theSourceAndTheVerificationBecomeVariables() throws Exception {
+        String clone =
+                OPTIONS
+                        + ",walg.verify.intervalHours=168,fromBackup.mode=clone,fromBackup.acceptGap=true,fromBackup.path=";
+
+        assertThat(variables(Helm.render(clone + "/live/shop"), MEMBERS))
+                .containsEntry("BACKUP_VERIFY_INTERVAL_HOURS", "168")
+                .containsEntry("FROM_BACKUP_MODE", "clone")
+                .containsEntry("FROM_BACKUP_PATH", "/live/shop")
+                .containsEntry("FROM_BACKUP_ACCEPT_GAP", "true")
+                .doesNotContainKeys("FROM_BACKUP_TIMELINE", "BACKUP_VERIFY_QUERY");
+        aMistakeIsNamed(clone + "/default/shop", "would go into its source");
+    }
+
     @ParameterizedTest
     @CsvSource(
             delimiter = '|',
@@ -177,6 +192,8 @@ class ChartTest {
                     database.existingSecret=a,database.password=b | remove database.password
                     standalone=true,etcd.hosts={a:2379}           | uses no etcd
                     walg.enabled=true                             | walg.s3.bucket
+                    walg.verify.intervalHours=24                  | set walg.enabled
+                    fromBackup.mode=recovery                      | and walg.enabled
                     walg.enabled=true,walg.s3.bucket=a            | walg.existingSecret
                     """)
     void aMistakeIsNamed(String values, String message) throws Exception {

@@ -127,7 +127,8 @@ class ScriptsIT {
                         Map.of(),
                         Optional.of(script),
                         List.of(),
-                        BootstrapConfig.Listen.SOCKET);
+                        BootstrapConfig.Listen.SOCKET,
+                        Optional.empty());
         Path mark = pg.config.files().dataDir().resolve(Bootstrapper.INCOMPLETE);
 
         expectDone(pg.server.bootstrap(config, new Cancellation()));

@@ -1,6 +1,9 @@
 package io.kumki.dcs.cluster;
 
 import java.time.Duration;
+import java.time.Instant;
+import java.time.OffsetDateTime;
+import java.time.format.DateTimeParseException;
 import java.util.Locale;
 import java.util.Map;
 import java.util.Optional;
@@ -133,5 +136,21 @@ public final class LenientValues {
             return OCTAL.matcher(digits).matches() ? sign * Long.parseLong(digits, 8) : null;
         }
         return sign * Double.parseDouble(digits);
+    }
+
+    /** A time with its offset, as PostgreSQL or ISO 8601 writes it. */
+    public static Optional<Instant> time(@Nullable Object value) {
+        try {
+            return Optional.of(
+                    OffsetDateTime.parse(
+                                    String.valueOf(value)
+                                            .strip()
+                                            .replaceFirst("^(.{10}) ", "$1T")
+                                            .replace("UTC", "Z")
+                                            .replace(" ", ""))
+                            .toInstant());
+        } catch (DateTimeParseException notATime) {
+            return Optional.empty();
+        }
     }
 }

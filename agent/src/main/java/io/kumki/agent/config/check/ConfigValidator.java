@@ -40,6 +40,7 @@ public final class ConfigValidator {
             }
             check(tree, key, problems);
         }
+        problems.addAll(FromBackupChecks.problems(tree));
         bootstrapSize(tree)
                 .ifPresent(problem -> problems.add(new Problem("bootstrap.dcs", "", problem)));
         return problems;

@@ -3,10 +3,12 @@ package io.kumki.agent.config.reader;
 import io.kumki.agent.config.BackupSettings;
 import io.kumki.dcs.config.Section;
 import io.kumki.dcs.config.schema.BackupKey;
+import io.kumki.dcs.config.schema.BootstrapKey;
 import io.kumki.dcs.config.schema.CitusKey;
 import io.kumki.dcs.config.schema.NodeKey;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.Map;
 import java.util.Optional;
 
 /** Reads the {@code backup} section. */
@@ -22,30 +24,41 @@ final class BackupReader {
 
     /** Empty unless {@code backup.enabled} is true. */
     static Optional<BackupSettings> of(Section root) {
+        return BackupKey.ENABLED.flag(BackupKey.SECTION.section(root))
+                ? Optional.of(withSource(root, Section.of(Map.of())))
+                : Optional.empty();
+    }
+
+    /** The member's settings, with the stanza and the repository that {@code from_backup} names. */
+    static BackupSettings withSource(Section root, Section source) {
         Section section = BackupKey.SECTION.section(root);
-        if (!BackupKey.ENABLED.flag(section)) {
-            return Optional.empty();
-        }
         // each Citus group is a PostgreSQL cluster of its own
         String stanza =
-                BackupKey.STANZA.text(section).or(() -> NodeKey.SCOPE.text(root)).orElse("")
+                BootstrapKey.FROM_BACKUP_STANZA
+                                .text(source)
+                                .or(() -> BackupKey.STANZA.text(section))
+                                .or(() -> NodeKey.SCOPE.text(root))
+                                .orElse("")
                         + CitusKey.GROUP
                                 .text(CitusKey.SECTION.section(root))
                                 .map(group -> "-" + group)
                                 .orElse("");
-        return Optional.of(
-                new BackupSettings(
-                        stanza,
-                        BackupKey.CONFIG.path(section).map(Path::toAbsolutePath),
-                        BackupKey.HOUR.integerOrDefault(section),
-                        new BackupSettings.Cycle(
-                                BackupKey.FULL_DAYS.integerOrDefault(section),
-                                BackupKey.KEEP_FULL.integer(section)),
-                        new BackupSettings.Cycle(
-                                BackupKey.DIFFERENTIAL_DAYS.integerOrDefault(section),
-                                BackupKey.KEEP_DIFFERENTIAL.integer(section)),
-                        BackupKey.STANDBY.text(section),
-                        verify(BackupKey.VERIFY.section(section))));
+        return new BackupSettings(
+                stanza,
+                BootstrapKey.FROM_BACKUP_CONFIG
+                        .path(source)
+                        .or(() -> BackupKey.CONFIG.path(section))
+                        .map(Path::toAbsolutePath),
+                BackupKey.HOUR.integerOrDefault(section),
+                new BackupSettings.Cycle(
+                        BackupKey.FULL_DAYS.integerOrDefault(section),
+                        BackupKey.KEEP_FULL.integer(section)),
+                new BackupSettings.Cycle(
+                        BackupKey.DIFFERENTIAL_DAYS.integerOrDefault(section),
+                        BackupKey.KEEP_DIFFERENTIAL.integer(section)),
+                BackupKey.STANDBY.text(section),
+                verify(BackupKey.VERIFY.section(section)),
+                BootstrapKey.FROM_BACKUP_PATH.text(source));
     }
 
     private static BackupSettings.Verify verify(Section section) {

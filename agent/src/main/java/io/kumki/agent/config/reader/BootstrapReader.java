@@ -1,12 +1,16 @@
 package io.kumki.agent.config.reader;
 
 import io.kumki.agent.config.BootstrapConfig;
+import io.kumki.agent.config.FromBackup;
+import io.kumki.dcs.cluster.LenientValues;
 import io.kumki.dcs.config.Section;
 import io.kumki.dcs.config.schema.BootstrapKey;
 import io.kumki.dcs.config.schema.CitusKey;
 import java.util.LinkedHashMap;
 import java.util.List;
+import java.util.Locale;
 import java.util.Map;
+import java.util.Optional;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
@@ -37,10 +41,12 @@ final class BootstrapReader {
         if (!custom) {
             initdb.problems().forEach(problem -> warnings.add(problem + "; no cluster is created"));
         }
+        Optional<FromBackup> fromBackup =
+                fromBackup(root, BootstrapKey.FROM_BACKUP.section(section), warnings);
         return new BootstrapConfig(
                 BootstrapKey.SECTION.isSet(root),
                 dcs(root, section),
-                method,
+                fromBackup.isPresent() ? "from_backup" : method,
                 initdb.arguments(),
                 initdb.problems(),
                 custom ? withoutNulls(section.section(method).values()) : Map.of(),
@@ -48,7 +54,30 @@ final class BootstrapReader {
                         .text(section)
                         .or(() -> BootstrapKey.POST_INIT.text(section)),
                 BootstrapKey.PG_HBA.texts(section),
-                listen(BootstrapKey.LISTEN.textOrDefault(section)));
+                listen(BootstrapKey.LISTEN.textOrDefault(section)),
+                fromBackup);
+    }
+
+    /** With a command, the section is a custom method that has the same name. */
+    private static Optional<FromBackup> fromBackup(
+            Section root, Section section, List<String> warnings) {
+        Optional<String> mode = BootstrapKey.FROM_BACKUP_MODE.text(section);
+        if (mode.isEmpty() || section.has("command")) {
+            return Optional.empty();
+        }
+        FromBackup from =
+                new FromBackup(
+                        FromBackup.Mode.valueOf(mode.get().toUpperCase(Locale.ROOT)),
+                        BackupReader.withSource(root, section),
+                        LenientValues.time(BootstrapKey.FROM_BACKUP_TIME.get(section)),
+                        LenientValues.time(BootstrapKey.FROM_BACKUP_RESTORE_POINT.get(section)),
+                        BootstrapKey.FROM_BACKUP_TIMELINE.integer(section),
+                        BootstrapKey.FROM_BACKUP_ACCEPT_GAP.flag(section));
+        if (!from.isClone() && (from.target().isPresent() || from.acceptGap())) {
+            warnings.add(
+                    "bootstrap.from_backup leaves out the end of the archive. Remove the section once the cluster is back, or the next recovery will lose commits too");
+        }
+        return Optional.of(from);
     }
 
     /** The validation reports other values. */

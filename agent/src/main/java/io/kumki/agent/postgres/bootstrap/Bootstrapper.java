@@ -1,6 +1,7 @@
 package io.kumki.agent.postgres.bootstrap;
 
 import io.kumki.agent.config.BootstrapConfig;
+import io.kumki.agent.config.FromBackup;
 import io.kumki.agent.config.PostgresConfig;
 import io.kumki.agent.config.PostgresConfig.Credentials;
 import io.kumki.agent.postgres.files.AtomicFiles;
@@ -41,7 +42,7 @@ import java.util.Optional;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Creates a cluster with initdb, starts it, and makes its roles. */
+/** Creates a cluster with initdb, a command or a backup, starts it, and makes its roles. */
 public final class Bootstrapper {
 
     /**
@@ -63,17 +64,20 @@ public final class Bootstrapper {
     private final ServerStarter starter;
     private final CustomBootstrap custom;
     private final ServerHooks hooks;
+    private final Optional<BackupRepository> repository;
     private volatile Optional<WorkPlace> begun = Optional.empty();
 
     public Bootstrapper(
             Installation installation,
             ServerStarter starter,
             CustomBootstrap custom,
-            ServerHooks hooks) {
+            ServerHooks hooks,
+            Optional<BackupRepository> repository) {
         this.installation = installation;
         this.starter = starter;
         this.custom = custom;
         this.hooks = hooks;
+        this.repository = repository;
     }
 
     public OperationResult bootstrap(BootstrapConfig bootstrap, Cancellation cancellation)
@@ -84,14 +88,16 @@ public final class Bootstrapper {
             return new OperationResult.Failed(
                     "cannot bootstrap: " + dataDir + " isn't empty; nothing was changed");
         }
-        if (bootstrap.method().equals("initdb") && !bootstrap.initdbProblems().isEmpty()) {
-            return new OperationResult.Failed(
-                    "initdb was not run: " + String.join("; ", bootstrap.initdbProblems()));
+        removeStagedBackup();
+        if (bootstrap.fromBackup().isPresent()) {
+            return restore(bootstrap.fromBackup().get(), cancellation);
         }
-        if (bootstrap.method().equals("initdb") && Files.exists(dataDir.resolve("lost+found"))) {
-            return new OperationResult.Failed(
-                    "initdb refuses %s because it contains lost+found: mount the volume at %s instead, or keep the data in a subdirectory"
-                            .formatted(dataDir, dataDir.getParent()));
+        Optional<String> refusal =
+                bootstrap.method().equals("initdb")
+                        ? refusesInitdb(bootstrap, cancellation)
+                        : Optional.empty();
+        if (refusal.isPresent()) {
+            return new OperationResult.Failed(refusal.get());
         }
         mark(dataDir, WorkPlace.of(dataDir));
         if (!bootstrap.method().equals("initdb")) {
@@ -115,6 +121,57 @@ public final class Bootstrapper {
                         installation.config().pgCtlTimeout(),
                         cancellation)
                 .result();
+    }
+
+    private Optional<String> refusesInitdb(BootstrapConfig bootstrap, Cancellation cancellation)
+            throws IOException, InterruptedException {
+        Path dataDir = installation.dataDir();
+        if (!bootstrap.initdbProblems().isEmpty()) {
+            return Optional.of(
+                    "initdb was not run: " + String.join("; ", bootstrap.initdbProblems()));
+        }
+        if (Files.exists(dataDir.resolve("lost+found"))) {
+            return Optional.of(
+                    "initdb refuses %s because it contains lost+found: mount the volume at %s instead, or keep the data in a subdirectory"
+                            .formatted(dataDir, dataDir.getParent()));
+        }
+        Optional<String> refusal =
+                repository.isPresent()
+                        ? repository.get().refusesInitdb(cancellation)
+                        : Optional.empty();
+        // a volume may have been mounted during the wait for the repository
+        return DataDirectories.isEmpty(dataDir)
+                ? refusal
+                : Optional.of(dataDir + " is no longer empty; nothing was changed");
+    }
+
+    private OperationResult restore(FromBackup from, Cancellation cancellation)
+            throws IOException, InterruptedException {
+        Path dataDir = installation.dataDir();
+        StagedBackup staged = new StagedBackup(installation);
+        Path data = staged.create();
+        WorkPlace place = WorkPlace.of(dataDir);
+        try {
+            installation.use(repository.orElseThrow().restore(from, data, cancellation));
+        } catch (IOException | SQLException e) {
+            return cancellation.cancelled()
+                    ? new OperationResult.Cancelled()
+                    : new OperationResult.Failed("bootstrap.from_backup: " + e.getMessage());
+        }
+        place.mustBe(dataDir);
+        if (WorkPlace.hasControlFile(dataDir)) {
+            return new OperationResult.Failed(
+                    dataDir + " has received other data meanwhile, which stays as it is");
+        }
+        mark(dataDir, place);
+        staged.install();
+        markMade(dataDir);
+        return custom.start("from_backup", new Role.Primary(), cancellation);
+    }
+
+    /** Removes what an unfinished {@code bootstrap.from_backup} has restored. */
+    public void removeStagedBackup() throws IOException {
+        new StagedBackup(installation).remove();
     }
 
     /** Closes the port to clients. Opening it needs a restart. */
@@ -259,6 +316,7 @@ public final class Bootstrapper {
     public OperationResult discard(Optional<WorkPlace> copied) throws IOException {
         installation.override(Map.of());
         custom.discard();
+        removeStagedBackup();
         Path dataDir = installation.dataDir();
         Optional<WorkPlace> made = begun.or(() -> copied);
         if (made.isEmpty() && UnfinishedMarker.read(dataDir).isEmpty()) {
@@ -275,7 +333,8 @@ public final class Bootstrapper {
 
     private Optional<OperationResult> postBootstrap(
             BootstrapConfig bootstrap, Cancellation cancellation) throws IOException {
-        if (bootstrap.postBootstrap().isEmpty()) {
+        // a backup already has what the script creates
+        if (bootstrap.postBootstrap().isEmpty() || bootstrap.fromBackup().isPresent()) {
             return Optional.empty();
         }
         PostgresConfig config = installation.config();

@@ -93,19 +93,26 @@ public final class CustomBootstrap {
                             + " left no data directory in "
                             + dataDir);
         }
+        return start(bootstrap.method(), role(options), cancellation);
+    }
+
+    /** Starts the data that a method has made, without clients and without archiving. */
+    OperationResult start(String method, Role role, Cancellation cancellation)
+            throws IOException, InterruptedException {
+        Path dataDir = installation.dataDir();
         Files.deleteIfExists(dataDir.resolve("promote"));
         ConfigBackups.restore(installation.config());
         if (!access.hasSuccessor()) {
             return new OperationResult.Failed(
                     "bootstrap method "
-                            + bootstrap.method()
+                            + method
                             + " left no pg_hba.conf in "
                             + dataDir
                             + ", and there is no other: set postgresql.pg_hba");
         }
         access.restrict();
         return starter.start(
-                        role(options),
+                        role,
                         HeldArchive.arguments(installation.major()),
                         Bootstrapper.SCRIPT_LIMIT,
                         cancellation)

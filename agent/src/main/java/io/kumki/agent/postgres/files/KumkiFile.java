@@ -90,6 +90,11 @@ public enum KumkiFile {
             Place.INSIDE,
             "A base backup that is being made. WAL directories and tablespaces have this one and the next too.",
             "no. The next attempt removes it"),
+    FROM_BACKUP(
+            ".kumki-from-backup",
+            Place.INSIDE,
+            "The backup that a new cluster is being created from.",
+            "no. The next attempt removes it"),
     REPLACED_DATA(
             ".kumki-old",
             Place.INSIDE,

@@ -75,6 +75,11 @@ public record Form(
                     "a single value",
                     value -> !(value instanceof Map) && !(value instanceof List),
                     _ -> Optional.empty());
+    static final Form TIME =
+            typed(
+                    "a time with its zone, such as 2026-12-18 10:32:40+01",
+                    "a time with its zone",
+                    value -> LenientValues.time(value).isPresent());
     static final Form ANY = unchecked("anything");
     static final Form PATH =
             new Form(

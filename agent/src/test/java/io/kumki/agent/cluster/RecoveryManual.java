@@ -1,0 +1,32 @@
+package io.kumki.agent.cluster;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+
+/** The blocks of docs/tasks/recover.md, so that the tests do what its readers do. */
+final class RecoveryManual {
+
+    private RecoveryManual() {}
+
+    /** The first block in that language below the heading. */
+    static String block(String heading, String language) throws IOException {
+        Matcher block =
+                Pattern.compile("(?s)## " + heading + "\n.*?```" + language + "\n(.*?)```")
+                        .matcher(Files.readString(Path.of("../docs/tasks/recover.md")));
+        assertThat(block.find()).as(heading).isTrue();
+        return block.group(1).stripIndent();
+    }
+
+    /** Adds the section's setting and further keys of it to a member's configuration. */
+    static String applied(String heading, String yaml, String... keys) throws IOException {
+        return yaml.replace(
+                "bootstrap:\n",
+                block(heading, "yaml").replace("stanza: shop", "stanza: it")
+                        + String.join("\n", keys).indent(4));
+    }
+}
