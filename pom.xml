@@ -49,6 +49,7 @@
     <json-schema-validator.version>2.0.8</json-schema-validator.version>
     <snakeyaml.version>2.7</snakeyaml.version>
     <postgresql.version>42.7.14</postgresql.version>
+    <bouncycastle.version>1.84</bouncycastle.version>
     <picocli.version>4.7.7</picocli.version>
     <slf4j.version>2.0.20</slf4j.version>
     <jspecify.version>1.0.1</jspecify.version>
@@ -226,6 +227,11 @@
             <artifactId>*</artifactId>
           </exclusion>
         </exclusions>
+      </dependency>
+      <dependency>
+        <groupId>org.bouncycastle</groupId>
+        <artifactId>bcpkix-jdk18on</artifactId>
+        <version>${bouncycastle.version}</version>
       </dependency>
       <dependency>
         <groupId>info.picocli</groupId>

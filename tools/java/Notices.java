@@ -1,4 +1,6 @@
 import java.io.IOException;
+import java.net.URL;
+import java.net.URLClassLoader;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -44,7 +46,11 @@ final class Notices {
                             .findFirst()
                             .orElseThrow(() ->
                                     new IOException(args[1] + " names no licence of " + name));
-            List<String> texts = texts(jar);
+            // Bouncy Castle's jars share the licence in bcprov
+            List<String> texts =
+                    texts(
+                            jar.resolveSibling(
+                                    name.replaceFirst("^bc(pkix|util)-", "bcprov-") + ".jar"));
             if (texts.isEmpty() && !line.matches(".*(Apache|Public Domain).*")) {
                 throw new IOException(
                         "the text of this licence isn't in the jar, so Notices must get it elsewhere: "
@@ -71,7 +77,9 @@ final class Notices {
         List<String> texts = new ArrayList<>();
         try (ZipFile zip = new ZipFile(jar.toFile())) {
             for (ZipEntry entry : Collections.list(zip.entries())) {
-                if (entry.getName().matches(TEXTS)) {
+                if (entry.getName().equals("org/bouncycastle/LICENSE.class")) {
+                    texts.add(bouncyCastleLicence(jar));
+                } else if (entry.getName().matches(TEXTS)) {
                     String text =
                             new String(
                                     zip.getInputStream(entry).readAllBytes(),
@@ -85,5 +93,15 @@ final class Notices {
             }
         }
         return texts;
+    }
+
+    /** That jar has its licence only as a constant. */
+    private static String bouncyCastleLicence(Path jar) throws IOException {
+        try (URLClassLoader loader = new URLClassLoader(new URL[] {jar.toUri().toURL()})) {
+            return String.valueOf(
+                    loader.loadClass("org.bouncycastle.LICENSE").getField("licenseText").get(null));
+        } catch (ReflectiveOperationException e) {
+            throw new IOException("can't read the licence in " + jar, e);
+        }
     }
 }

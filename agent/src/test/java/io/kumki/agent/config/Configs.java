@@ -35,12 +35,14 @@ public final class Configs {
 
     /** The sample that users copy. */
     public static String ofInstallPage() throws IOException {
-        String page = Files.readString(Path.of("../docs/install.md"));
+        String page = Files.readString(Path.of("../docs/start/by-hand.md"));
         int begin = page.indexOf("scope: shop");
         return page.substring(begin, page.indexOf("\nEND", begin))
                 .replace("$name", "pg-1")
                 .replace("$address", "10.0.0.1")
-                .replace("$major", "17");
+                .replace("$major", "17")
+                .replaceAll("\\$\\w+_password", "c2f1a07be9d34d68a5")
+                .replace("$pooler", "true");
     }
 
     public static Map<String, @Nullable Object> tree(String yaml) throws InvalidConfigException {

@@ -24,6 +24,11 @@ public final class Commands {
 
     private static List<Group> groups() {
         return List.of(
+                new Group("Set up")
+                        .with("init", InitCommand::new)
+                        .with("install", InstallCommand::new)
+                        .with("machine", MachineCommand::new)
+                        .with("certificates", CertificatesCommand::new),
                 new Group("Look at a cluster")
                         .with("list", ListCommand::new)
                         .with("topology", TopologyCommand::new)

@@ -9,6 +9,7 @@ import io.kumki.ctl.console.CtlException;
 import io.kumki.ctl.rest.MemberApi;
 import io.kumki.dcs.OperatorStore;
 import java.nio.file.Files;
+import java.nio.file.Path;
 import java.time.Clock;
 import java.time.Duration;
 import java.util.Map;
@@ -35,6 +36,11 @@ public final class Session {
         this.configFile = configFile;
         this.storeUrl = storeUrl;
         this.insecure = insecure;
+    }
+
+    /** A session with another configuration file. */
+    public Session withConfig(Path file) {
+        return new Session(surroundings, file.toString(), null, false);
     }
 
     public Surroundings surroundings() {

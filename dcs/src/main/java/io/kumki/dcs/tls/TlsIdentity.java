@@ -62,7 +62,8 @@ public record TlsIdentity(List<X509Certificate> chain, PrivateKey key) {
         throw key.unusable(mismatch, null);
     }
 
-    private boolean matches() throws GeneralSecurityException {
+    /** Whether the key belongs to the first certificate. */
+    public boolean matches() throws GeneralSecurityException {
         Signature signature =
                 Signature.getInstance(
                         switch (key.getAlgorithm()) {

@@ -1,0 +1,103 @@
+package io.kumki.agent.cluster;
+
+import io.kumki.agent.postgres.InstalledPostgres;
+import io.kumki.dcs.FreePort;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.nio.file.StandardOpenOption;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.regex.Pattern;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+
+/**
+ * Runs etcd and an agent from the files of {@code kumkictl install --root}. It changes only what
+ * machines can't share on one host: paths, ports and listening addresses.
+ */
+final class GeneratedMachine {
+
+    /** The test's port for each standard one. */
+    static final Map<String, Integer> PORTS =
+            Stream.of("2379", "2380", "5432", "6432", "8008")
+                    .collect(Collectors.toUnmodifiableMap(port -> port, _ -> FreePort.next()));
+
+    final TestNode node;
+    final String address;
+    private final List<Process> etcd = new ArrayList<>();
+
+    GeneratedMachine(int number, Path home) {
+        node = new TestNode("pg-" + number, home);
+        address = "127.0.0.1" + number;
+    }
+
+    void install(Path directory) {
+        InProcessCtl.run(
+                node.config(),
+                0,
+                "install %s/%s.kumki --root %s --data-dir %s --bin-dir %s --pooler"
+                        .formatted(
+                                directory,
+                                node.name,
+                                node.dir,
+                                node.data(),
+                                InstalledPostgres.BIN));
+    }
+
+    Path tls(String file) {
+        return node.dir.resolve("etc/kumki/tls").resolve(file);
+    }
+
+    void startEtcd() throws IOException {
+        ProcessBuilder builder =
+                new ProcessBuilder("etcd")
+                        .redirectErrorStream(true)
+                        .redirectOutput(node.dir.resolve("etcd.log").toFile());
+        relocated("etc/default/etcd")
+                .lines()
+                .filter(line -> line.startsWith("ETCD_"))
+                .map(line -> line.split("=", 2))
+                .forEach(pair -> builder.environment().put(pair[0], pair[1]));
+        etcd.add(builder.start());
+    }
+
+    void startAgent() throws IOException {
+        Path backups = node.dir.resolve("etc/pgbackrest.conf");
+        Files.writeString(
+                backups,
+                "lock-path=%1$s/locks\nlog-path=%1$s\nspool-path=%1$s\n".formatted(node.dir),
+                StandardOpenOption.APPEND);
+        node.writeConfig(
+                relocated("etc/kumki/kumki.yml")
+                        .replace(
+                                "\n  parameters:\n",
+                                "\n  pgpass: %1$s/pgpass\n  parameters:\n    unix_socket_directories: %1$s\n"
+                                        .formatted(node.dir))
+                        .replace(
+                                "\nbackup:\n",
+                                "\nwatchdog: {mode: off}\nbackup:\n  config: " + backups + "\n"));
+        node.start();
+    }
+
+    private String relocated(String file) throws IOException {
+        String text =
+                Files.readString(node.dir.resolve(file))
+                        .replace(",https://127.0.0.1:2379", "")
+                        .replace("0.0.0.0:", address + ":")
+                        .replaceAll("/etc/kumki|/var/lib/etcd", node.dir + "$0");
+        return withTestPorts(text);
+    }
+
+    static String withTestPorts(String text) {
+        return Pattern.compile(":(\\d{4})\\b")
+                .matcher(text)
+                .replaceAll(port -> ":" + PORTS.get(port.group(1)));
+    }
+
+    void stop() {
+        node.end();
+        etcd.forEach(process -> process.destroyForcibly().onExit().join());
+    }
+}

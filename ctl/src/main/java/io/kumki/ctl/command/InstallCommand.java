@@ -1,0 +1,118 @@
+package io.kumki.ctl.command;
+
+import io.kumki.ctl.install.Arrival;
+import io.kumki.ctl.install.InstallRequest;
+import io.kumki.ctl.install.Installer;
+import io.kumki.ctl.setup.Bundle;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.EnumSet;
+import java.util.Optional;
+import java.util.Set;
+import org.jspecify.annotations.Nullable;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Option;
+import picocli.CommandLine.Parameters;
+
+/** Turns a bundle into a running member. A later run replaces the certificates. */
+@Command(
+        name = "install",
+        sortOptions = false,
+        description = "Set up this machine from its bundle, or give it new certificates.")
+final class InstallCommand extends SetupCommand {
+
+    @Parameters(
+            paramLabel = "BUNDLE",
+            description = "this machine's file from init, such as pg-1.kumki")
+    private Path file = Path.of("");
+
+    @Option(names = "--force", description = "don't ask for confirmation")
+    private boolean force;
+
+    @Option(
+            names = "--recover",
+            description = "create the cluster from its backups, after the loss of all machines")
+    private boolean recover;
+
+    @Option(
+            names = "--time",
+            paramLabel = "TIME",
+            description = "recover only up to this time, such as 2027-01-10T03:00:00+00:00")
+    private @Nullable String time;
+
+    @Option(
+            names = "--data-dir",
+            paramLabel = "DIR",
+            description = "default: /var/lib/postgresql/VERSION/CLUSTER")
+    private @Nullable String dataDir;
+
+    @Option(
+            names = "--bin-dir",
+            paramLabel = "DIR",
+            description = "PostgreSQL's programs (default: the cluster's version, else the newest)")
+    private @Nullable String binDir;
+
+    @Option(
+            names = "--pooler",
+            negatable = true,
+            description = "default: on with PgBouncer 1.21 or newer")
+    private @Nullable Boolean pooler;
+
+    @Option(
+            names = "--timeout",
+            paramLabel = "SECONDS",
+            description = "how long to wait for this member (default: 120)")
+    private int timeoutSeconds = 120;
+
+    @Option(
+            names = "--ignore-others",
+            description = "change the CAs even if other machines are down or not ready")
+    private boolean ignoreOthers;
+
+    @Option(
+            names = "--root",
+            paramLabel = "DIR",
+            description = "only write the files, below this directory")
+    private @Nullable Path root;
+
+    @Override
+    void run() throws IOException {
+        if (time != null && !recover) {
+            throw wrongUsage("--time needs --recover.");
+        }
+        if (timeoutSeconds < 0) {
+            throw wrongUsage("--timeout must be 0 or more.");
+        }
+        Bundle bundle = Bundle.read(file);
+        Installer installer =
+                new Installer(
+                        session(),
+                        bundle,
+                        new InstallRequest(
+                                Optional.ofNullable(binDir),
+                                Optional.ofNullable(dataDir),
+                                Optional.ofNullable(pooler),
+                                recover,
+                                Optional.ofNullable(time)));
+        Duration limit = Duration.ofSeconds(timeoutSeconds);
+        if (root != null) {
+            installer.writeBelow(root);
+        } else if (installer.install(consents())) {
+            new Arrival(session(), bundle).awaitMember(limit);
+        } else {
+            new Arrival(session(), bundle).awaitCertificates(limit);
+        }
+    }
+
+    private Set<Installer.Consent> consents() {
+        Set<Installer.Consent> consents = EnumSet.noneOf(Installer.Consent.class);
+        if (force) {
+            consents.add(Installer.Consent.PREPARATIONS);
+        }
+        if (ignoreOthers) {
+            consents.add(Installer.Consent.IGNORE_OTHERS);
+        }
+        return consents;
+    }
+}

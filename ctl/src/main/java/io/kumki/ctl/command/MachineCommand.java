@@ -1,0 +1,168 @@
+package io.kumki.ctl.command;
+
+import io.kumki.ctl.console.AbortedException;
+import io.kumki.ctl.setup.Description;
+import io.kumki.ctl.setup.Layout;
+import io.kumki.ctl.setup.Machine;
+import java.io.IOException;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.stream.Collectors;
+import java.util.stream.IntStream;
+import org.jspecify.annotations.Nullable;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Option;
+import picocli.CommandLine.Parameters;
+
+/** The commands that change the machines in the operator's directory. */
+@Command(
+        name = "machine",
+        description = "Add, replace or remove a machine of a cluster that init made.",
+        subcommands = {
+            MachineCommand.Add.class,
+            MachineCommand.Remove.class,
+            MachineCommand.ReplaceAll.class
+        })
+final class MachineCommand extends CtlCommand {
+
+    private static final String UPDATE_CLIENTS =
+            "Give the new files of the directory clients to applications, HAProxy and Prometheus.";
+    private static final String STILL_VALID =
+            "The old certificates and passwords still work. If a disk may be in other hands, see docs/tasks/replace-ca.md.";
+
+    @Override
+    public Integer call() {
+        throw wrongUsage("Missing command: add, remove or replace-all.");
+    }
+
+    private static String stop(String name) {
+        return "If "
+                + name
+                + " still runs, switch over if it leads, and run there: systemctl disable --now kumki";
+    }
+
+    private static String numbered(List<String> steps) {
+        return IntStream.range(0, steps.size())
+                .mapToObj(i -> (i + 1) + ". " + steps.get(i))
+                .collect(Collectors.joining("\n"));
+    }
+
+    @Command(
+            name = "add",
+            description = "Write the bundle for a machine that joins the running cluster.")
+    static final class Add extends SetupCommand.Change {
+        @Parameters(paramLabel = "NAME=ADDRESS", description = "such as pg-4=10.0.0.4")
+        private String given = "";
+
+        @Option(
+                names = "--replaces",
+                paramLabel = "NAME",
+                description = "the machine that leaves. The new one takes over its etcd server")
+        private @Nullable String replaces;
+
+        @Override
+        void run() throws IOException {
+            Machine machine = Machine.parse(given);
+            String old = replaces;
+            Description after =
+                    update(cluster ->
+                            cluster.with(
+                                    old == null
+                                            ? cluster.layout().adding(machine)
+                                            : cluster.layout().replacing(old, machine)));
+            boolean etcd = after.layout().machine(machine.name()).etcd();
+            List<String> steps = new ArrayList<>();
+            if (old != null) {
+                steps.add(stop(old) + (etcd ? " etcd" : ""));
+            }
+            steps.add("On the new machine, run: kumkictl install " + machine.name() + ".kumki");
+            if (etcd) {
+                steps.add(
+                        "Install the other machines' new bundles too, which have the new list of etcd servers.");
+            }
+            steps.add(UPDATE_CLIENTS);
+            print(numbered(steps));
+            if (old != null) {
+                print(STILL_VALID);
+            }
+        }
+    }
+
+    @Command(
+            name = "remove",
+            description =
+                    "Remove a machine without etcd from the description, and print the next steps.")
+    static final class Remove extends SetupCommand.Change {
+        @Parameters(paramLabel = "NAME", description = "the machine that leaves")
+        private String name = "";
+
+        @Override
+        void run() throws IOException {
+            update(cluster -> cluster.with(cluster.layout().removing(name)));
+            print(
+                    numbered(
+                            List.of(
+                                    UPDATE_CLIENTS,
+                                    stop(name),
+                                    "On another member, run: kumkictl forget " + name)));
+            print(STILL_VALID);
+        }
+    }
+
+    @Command(
+            name = "replace-all",
+            description = "Write bundles for new machines, on which a lost cluster is recovered.")
+    static final class ReplaceAll extends SetupCommand.Change {
+        @Parameters(
+                arity = "1..*",
+                paramLabel = "NAME=ADDRESS",
+                description = "the new machines. The first three run etcd")
+        private List<String> machines = new ArrayList<>();
+
+        @Option(
+                names = "--members-network",
+                paramLabel = "NETWORK",
+                split = ",",
+                description =
+                        "from where the cluster's own roles may log in (default: the /24 around each machine)")
+        private List<String> networks = new ArrayList<>();
+
+        @Option(
+                names = "--clients",
+                paramLabel = "NETWORK",
+                split = ",",
+                description = "from where applications log in (default: as before)")
+        private List<String> clients = new ArrayList<>();
+
+        @Option(names = "--force", description = "don't ask for confirmation")
+        private boolean force;
+
+        @Override
+        void run() throws IOException {
+            update(this::moved);
+            print(
+                    numbered(
+                            List.of(
+                                    "Make sure that the old machines never start again.",
+                                    "On each new machine, run: kumkictl install NAME.kumki --recover",
+                                    UPDATE_CLIENTS)));
+        }
+
+        private Description moved(Description cluster) {
+            Layout layout =
+                    Layout.founding(
+                            machines.stream().map(Machine::parse).toList(),
+                            networks,
+                            cluster.layout().externalEtcd());
+            print(
+                    "This drops the machines "
+                            + cluster.layout().machines()
+                            + " from the description.");
+            if (!force && !console().confirm("Are they all lost?")) {
+                throw new AbortedException();
+            }
+            return cluster.with(layout)
+                    .withClientNetworks(clients.isEmpty() ? cluster.clients().networks() : clients);
+        }
+    }
+}

@@ -1,0 +1,78 @@
+package io.kumki.ctl.command;
+
+import io.kumki.ctl.console.CtlException;
+import io.kumki.ctl.setup.Bundle;
+import io.kumki.ctl.setup.ClusterDirectory;
+import io.kumki.ctl.setup.Description;
+import io.kumki.ctl.setup.Disk;
+import java.io.IOException;
+import java.nio.file.FileSystemException;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.function.UnaryOperator;
+import picocli.CommandLine.Option;
+
+/** A command that works on the files of {@code kumkictl init}. */
+abstract class SetupCommand extends CtlCommand {
+
+    abstract void run() throws IOException;
+
+    @Override
+    public final Integer call() {
+        try {
+            run();
+            return DONE;
+        } catch (IOException e) {
+            throw new CtlException(
+                    "can't use "
+                            + (e instanceof FileSystemException file ? file.getFile() : "a file")
+                            + ": "
+                            + Disk.reason(e),
+                    e);
+        }
+    }
+
+    void printBundles(ClusterDirectory directory, List<Bundle> bundles) {
+        Bundle first = bundles.getFirst();
+        print(
+                "Wrote revision %d of the cluster %s. Its certificates are valid until %s."
+                        .formatted(
+                                first.cluster().revision().number(),
+                                first.cluster().name(),
+                                first.validUntil()));
+        bundles.forEach(bundle ->
+                print(
+                        "  "
+                                + directory.bundleFile(bundle.machine())
+                                + "  for "
+                                + bundle.machine().address()
+                                + (bundle.machine().etcd() ? ", with etcd" : "")));
+        if (ClusterDirectory.limitedByCa(first)) {
+            console()
+                    .printError(
+                            "Warning: the CA ends then too. Replace it as in docs/tasks/replace-ca.md.");
+        }
+        if (first.cluster().layout().etcdMachines().size() == 1) {
+            console()
+                    .printError(
+                            "Warning: only one machine runs etcd, so its failure stops all writes. A production cluster must begin with three.");
+        }
+    }
+
+    /** A command that writes the next revision of an existing directory. */
+    abstract static class Change extends SetupCommand {
+        @Option(
+                names = "--directory",
+                paramLabel = "DIR",
+                description =
+                        "the directory that init wrote (default: the current one, or the only one in it)")
+        private Path start = Path.of("");
+
+        Description update(UnaryOperator<Description> change) throws IOException {
+            ClusterDirectory directory = ClusterDirectory.find(start);
+            List<Bundle> bundles = directory.update(change, session().clock().instant());
+            printBundles(directory, bundles);
+            return bundles.getFirst().cluster();
+        }
+    }
+}

@@ -1,0 +1,217 @@
+package io.kumki.ctl.install;
+
+import io.kumki.ctl.console.CtlException;
+import io.kumki.ctl.members.Reports;
+import io.kumki.ctl.rest.MemberApi;
+import io.kumki.ctl.session.ClusterAccess;
+import io.kumki.ctl.session.Session;
+import io.kumki.ctl.session.Waiting;
+import io.kumki.ctl.setup.Bundle;
+import io.kumki.ctl.setup.ClientFiles;
+import io.kumki.ctl.setup.Layout;
+import io.kumki.ctl.setup.Machine;
+import io.kumki.dcs.WriteOutcome;
+import io.kumki.dcs.cluster.ClusterView;
+import io.kumki.dcs.cluster.MemberName;
+import io.kumki.dcs.cluster.Roster;
+import io.kumki.dcs.health.Readiness;
+import io.kumki.dcs.tls.ServedChain;
+import java.io.IOException;
+import java.time.Duration;
+import java.util.Collections;
+import java.util.EnumMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.OptionalInt;
+import java.util.Set;
+import java.util.TreeSet;
+
+/** Waits until an installed machine does its work, and says how far it is. */
+public final class Arrival {
+
+    /** A service that systemd has restarted this often during the wait won't start. */
+    private static final int TOO_MANY_RESTARTS = 3;
+
+    private static final Duration RELOAD_LIMIT = Duration.ofSeconds(30);
+
+    /** A member's key ends with its lease, after 30 s by default. */
+    private static final Duration LEASE_LIMIT = Duration.ofSeconds(60);
+
+    private final Session session;
+    private final Bundle bundle;
+    private final Map<SystemdUnit, Integer> restarts = new EnumMap<>(SystemdUnit.class);
+
+    public Arrival(Session caller, Bundle bundle) {
+        this.session = caller.withConfig(MachineFiles.NODE);
+        this.bundle = bundle;
+        SystemdUnit.of(bundle.machine()).forEach(unit -> restarts.put(unit, unit.restarts()));
+    }
+
+    /**
+     * After a first installation. Other machines or a long copy may be missing, which isn't a
+     * failure.
+     */
+    public void awaitMember(Duration limit) {
+        List<String> missing = missingMachines();
+        if (missing.isEmpty()) {
+            try (ClusterAccess cluster =
+                    session.open(bundle.cluster().name(), OptionalInt.empty())) {
+                Optional<String> obstacle =
+                        Waiting.until(
+                                session,
+                                limit,
+                                () -> startingService().or(() -> obstacle(cluster)));
+                print(
+                        obstacle.map(text ->
+                                        "Not ready yet: "
+                                                + text
+                                                + ". Follow it with kumkictl wait, or journalctl -f -u kumki -u etcd.")
+                                .orElseGet(() -> ready(cluster.read())));
+                forgetRetired(cluster);
+            }
+        } else {
+            printWaiting(missing);
+        }
+        printConnection();
+    }
+
+    /**
+     * After a later installation. It doesn't need the other machines, whose certificates may have
+     * expired.
+     */
+    public void awaitCertificates(Duration limit) {
+        for (SystemdUnit unit : restarts.keySet()) {
+            if (unit.isStopped()) {
+                print(
+                        "The service %s is stopped. It takes the certificates when you run: systemctl start %s"
+                                .formatted(unit, unit));
+                return;
+            }
+        }
+        List<String> missing = missingMachines();
+        if (!missing.isEmpty()) {
+            printWaiting(missing);
+            return;
+        }
+        Optional<String> obstacle =
+                Waiting.until(
+                        session,
+                        Collections.min(List.of(limit, RELOAD_LIMIT)),
+                        () -> startingService().or(this::oldCertificate));
+        print(
+                obstacle.map(text ->
+                                "Not in use yet: " + text + ". See journalctl -u kumki -u etcd.")
+                        .orElse("The agent uses them."));
+    }
+
+    private String ready(ClusterView view) {
+        return "%s is ready. The leader is %s, and the members so far are %s."
+                .formatted(
+                        bundle.machine().name(),
+                        view.leader().map(MemberName::value).orElse("changing"),
+                        view.members().keySet());
+    }
+
+    /** Otherwise the cluster would report a replaced machine as missing. */
+    private void forgetRetired(ClusterAccess cluster) {
+        Layout layout = bundle.cluster().layout();
+        Set<MemberName> retired = new TreeSet<>();
+        layout.retired().forEach(machine -> retired.add(new MemberName(machine.name())));
+        layout.machines().forEach(machine -> retired.remove(new MemberName(machine.name())));
+        if (!retired.isEmpty()) {
+            Waiting.until(session, LEASE_LIMIT, () -> forget(cluster, retired))
+                    .ifPresent(reason ->
+                            print(
+                                    "A retired member isn't forgotten yet: "
+                                            + reason
+                                            + ". When it has stopped, run: kumkictl forget NAME"));
+        }
+    }
+
+    private static Optional<String> forget(ClusterAccess cluster, Set<MemberName> retired) {
+        Optional<MemberName> present =
+                cluster.read().members().keySet().stream().filter(retired::contains).findFirst();
+        if (present.isPresent()) {
+            return Optional.of(present.get() + " is still a member");
+        }
+        Roster roster = cluster.await(cluster.store().readRoster());
+        return cluster.write(cluster.store().putRoster(roster.without(retired)))
+                        instanceof WriteOutcome.Applied
+                ? Optional.empty()
+                : Optional.of("etcd refused the change");
+    }
+
+    private List<String> missingMachines() {
+        return Ports.missingForQuorum(bundle.cluster().layout(), bundle.machine()::equals);
+    }
+
+    private void printWaiting(List<String> missing) {
+        print(
+                "Waiting for "
+                        + String.join(" and ", missing)
+                        + ". The cluster starts by itself when their bundles are installed.");
+    }
+
+    private Optional<String> startingService() {
+        for (var service : restarts.entrySet()) {
+            SystemdUnit unit = service.getKey();
+            if (unit.isStopped() || unit.restarts() >= service.getValue() + TOO_MANY_RESTARTS) {
+                throw new CtlException(
+                        "the service %s doesn't start. The reason is in: journalctl -u %s"
+                                .formatted(unit, unit));
+            }
+            if (!unit.isReady()) {
+                return Optional.of("the service " + unit + " is starting");
+            }
+        }
+        return Optional.empty();
+    }
+
+    private Optional<String> oldCertificate() {
+        try {
+            return ServedChain.of(
+                                    bundle.machine().address(),
+                                    Machine.REST_PORT,
+                                    Optional.empty(),
+                                    MemberApi.PROBE)
+                            .contains(bundle.node().own())
+                    ? Optional.empty()
+                    : Optional.of("the agent shows another certificate");
+        } catch (IOException e) {
+            return Optional.of("the agent doesn't answer (" + e.getMessage() + ")");
+        }
+    }
+
+    private Optional<String> obstacle(ClusterAccess cluster) {
+        String name = bundle.machine().name();
+        ClusterView view;
+        try {
+            view = cluster.read();
+        } catch (CtlException e) {
+            return Optional.of(String.valueOf(e.getMessage()));
+        }
+        return view.member(new MemberName(name)).isEmpty()
+                ? Optional.of(name + " isn't a member")
+                : Readiness.healthy.obstacle(
+                        view, Reports.of(session, view.members().values()), Optional.of(name));
+    }
+
+    private void printConnection() {
+        boolean pooler = session.config().value("pgbouncer.enabled").equals(Optional.of("true"));
+        print(
+                pooler
+                        ? "Applications connect through the poolers:"
+                        : "The pooler is off. It needs PgBouncer 1.21 or newer (docs/tasks/pooler.md). Applications connect directly:");
+        print(
+                "  "
+                        + ClientFiles.url(
+                                bundle.cluster(),
+                                pooler ? Machine.POOLER_PORT : Machine.POSTGRES_PORT));
+        print("The password and ca.crt are in the directory clients, which kumkictl init wrote.");
+    }
+
+    private void print(String line) {
+        session.console().print(line);
+    }
+}

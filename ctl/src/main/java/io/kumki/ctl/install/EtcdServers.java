@@ -1,0 +1,105 @@
+package io.kumki.ctl.install;
+
+import com.fasterxml.jackson.databind.JsonNode;
+import io.kumki.ctl.console.CtlException;
+import io.kumki.ctl.session.Session;
+import io.kumki.ctl.session.Waiting;
+import io.kumki.ctl.setup.Bundle;
+import io.kumki.ctl.setup.Credentials;
+import io.kumki.ctl.setup.Machine;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.Map;
+import java.util.Optional;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+
+/**
+ * Reads and changes the list of etcd's servers with {@code etcdctl}.
+ *
+ * @param tls the directory of the bundle's certificates
+ */
+record EtcdServers(Bundle bundle, Path tls) {
+
+    /** etcd refuses a change until its servers have been connected for a few seconds. */
+    private static final Duration SETTLING = Duration.ofSeconds(30);
+
+    EtcdStart plan() {
+        LocalProgram list = onOthers("member", "list", "--write-out=json");
+        if (!list.succeeded()) {
+            throw new CtlException("can't read the list of etcd's servers: " + list.lastError());
+        }
+        return EtcdStart.beside(
+                list.json().path("members").valueStream().map(EtcdServers::server).toList(),
+                bundle.cluster().layout(),
+                bundle.machine(),
+                server -> server.clientUrl().filter(this::isHealthy).isPresent());
+    }
+
+    private static EtcdStart.Server server(JsonNode member) {
+        return new EtcdStart.Server(
+                member.path("ID").bigIntegerValue().toString(16),
+                member.path("name").asText(),
+                member.path("peerURLs").path(0).asText(),
+                Optional.ofNullable(member.path("clientURLs").path(0).textValue()));
+    }
+
+    boolean isHealthy(String url) {
+        return etcdctl(url, "endpoint", "health").succeeded();
+    }
+
+    void prepare(EtcdStart start, Session session) {
+        start.removes().ifPresent(old -> change(session, "member", "remove", old.id()));
+        if (start.adds()) {
+            change(
+                    session,
+                    "member",
+                    "add",
+                    bundle.machine().name(),
+                    "--peer-urls=" + bundle.machine().peerUrl());
+        }
+    }
+
+    private void change(Session session, String... words) {
+        Optional<String> failure =
+                Waiting.until(
+                        session,
+                        SETTLING,
+                        () ->
+                                Optional.of(onOthers(words))
+                                        .filter(result -> !result.succeeded())
+                                        .map(LocalProgram::lastError));
+        if (failure.isPresent()) {
+            throw new CtlException(
+                    "etcdctl "
+                            + String.join(" ", words)
+                            + " failed ("
+                            + failure.get()
+                            + "). Check etcd, and run this command again");
+        }
+    }
+
+    private LocalProgram onOthers(String... words) {
+        return etcdctl(
+                bundle.others().stream()
+                        .filter(Machine::etcd)
+                        .map(Machine::etcdUrl)
+                        .collect(Collectors.joining(",")),
+                words);
+    }
+
+    private LocalProgram etcdctl(String urls, String... words) {
+        Credentials.Names names = Credentials.Names.ETCD;
+        return LocalProgram.run(
+                Map.of(),
+                Stream.concat(
+                                Stream.of(
+                                        "etcdctl",
+                                        "--endpoints=" + urls,
+                                        "--cacert=" + tls.resolve(names.authorities()),
+                                        "--cert=" + tls.resolve(names.certificate()),
+                                        "--key=" + tls.resolve(names.key())),
+                                Stream.of(words))
+                        .toList());
+    }
+}

@@ -1,0 +1,117 @@
+package io.kumki.ctl.install;
+
+import io.kumki.ctl.console.CtlException;
+import io.kumki.ctl.setup.Layout;
+import io.kumki.ctl.setup.Machine;
+import io.kumki.ctl.setup.Syntax;
+import java.util.List;
+import java.util.Optional;
+import java.util.function.Predicate;
+import java.util.stream.Stream;
+
+/**
+ * How a machine's etcd server starts with an empty data directory.
+ *
+ * @param servers all servers as {@code NAME=PEER_URL}
+ * @param joins false if it founds etcd together with them
+ * @param removes the server that must leave etcd first
+ * @param adds whether etcd must be told of the new server
+ */
+record EtcdStart(List<String> servers, boolean joins, Optional<Server> removes, boolean adds) {
+
+    /**
+     * A server in etcd's own list. One that has never run has no client URL. If it was added later,
+     * it has no name either.
+     */
+    record Server(String id, String name, String peerUrl, Optional<String> clientUrl) {}
+
+    EtcdStart {
+        servers = servers.stream().sorted().toList();
+    }
+
+    static EtcdStart founding(Layout layout) {
+        return new EtcdStart(
+                layout.etcdMachines().stream()
+                        .map(machine -> machine.name() + "=" + machine.peerUrl())
+                        .toList(),
+                false,
+                Optional.empty(),
+                false);
+    }
+
+    /**
+     * Plans the start beside a running etcd. It removes at most one server: a retired one that is
+     * down, or this machine's earlier one, whose data is gone. The plan for an interrupted attempt
+     * continues it.
+     */
+    static EtcdStart beside(
+            List<Server> listed, Layout layout, Machine self, Predicate<Server> healthy) {
+        Optional<Server> own =
+                listed.stream()
+                        .filter(server -> server.peerUrl().equals(self.peerUrl()))
+                        .findFirst();
+        if (own.isPresent() && own.get().clientUrl().isEmpty()) {
+            return new EtcdStart(
+                    names(without(listed, own), self),
+                    self.added() || own.get().name().isEmpty(),
+                    Optional.empty(),
+                    false);
+        }
+        Optional<Server> leaving =
+                own.or(() ->
+                        listed.size() < layout.etcdMachines().size()
+                                ? Optional.empty()
+                                : Optional.of(predecessor(listed, layout, healthy)));
+        List<Server> staying = without(listed, leaving);
+        if (staying.size() < 2 || !staying.stream().allMatch(healthy)) {
+            throw new CtlException(
+                    "an etcd server can be replaced only while all others are healthy. Check etcd at "
+                            + staying.stream().map(Server::peerUrl).toList());
+        }
+        return new EtcdStart(names(staying, self), true, leaving, true);
+    }
+
+    private static Server predecessor(
+            List<Server> listed, Layout layout, Predicate<Server> healthy) {
+        List<Server> retired =
+                listed.stream()
+                        .filter(server ->
+                                runsOn(server, layout.retired())
+                                        && !runsOn(server, layout.etcdMachines()))
+                        .toList();
+        if (retired.isEmpty()) {
+            throw new CtlException(
+                    "the running etcd has the servers "
+                            + listed.stream().map(Server::name).toList()
+                            + ", and this bundle replaces none of them. Use the newest bundle");
+        }
+        return retired.stream()
+                .filter(healthy.negate())
+                .findFirst()
+                .orElseThrow(() ->
+                        new CtlException(
+                                "the replaced machine "
+                                        + retired.getFirst().name()
+                                        + " still runs. Stop it first: systemctl disable --now kumki etcd"));
+    }
+
+    private static boolean runsOn(Server server, List<Machine> machines) {
+        return machines.stream().anyMatch(machine -> machine.peerUrl().equals(server.peerUrl()));
+    }
+
+    private static List<Server> without(List<Server> servers, Optional<Server> one) {
+        return servers.stream().filter(server -> !one.equals(Optional.of(server))).toList();
+    }
+
+    private static List<String> names(List<Server> others, Machine self) {
+        return Stream.concat(
+                        others.stream()
+                                .map(server ->
+                                        Syntax.MACHINE.check("an etcd server's name", server.name())
+                                                + "="
+                                                + Syntax.ETCD_URL.check(
+                                                        "an etcd server's URL", server.peerUrl())),
+                        Stream.of(self.name() + "=" + self.peerUrl()))
+                .toList();
+    }
+}

@@ -1,0 +1,254 @@
+package io.kumki.ctl.install;
+
+import io.kumki.ctl.console.Console;
+import io.kumki.ctl.console.CtlException;
+import io.kumki.ctl.setup.Bundle;
+import io.kumki.ctl.setup.Credentials;
+import io.kumki.ctl.setup.Description;
+import io.kumki.ctl.setup.DescriptionFile;
+import io.kumki.ctl.setup.Disk;
+import io.kumki.ctl.setup.Revision;
+import io.kumki.ctl.setup.Template;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.Map;
+import java.util.Optional;
+
+/**
+ * The files of an installation, on this machine or below another root directory. There they all
+ * belong to the caller.
+ *
+ * <p>The record of the installed bundle is written first, and {@code kumki.yml} last. So an
+ * interrupted installation is recognised, and can be repeated.
+ */
+record InstalledFiles(Path root) {
+
+    static final InstalledFiles HERE = new InstalledFiles(Path.of("/"));
+
+    private static final Path RECORD = Path.of("/etc/kumki/installed");
+    private static final Path DESCRIPTION = RECORD.resolve(DescriptionFile.NAME);
+    private static final Path MACHINE = RECORD.resolve("machine");
+    private static final String CURRENT = "current";
+    private static final String OWN_HEADER = "# Written by \"kumkictl install\"";
+    private static final String DEBIAN_LINES = "|#.*|\\[global]|repo1-path=/var/lib/pgbackrest";
+
+    /** Work that the next run must do if this one is interrupted. */
+    enum Pending {
+        start,
+        etcd_restart
+    }
+
+    Path at(Path file) {
+        return root.resolve(file.subpath(0, file.getNameCount()));
+    }
+
+    /**
+     * The description of a complete installation, which the bundle may replace. Throws if it
+     * mustn't.
+     */
+    Optional<Description> before(Bundle bundle) {
+        if (Files.notExists(at(MachineFiles.NODE))) {
+            return Optional.empty();
+        }
+        if (Files.notExists(at(DESCRIPTION))) {
+            throw new CtlException(
+                    at(MachineFiles.NODE)
+                            + " exists, and kumkictl install didn't write it. If this machine isn't a member of a cluster, move that file away");
+        }
+        Description before =
+                DescriptionFile.parse(Disk.read(at(DESCRIPTION)), at(DESCRIPTION).toString());
+        Revision offered = bundle.cluster().revision();
+        if (!before.revision().id().equals(offered.id())) {
+            throw new CtlException(
+                    "this bundle belongs to another cluster. Use one from the directory with which "
+                            + before.name()
+                            + " was installed here");
+        }
+        String machine = Disk.read(at(MACHINE)).strip();
+        if (!machine.equals(bundle.machine().toString())) {
+            throw new CtlException(
+                    "this bundle is for "
+                            + bundle.machine()
+                            + ", but this machine was installed as "
+                            + machine
+                            + ". Use its own bundle");
+        }
+        if (offered.number() < before.revision().number()) {
+            throw new CtlException(
+                    "this bundle has revision %d, but revision %d is installed. Use the newest bundle. If your directory is an old copy, raise revision in its cluster.yml"
+                            .formatted(offered.number(), before.revision().number()));
+        }
+        return Optional.of(before);
+    }
+
+    /** Refuses a machine with data or settings of its own. */
+    void requireUnused(MachineFiles files) throws IOException {
+        requireEmpty(files.software().dataDir());
+        if (files.bundle().machine().etcd()) {
+            requireEmpty(MachineFiles.ETCD_DATA);
+            requireNoSettings(MachineFiles.ETCD);
+        }
+        if (files.bundle().cluster().options().backups().isPresent()) {
+            requireNoSettings(MachineFiles.PGBACKREST);
+            requireAbsent(Path.of("/etc/pgbackrest/pgbackrest.conf"));
+        }
+        if (Files.notExists(at(DESCRIPTION))) {
+            files.bundle()
+                    .tlsFiles()
+                    .keySet()
+                    .forEach(name -> requireAbsent(MachineFiles.TLS.resolve(name)));
+        }
+    }
+
+    private void requireEmpty(Path directory) throws IOException {
+        if (!Disk.entries(at(directory)).isEmpty()) {
+            throw new CtlException(
+                    at(directory)
+                            + " isn't empty, and this command never deletes data. If you don't need it, move it away");
+        }
+    }
+
+    private void requireNoSettings(Path file) {
+        String text = text(file);
+        if (!text.startsWith(OWN_HEADER)
+                && !text.lines().allMatch(line -> line.strip().matches(DEBIAN_LINES))) {
+            requireAbsent(file);
+        }
+    }
+
+    private void requireAbsent(Path file) {
+        if (Files.exists(at(file))) {
+            throw new CtlException(
+                    at(file) + " belongs to another setup. If you don't need it, move it away");
+        }
+    }
+
+    /** Writes all but {@code kumki.yml}. */
+    void begin(MachineFiles files, EtcdStart etcd) throws IOException {
+        Bundle bundle = files.bundle();
+        record(bundle);
+        switchCertificates(bundle);
+        if (bundle.machine().etcd()) {
+            writeKeepingOld(MachineFiles.ETCD, files.etcd(etcd), Disk.Access.PUBLIC);
+            write(
+                    MachineFiles.ETCD_UNIT,
+                    new Template("etcd-unit.conf").text(),
+                    Disk.Access.PUBLIC);
+        }
+        if (bundle.cluster().options().backups().isPresent()) {
+            writeKeepingOld(MachineFiles.PGBACKREST, files.pgBackRest(), Disk.Access.POSTGRES);
+        }
+        if (!bundle.machine().added() && !files.request().recover()) {
+            writeKeepingOld(MachineFiles.APPLICATION, files.application(), Disk.Access.POSTGRES);
+        }
+    }
+
+    void complete(MachineFiles files) throws IOException {
+        write(MachineFiles.NODE, files.node(MachineFiles.TLS), Disk.Access.POSTGRES);
+    }
+
+    /** Replaces the certificates, and the lists of addresses that the operator hasn't edited. */
+    void update(Description before, Bundle bundle, Console console) throws IOException {
+        switchCertificates(bundle);
+        for (MachineFiles.Passage passage : MachineFiles.PASSAGES) {
+            String old = "\n" + passage.lines().apply(before);
+            String wanted = "\n" + passage.lines().apply(bundle.cluster());
+            String text = text(passage.file());
+            if (old.equals(wanted)
+                    || text.contains(wanted)
+                    || (passage.file().equals(MachineFiles.ETCD) && !bundle.machine().etcd())) {
+                continue;
+            }
+            if (text.contains(old)) {
+                Disk.rewrite(at(passage.file()), text.replace(old, wanted));
+                console.print("Updated " + passage.setting() + " in " + at(passage.file()) + ".");
+            } else {
+                console.printError(
+                        "Warning: %s in %s was edited, so it stays as it is. The bundle would set:%s"
+                                .formatted(passage.setting(), at(passage.file()), wanted));
+            }
+        }
+        record(bundle);
+    }
+
+    /** Each file is a link through the link {@code current}, so that all change in one step. */
+    private void switchCertificates(Bundle bundle) throws IOException {
+        Map<String, String> files = bundle.tlsFiles();
+        if (files.entrySet().stream()
+                .allMatch(file ->
+                        text(MachineFiles.TLS.resolve(file.getKey())).equals(file.getValue()))) {
+            return;
+        }
+        Path version =
+                unusedName(
+                        MachineFiles.TLS.resolve(
+                                "revision-" + bundle.cluster().revision().number()));
+        for (var file : files.entrySet()) {
+            boolean shared =
+                    bundle.machine().etcd() && file.getKey().equals(Credentials.Names.ETCD.key());
+            Disk.Access keyAccess = shared ? Disk.Access.ETCD_AND_POSTGRES : Disk.Access.POSTGRES;
+            write(
+                    version.resolve(file.getKey()),
+                    file.getValue(),
+                    file.getValue().contains("PRIVATE KEY") ? keyAccess : Disk.Access.PUBLIC);
+        }
+        Disk.link(at(MachineFiles.TLS.resolve(CURRENT)), version.getFileName());
+        for (String name : files.keySet()) {
+            Disk.link(at(MachineFiles.TLS.resolve(name)), Path.of(CURRENT, name));
+        }
+    }
+
+    private void record(Bundle bundle) throws IOException {
+        write(MACHINE, bundle.machine() + "\n", Disk.Access.PUBLIC);
+        write(
+                DESCRIPTION,
+                "# A record of the installed bundle. Don't edit this copy.\n"
+                        + DescriptionFile.text(bundle.cluster()).replaceAll("(?m)^(#.*)?\n", ""),
+                Disk.Access.PUBLIC);
+    }
+
+    void note(Pending work) throws IOException {
+        write(marker(work), "", Disk.Access.PUBLIC);
+    }
+
+    void finish(Pending work, Runnable action) throws IOException {
+        if (Files.exists(at(marker(work)))) {
+            action.run();
+            Files.delete(at(marker(work)));
+        }
+    }
+
+    private static Path marker(Pending work) {
+        return RECORD.resolve("pending_" + work);
+    }
+
+    /** Empty for a missing file. */
+    String text(Path file) {
+        return Files.exists(at(file)) ? Disk.read(at(file)) : "";
+    }
+
+    /** The old file may have the only copy of a passphrase. */
+    private void writeKeepingOld(Path file, String text, Disk.Access access) throws IOException {
+        String old = text(file);
+        if (!old.isEmpty() && !old.equals(text)) {
+            write(unusedName(Path.of(file + ".before-kumki")), old, Disk.Access.PRIVATE);
+        }
+        write(file, text, access);
+    }
+
+    private Path unusedName(Path wanted) {
+        Path name = wanted;
+        for (int number = 2; Files.exists(at(name)); number++) {
+            name = Path.of(wanted + "." + number);
+        }
+        return name;
+    }
+
+    private void write(Path file, String text, Disk.Access access) throws IOException {
+        Disk.write(
+                at(file),
+                text,
+                equals(HERE) ? access : new Disk.Access(Optional.empty(), access.mode()));
+    }
+}

@@ -1,0 +1,89 @@
+package io.kumki.ctl.install;
+
+import io.kumki.ctl.console.CtlException;
+import io.kumki.ctl.setup.Disk;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.Comparator;
+import java.util.Optional;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+
+/**
+ * The programs that a machine will run, and the place of its data.
+ *
+ * @param pooler whether the agent runs PgBouncer
+ */
+record LocalSoftware(Path binDir, Path dataDir, boolean pooler) {
+
+    private static final Path DEBIAN_PROGRAMS = Path.of("/usr/lib/postgresql");
+
+    /** The first PgBouncer 1.x that passes on prepared statements. */
+    private static final int POOLER_MINOR = 21;
+
+    /** Takes the major version that the cluster or its backups need, else the newest one. */
+    static LocalSoftware choose(String cluster, InstallRequest request, Optional<Integer> needed)
+            throws IOException {
+        Path binDir =
+                request.binDir().isPresent()
+                        ? Path.of(request.binDir().get())
+                        : debianPrograms(needed)
+                                .orElseThrow(() ->
+                                        new CtlException(
+                                                "PostgreSQL's programs are missing. Name them with --bin-dir, or run: apt-get install postgresql"
+                                                        + needed.map(major -> "-" + major)
+                                                                .orElse("")));
+        boolean pooler =
+                request.pooler()
+                        .orElseGet(() ->
+                                LocalProgram.find("pgbouncer").isPresent()
+                                        && suitsDrivers(
+                                                LocalProgram.require("pgbouncer", "--version")));
+        if (needed.isPresent() && needed.get() != majorOf(binDir)) {
+            throw new CtlException(
+                    "the cluster's data needs PostgreSQL "
+                            + needed.get()
+                            + ", but "
+                            + binDir
+                            + " has another version. Correct --bin-dir");
+        }
+        return new LocalSoftware(
+                binDir,
+                Path.of(
+                        request.dataDir()
+                                .orElseGet(() ->
+                                        "/var/lib/postgresql/" + majorOf(binDir) + "/" + cluster)),
+                pooler);
+    }
+
+    static Optional<Path> debianPrograms(Optional<Integer> major) throws IOException {
+        return Disk.entries(DEBIAN_PROGRAMS).stream()
+                .filter(version ->
+                        version.getFileName()
+                                .toString()
+                                .matches(major.map(String::valueOf).orElse("\\d\\d")))
+                .map(version -> version.resolve("bin"))
+                .filter(bin -> Files.isExecutable(bin.resolve("postgres")))
+                .max(Comparator.naturalOrder());
+    }
+
+    static boolean suitsDrivers(String poolerVersion) {
+        Matcher version = Pattern.compile("(\\d+)\\.(\\d+)").matcher(poolerVersion);
+        return version.find()
+                && (Integer.parseInt(version.group(1)) > 1
+                        || Integer.parseInt(version.group(2)) >= POOLER_MINOR);
+    }
+
+    private static int majorOf(Path binDir) {
+        Matcher number =
+                Pattern.compile("\\d+")
+                        .matcher(
+                                LocalProgram.require(
+                                        binDir.resolve("postgres").toString(), "--version"));
+        if (!number.find()) {
+            throw new CtlException(binDir + "/postgres reports no version. Correct --bin-dir");
+        }
+        return Integer.parseInt(number.group());
+    }
+}

@@ -1,0 +1,204 @@
+package io.kumki.ctl.install;
+
+import io.kumki.ctl.console.CtlException;
+import io.kumki.ctl.rest.ApiUnreachableException;
+import io.kumki.ctl.session.ClusterAccess;
+import io.kumki.ctl.session.Session;
+import io.kumki.ctl.session.Waiting;
+import io.kumki.ctl.setup.Bundle;
+import io.kumki.ctl.setup.Disk;
+import io.kumki.ctl.setup.Machine;
+import io.kumki.ctl.setup.Passwords;
+import io.kumki.ctl.sql.Login;
+import io.kumki.dcs.cluster.ClusterView;
+import io.kumki.dcs.cluster.Member;
+import io.kumki.dcs.sql.Sql;
+import io.kumki.dcs.tls.ServedChain;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.security.cert.X509Certificate;
+import java.sql.Connection;
+import java.sql.SQLException;
+import java.time.Duration;
+import java.util.Optional;
+import java.util.OptionalInt;
+
+/**
+ * Tries a bundle's certificates and passwords on the running cluster, before they are installed.
+ * They are in a private temporary directory until it is closed.
+ */
+final class Trial implements AutoCloseable {
+
+    private static final Duration LIMIT = Duration.ofSeconds(5);
+
+    /** etcd listens before it has elected its leader. */
+    private static final Duration ETCD_START = Duration.ofSeconds(30);
+
+    private static final int UNAUTHORIZED = 401;
+    private static final int FORBIDDEN = 403;
+    private static final String INVALID_PASSWORD = "28P01";
+
+    private final Bundle bundle;
+    private final Path directory;
+    private final Session session;
+
+    /**
+     * What etcd and the leader say.
+     *
+     * @param exists whether etcd has the cluster
+     * @param major the leader's version of PostgreSQL; empty without a leader
+     */
+    record Seen(boolean exists, Optional<Integer> major, EtcdStart etcd) {}
+
+    Trial(Session caller, Bundle bundle) throws IOException {
+        this.bundle = bundle;
+        directory = Files.createTempDirectory(Path.of("/run"), "kumki-install");
+        session = caller.withConfig(directory.resolve("kumki.yml"));
+        for (var file : bundle.tlsFiles().entrySet()) {
+            Disk.write(directory.resolve(file.getKey()), file.getValue(), Disk.Access.PRIVATE);
+        }
+    }
+
+    /** Empty if too few etcd servers run. */
+    Optional<Seen> join(MachineFiles files) throws IOException {
+        for (Machine other : bundle.others()) {
+            if (other.etcd() && Ports.answers(other.address(), Machine.ETCD_PEER_PORT)) {
+                refuseStranger(other);
+            }
+        }
+        if (!Ports.missingForQuorum(bundle.cluster().layout(), _ -> false).isEmpty()) {
+            return Optional.empty();
+        }
+        Disk.write(directory.resolve("kumki.yml"), files.node(directory), Disk.Access.PRIVATE);
+        try (ClusterAccess cluster = session.open(bundle.cluster().name(), OptionalInt.empty())) {
+            Optional<String> silence = Waiting.until(session, ETCD_START, () -> silence(cluster));
+            if (silence.isPresent()) {
+                throw new CtlException(silence.get());
+            }
+            ClusterView view = cluster.read();
+            return Optional.of(
+                    new Seen(
+                            view.initialize().isPresent(),
+                            view.leaderMember().map(this::logIn),
+                            bundle.machine().etcd()
+                                    ? new EtcdServers(bundle, directory).plan()
+                                    : EtcdStart.founding(bundle.cluster().layout())));
+        }
+    }
+
+    private static Optional<String> silence(ClusterAccess cluster) {
+        try {
+            cluster.read();
+            return Optional.empty();
+        } catch (CtlException e) {
+            return Optional.of(String.valueOf(e.getMessage()));
+        }
+    }
+
+    private void refuseStranger(Machine other) {
+        if (shown(other, Machine.ETCD_PEER_PORT)
+                .filter(certificate -> !bundle.etcd().trusts(certificate))
+                .isPresent()) {
+            throw new CtlException(
+                    other.name()
+                            + " has a certificate from another CA, so this bundle is outdated or belongs to another cluster. Use the newest bundles of one directory on all machines");
+        }
+    }
+
+    /** Returns the server's major version. */
+    private int logIn(Member leader) {
+        logIn(leader, "replicator", Passwords.Use.replication);
+        logIn(leader, "rewinder", Passwords.Use.rewind);
+        try {
+            int status = session.api().get(leader, "procedure").status();
+            if (status == UNAUTHORIZED) {
+                throw new CtlException(outdated(Passwords.Use.rest));
+            }
+            if (status == FORBIDDEN) {
+                throw new CtlException(
+                        "the REST API of "
+                                + leader.name()
+                                + " refuses this machine. Check its restapi.allowlist");
+            }
+        } catch (ApiUnreachableException e) {
+            throw new CtlException(e.getMessage() + ". Check the firewall, and try again", e);
+        }
+        return logIn(leader, "postgres", Passwords.Use.superuser);
+    }
+
+    private int logIn(Member leader, String role, Passwords.Use use) {
+        try (Connection connection =
+                Login.superuser(session, LIMIT)
+                        .user(Optional.of(role))
+                        .password(Optional.of(bundle.passwords().of(use)))
+                        .database(Optional.of("postgres"))
+                        .connect(leader)) {
+            return connection.getMetaData().getDatabaseMajorVersion();
+        } catch (SQLException e) {
+            throw new CtlException(
+                    INVALID_PASSWORD.equals(e.getSQLState())
+                            ? outdated(use)
+                            : "can't log in to the leader "
+                                    + leader.name()
+                                    + " as "
+                                    + role
+                                    + ": "
+                                    + Sql.message(e),
+                    e);
+        }
+    }
+
+    private static String outdated(Passwords.Use use) {
+        return "the cluster refuses the bundle's "
+                + use
+                + " password. Write the present one into secrets/passwords.yml, and make new bundles with kumkictl certificates renew";
+    }
+
+    /**
+     * Checks that this machine and all others would still trust each other, and that etcd can spare
+     * this machine's server.
+     */
+    void requireMutualTrust() {
+        EtcdServers etcd = new EtcdServers(bundle, directory);
+        for (Machine other : bundle.others()) {
+            X509Certificate certificate =
+                    shown(other, Machine.REST_PORT)
+                            .orElseThrow(() -> notReady(other.name() + " doesn't answer"));
+            if (!bundle.node().trusts(certificate)) {
+                throw notReady(other.name() + " has a certificate that this bundle doesn't trust");
+            }
+            if (other.etcd() && !etcd.isHealthy(other.etcdUrl())) {
+                throw notReady(
+                        "etcd on "
+                                + other.name()
+                                + " is unhealthy, or refuses the new certificate");
+            }
+        }
+    }
+
+    private static CtlException notReady(String reason) {
+        return new CtlException(
+                "the CAs can't change yet, because "
+                        + reason
+                        + ". All machines must run, and have the previous phase. See docs/tasks/replace-ca.md");
+    }
+
+    /** Empty if the port shows no certificate. */
+    private static Optional<X509Certificate> shown(Machine machine, int port) {
+        try {
+            return Optional.of(
+                    ServedChain.of(machine.address(), port, Optional.empty(), LIMIT).getFirst());
+        } catch (IOException _) {
+            return Optional.empty();
+        }
+    }
+
+    @Override
+    public void close() throws IOException {
+        for (Path file : Disk.entries(directory)) {
+            Files.delete(file);
+        }
+        Files.delete(directory);
+    }
+}

@@ -1,0 +1,75 @@
+package io.kumki.ctl.setup;
+
+import java.io.IOException;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.stream.Collectors;
+
+/** The files for applications, HAProxy and Prometheus. */
+public final class ClientFiles {
+
+    private ClientFiles() {}
+
+    /** The application's connection string for libpq, without its password. */
+    public static String url(Description cluster, int port) {
+        return "postgresql://%s@%s/%s?sslmode=verify-full&sslrootcert=ca.crt&connect_timeout=3%s"
+                .formatted(
+                        cluster.clients().role(),
+                        String.join(",", hosts(cluster, port)),
+                        cluster.clients().database(),
+                        port == Machine.POOLER_PORT ? "" : "&target_session_attrs=read-write");
+    }
+
+    private static String jdbcUrl(Description cluster, int port) {
+        return "jdbc:postgresql://%s/%s?user=%s&sslmode=verify-full&sslrootcert=ca.crt&connectTimeout=3%s"
+                .formatted(
+                        String.join(",", hosts(cluster, port)),
+                        cluster.clients().database(),
+                        cluster.clients().role(),
+                        port == Machine.POOLER_PORT ? "" : "&targetServerType=primary");
+    }
+
+    private static List<String> hosts(Description cluster, int port) {
+        return cluster.layout().machines().stream()
+                .map(machine -> machine.address() + ":" + port)
+                .toList();
+    }
+
+    /** Any machine's bundle gives the same files. */
+    static void write(Path directory, Bundle bundle) throws IOException {
+        Description cluster = bundle.cluster();
+        String servers =
+                cluster.layout().machines().stream()
+                        .map(machine ->
+                                "    server %s %s:%d\n"
+                                        .formatted(
+                                                machine.name(),
+                                                machine.address(),
+                                                Machine.POSTGRES_PORT))
+                        .collect(Collectors.joining());
+        for (String name : List.of("haproxy.cfg", "prometheus.yml", "connections.env")) {
+            String text =
+                    new Template(name)
+                            .with("name", cluster.name())
+                            .with("servers", servers)
+                            .with("targets", Template.list(hosts(cluster, Machine.REST_PORT)))
+                            .with("role", cluster.clients().role())
+                            .with("database", cluster.clients().database())
+                            .with(
+                                    "password",
+                                    bundle.passwords()
+                                            .of(Passwords.Use.application)
+                                            .replace("'", "'\\''"))
+                            .with("pooler", url(cluster, Machine.POOLER_PORT))
+                            .with("direct", url(cluster, Machine.POSTGRES_PORT))
+                            .with("pooler_jdbc", jdbcUrl(cluster, Machine.POOLER_PORT))
+                            .with("direct_jdbc", jdbcUrl(cluster, Machine.POSTGRES_PORT))
+                            .text();
+            Disk.write(
+                    directory.resolve(name),
+                    text,
+                    name.endsWith(".env") ? Disk.Access.PRIVATE : Disk.Access.PUBLIC);
+        }
+        Disk.write(directory.resolve("ca.crt"), bundle.node().authorities(), Disk.Access.PUBLIC);
+    }
+}

@@ -1,0 +1,197 @@
+package io.kumki.ctl.setup;
+
+import io.kumki.ctl.console.CtlException;
+import io.kumki.dcs.tls.TlsIdentity;
+import java.io.IOException;
+import java.nio.file.FileAlreadyExistsException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.nio.file.attribute.PosixFilePermissions;
+import java.time.Instant;
+import java.util.List;
+import java.util.Optional;
+import java.util.function.BiFunction;
+import java.util.function.UnaryOperator;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+
+/**
+ * The operator's directory. Only {@code cluster.yml} and {@code secrets/} are its state. Each
+ * change writes all bundles and clients' files again, with new certificates.
+ */
+public record ClusterDirectory(Path path) {
+
+    private static final String CA = "ca";
+    private static final String ETCD_CA = "etcd-ca";
+
+    /** The given directory, or the only one directly below it that describes a cluster. */
+    public static ClusterDirectory find(Path start) throws IOException {
+        List<Path> found =
+                describesCluster(start)
+                        ? List.of(start)
+                        : Disk.entries(start).stream()
+                                .filter(ClusterDirectory::describesCluster)
+                                .toList();
+        if (found.size() != 1) {
+            throw new CtlException(
+                    "%s has %s. Name the directory that kumkictl init wrote with --directory"
+                            .formatted(
+                                    start.toAbsolutePath(),
+                                    found.isEmpty()
+                                            ? "no cluster.yml"
+                                            : "several clusters " + found));
+        }
+        return new ClusterDirectory(found.getFirst());
+    }
+
+    private static boolean describesCluster(Path directory) {
+        return Files.isRegularFile(directory.resolve(DescriptionFile.NAME));
+    }
+
+    /** Creates the directory, which must not exist, with new secrets. */
+    public List<Bundle> create(
+            Description cluster,
+            StorageOptions storage,
+            Optional<Credentials> externalEtcd,
+            Instant now)
+            throws IOException {
+        try {
+            Files.createDirectory(
+                    path,
+                    PosixFilePermissions.asFileAttribute(
+                            PosixFilePermissions.fromString("rwx------")));
+        } catch (FileAlreadyExistsException e) {
+            throw new CtlException(
+                    path
+                            + " exists already, and may hold a cluster's only keys. Choose another place with --directory",
+                    e);
+        }
+        Disk.write(secret(Passwords.FILE), Passwords.random().text(), Disk.Access.PRIVATE);
+        Disk.write(secret(StorageOptions.FILE), storage.text(), Disk.Access.PRIVATE);
+        if (externalEtcd.isPresent()) {
+            for (var file : externalEtcd.get().files(Credentials.Names.ETCD).entrySet()) {
+                Disk.write(secret(file.getKey()), file.getValue(), Disk.Access.PRIVATE);
+            }
+        }
+        createAuthorities(cluster, now);
+        return write(cluster, now);
+    }
+
+    /** Writes the next revision. A change that is refused writes nothing. */
+    public List<Bundle> update(UnaryOperator<Description> change, Instant now) throws IOException {
+        try (var _ = Disk.lock(path.resolve(".lock"))) {
+            Path file = path.resolve(DescriptionFile.NAME);
+            Description before = DescriptionFile.parse(Disk.read(file), file.toString());
+            Description after = change.apply(before).nextRevision();
+            if (after.revision().trustedCas().getLast()
+                    > before.revision().trustedCas().getLast()) {
+                createAuthorities(after, now);
+            }
+            List<Bundle> bundles = write(after, now);
+            for (Machine old : before.layout().machines()) {
+                if (bundles.stream()
+                        .noneMatch(bundle -> bundle.machine().name().equals(old.name()))) {
+                    Files.deleteIfExists(bundleFile(old));
+                }
+            }
+            return bundles;
+        }
+    }
+
+    public Path bundleFile(Machine machine) {
+        return path.resolve(machine.name() + ".kumki");
+    }
+
+    /** Whether the end of the CA has shortened this new bundle's certificates. */
+    public static boolean limitedByCa(Bundle bundle) {
+        return bundle.node()
+                .validUntil()
+                .isBefore(bundle.node().validFrom().plus(Authority.CERTIFICATE_LIFE));
+    }
+
+    private List<Bundle> write(Description cluster, Instant now) throws IOException {
+        List<Bundle> bundles =
+                cluster.layout().machines().stream()
+                        .map(machine -> bundle(cluster, machine, now))
+                        .toList();
+        // first, so that no bundle is ever newer than the description
+        Disk.write(
+                path.resolve(DescriptionFile.NAME),
+                DescriptionFile.text(cluster),
+                Disk.Access.PUBLIC);
+        for (Bundle bundle : bundles) {
+            Disk.write(bundleFile(bundle.machine()), bundle.toZip(), Disk.Access.PRIVATE);
+        }
+        ClientFiles.write(path.resolve("clients"), bundles.getFirst());
+        return bundles;
+    }
+
+    private Bundle bundle(Description cluster, Machine machine, Instant now) {
+        List<String> hosts = List.of(machine.name(), machine.address(), "localhost", "127.0.0.1");
+        Credentials node =
+                issue(
+                        CA,
+                        cluster.revision(),
+                        Stream.concat(hosts.stream(), cluster.clients().names().stream()).toList(),
+                        now);
+        Credentials etcd =
+                cluster.layout().externalEtcd().isEmpty()
+                        ? issue(ETCD_CA, cluster.revision(), hosts, now)
+                        : Credentials.read(Credentials.Names.ETCD, name -> Disk.read(secret(name)));
+        return new Bundle(
+                cluster,
+                machine,
+                readSecret(Passwords.FILE, Passwords::parse),
+                readSecret(StorageOptions.FILE, StorageOptions::parse),
+                node,
+                etcd);
+    }
+
+    private Credentials issue(String kind, Revision revision, List<String> hosts, Instant now) {
+        Authority signer = authority(kind, revision.signingCa());
+        // a replacement must get past its first phase, in which the old CA still signs
+        if (signer.validUntil().isBefore(now) && !revision.replacesCa()) {
+            throw new CtlException(
+                    "the CA expired at "
+                            + signer.validUntil()
+                            + ". Replace it as in docs/tasks/replace-ca.md");
+        }
+        TlsIdentity identity = signer.issue(hosts.getFirst(), hosts, now);
+        String trusted =
+                revision.trustedCas().stream()
+                        .map(generation -> authority(kind, generation).identity().chainText())
+                        .collect(Collectors.joining());
+        return new Credentials(trusted, identity.chainText(), identity.keyText());
+    }
+
+    private Authority authority(String kind, int generation) {
+        return new Authority(
+                readSecret(
+                        authorityFile(kind, generation),
+                        (pem, file) -> Credentials.identity(pem, pem, file)));
+    }
+
+    /** Keeps a CA that exists, because machines may trust it already. */
+    private void createAuthorities(Description cluster, Instant now) throws IOException {
+        for (String kind :
+                cluster.layout().externalEtcd().isEmpty() ? List.of(CA, ETCD_CA) : List.of(CA)) {
+            Path file = secret(authorityFile(kind, cluster.revision().trustedCas().getLast()));
+            if (Files.notExists(file)) {
+                TlsIdentity identity = Authority.create(cluster.name(), kind, now).identity();
+                Disk.write(file, identity.chainText() + identity.keyText(), Disk.Access.PRIVATE);
+            }
+        }
+    }
+
+    private static String authorityFile(String kind, int generation) {
+        return kind + "-" + generation + ".pem";
+    }
+
+    private <T> T readSecret(String name, BiFunction<String, String, T> parser) {
+        return parser.apply(Disk.read(secret(name)), secret(name).toString());
+    }
+
+    private Path secret(String name) {
+        return path.resolve("secrets").resolve(name);
+    }
+}

@@ -1,0 +1,106 @@
+package io.kumki.ctl.setup;
+
+import io.kumki.ctl.console.CtlException;
+import io.kumki.dcs.tls.Pem;
+import io.kumki.dcs.tls.TlsIdentity;
+import java.security.GeneralSecurityException;
+import java.security.cert.CertificateException;
+import java.security.cert.X509Certificate;
+import java.time.Instant;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.function.UnaryOperator;
+
+/**
+ * What one side of a TLS connection needs, as PEM texts.
+ *
+ * @param authorities the CAs that it trusts
+ */
+public record Credentials(String authorities, String certificate, String key) {
+
+    /** The names of the three files. */
+    public record Names(String authorities, String certificate, String key) {
+        /** For PostgreSQL, the pooler and the REST API. */
+        public static final Names NODE = new Names("ca.crt", "node.crt", "node.key");
+
+        /** For etcd and its clients. */
+        public static final Names ETCD = new Names("etcd-ca.crt", "etcd.crt", "etcd.key");
+
+        List<String> all() {
+            return List.of(authorities, certificate, key);
+        }
+    }
+
+    /** Reads the three files, and checks that the key belongs to the certificate. */
+    public static Credentials read(Names names, UnaryOperator<String> content) {
+        Credentials read =
+                new Credentials(
+                        content.apply(names.authorities()),
+                        content.apply(names.certificate()),
+                        content.apply(names.key()));
+        certificates(read.authorities, names.authorities());
+        identity(read.certificate, read.key, names.certificate());
+        return read;
+    }
+
+    static TlsIdentity identity(String certificate, String key, String file) {
+        try {
+            TlsIdentity identity =
+                    new TlsIdentity(
+                            certificates(certificate, file), Pem.privateKey(key, Optional.empty()));
+            if (!identity.matches()) {
+                throw new CtlException("the certificate in " + file + " doesn't match its key");
+            }
+            return identity;
+        } catch (GeneralSecurityException e) {
+            throw new CtlException("the key for " + file + " can't be used: " + e.getMessage(), e);
+        }
+    }
+
+    private static List<X509Certificate> certificates(String pem, String file) {
+        try {
+            List<X509Certificate> found = Pem.certificates(pem);
+            if (found.isEmpty()) {
+                throw new CtlException(file + " has no certificate in PEM form");
+            }
+            return found;
+        } catch (CertificateException e) {
+            throw new CtlException(file + " has a damaged certificate: " + e.getMessage(), e);
+        }
+    }
+
+    public X509Certificate own() {
+        return certificates(certificate, "the bundle").getFirst();
+    }
+
+    /** Compares only the issuer's name, which is unique for the CAs that Kumki creates. */
+    public boolean trusts(X509Certificate other) {
+        return certificates(authorities, "the bundle").stream()
+                .anyMatch(
+                        ca -> ca.getSubjectX500Principal().equals(other.getIssuerX500Principal()));
+    }
+
+    public Instant validFrom() {
+        return own().getNotBefore().toInstant();
+    }
+
+    public Instant validUntil() {
+        return own().getNotAfter().toInstant();
+    }
+
+    Map<String, String> files(Names names) {
+        return Map.of(
+                names.authorities(),
+                authorities,
+                names.certificate(),
+                certificate,
+                names.key(),
+                key);
+    }
+
+    @Override
+    public String toString() {
+        return own().getSubjectX500Principal().getName();
+    }
+}

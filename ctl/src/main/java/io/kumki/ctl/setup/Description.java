@@ -1,0 +1,59 @@
+package io.kumki.ctl.setup;
+
+import java.nio.file.Path;
+import java.util.List;
+import java.util.Optional;
+
+/**
+ * A cluster as {@code cluster.yml} describes it. It has no secrets, and all its values are valid.
+ */
+public record Description(
+        String name, Layout layout, Clients clients, Options options, Revision revision) {
+
+    /**
+     * The choices that apply at a machine's first installation.
+     *
+     * @param backups the path of pgBackRest's repository; empty for no backups
+     * @param restCertificates whether changes through the REST API need a client certificate
+     */
+    public record Options(Optional<String> backups, boolean restCertificates) {
+        public Options {
+            backups = backups.map(path -> Path.of(Syntax.PATH.check("backups", path)).toString());
+        }
+    }
+
+    public Description {
+        Syntax.NAME.check("the cluster's name", name);
+    }
+
+    public Description with(Layout changed) {
+        return new Description(name, changed, clients, options, revision);
+    }
+
+    public Description withClientNetworks(List<String> networks) {
+        return new Description(
+                name,
+                layout,
+                new Clients(networks, clients.names(), clients.database(), clients.role()),
+                options,
+                revision);
+    }
+
+    public Description atCaStep(int step) {
+        return new Description(
+                name,
+                layout,
+                clients,
+                options,
+                new Revision(revision.id(), revision.number(), step));
+    }
+
+    Description nextRevision() {
+        return new Description(
+                name,
+                layout,
+                clients,
+                options,
+                new Revision(revision.id(), revision.number() + 1, revision.caStep()));
+    }
+}

@@ -1,0 +1,91 @@
+package io.kumki.ctl.setup;
+
+import java.util.List;
+import java.util.stream.Collectors;
+import org.jspecify.annotations.Nullable;
+
+/** Reads and writes {@code cluster.yml}. */
+public final class DescriptionFile {
+
+    public static final String NAME = "cluster.yml";
+
+    private static final List<String> KEYS =
+            List.of(
+                    "name",
+                    "machines",
+                    "retired",
+                    "members_networks",
+                    "external_etcd",
+                    "clients",
+                    "client_names",
+                    "database",
+                    "role",
+                    "backups",
+                    "rest_certificates",
+                    "id",
+                    "revision",
+                    "ca_step");
+
+    private DescriptionFile() {}
+
+    /** Throws a {@link CtlException} that names {@code file} and the mistake. */
+    public static Description parse(String text, String file) {
+        return Fields.read(text, file, KEYS, DescriptionFile::description);
+    }
+
+    private static Description description(Fields fields) {
+        return new Description(
+                fields.text("name"),
+                new Layout(
+                        fields.list("machines").stream().map(DescriptionFile::machine).toList(),
+                        fields.texts("retired").stream().map(Machine::parse).toList(),
+                        fields.texts("members_networks"),
+                        fields.texts("external_etcd")),
+                new Clients(
+                        fields.texts("clients"),
+                        fields.texts("client_names"),
+                        fields.text("database"),
+                        fields.text("role")),
+                new Description.Options(
+                        fields.textOrFalse("backups"), fields.flag("rest_certificates")),
+                new Revision(fields.text("id"), fields.count("revision"), fields.count("ca_step")));
+    }
+
+    private static Machine machine(@Nullable Object item) {
+        Fields fields = new Fields(item, List.of("name", "address", "etcd", "added"));
+        return new Machine(
+                fields.text("name"),
+                fields.text("address"),
+                fields.flag("etcd"),
+                fields.flag("added"));
+    }
+
+    public static String text(Description cluster) {
+        Layout layout = cluster.layout();
+        return new Template(NAME)
+                .with("name", cluster.name())
+                .with(
+                        "machines",
+                        layout.machines().stream()
+                                .map(DescriptionFile::line)
+                                .collect(Collectors.joining()))
+                .with("retired", Template.list(layout.retired()))
+                .with("members_networks", Template.list(layout.networks()))
+                .with("external_etcd", Template.list(layout.externalEtcd()))
+                .with("clients", Template.list(cluster.clients().networks()))
+                .with("client_names", Template.list(cluster.clients().names()))
+                .with("database", cluster.clients().database())
+                .with("role", cluster.clients().role())
+                .with("backups", cluster.options().backups().orElse("false"))
+                .with("rest_certificates", cluster.options().restCertificates())
+                .with("id", cluster.revision().id())
+                .with("revision", cluster.revision().number())
+                .with("ca_step", cluster.revision().caStep())
+                .text();
+    }
+
+    private static String line(Machine machine) {
+        return "  - {name: '%s', address: %s, etcd: %s, added: %s}\n"
+                .formatted(machine.name(), machine.address(), machine.etcd(), machine.added());
+    }
+}

@@ -1,0 +1,66 @@
+package io.kumki.ctl.setup;
+
+import io.kumki.ctl.console.CtlException;
+import java.net.InetAddress;
+import java.nio.ByteBuffer;
+
+/**
+ * One machine of a cluster.
+ *
+ * @param etcd whether it runs an etcd server
+ * @param added whether it joins a running cluster, and so must never create one
+ */
+public record Machine(String name, String address, boolean etcd, boolean added) {
+
+    public static final int POSTGRES_PORT = 5432;
+    public static final int POOLER_PORT = 6432;
+    public static final int REST_PORT = 8008;
+    public static final int ETCD_PORT = 2379;
+    public static final int ETCD_PEER_PORT = 2380;
+
+    public Machine {
+        Syntax.MACHINE.check("a machine's name", name);
+        Syntax.ADDRESS.check("the address of " + name, address);
+    }
+
+    /** Reads {@code NAME=ADDRESS}. */
+    public static Machine parse(String text) {
+        String[] parts = text.split("=", 2);
+        if (parts.length != 2) {
+            throw new CtlException(
+                    "a machine is given as "
+                            + Syntax.shown(text)
+                            + ". Write NAME=ADDRESS, such as pg-1=10.0.0.1");
+        }
+        return new Machine(parts[0], parts[1], false, false);
+    }
+
+    public String etcdUrl() {
+        return "https://" + address + ":" + ETCD_PORT;
+    }
+
+    public String peerUrl() {
+        return "https://" + address + ":" + ETCD_PEER_PORT;
+    }
+
+    /** The network of 256 addresses around it. */
+    String neighbourhood() {
+        return address.replaceFirst("\\d+$", "0/24");
+    }
+
+    boolean isIn(String network) {
+        String[] parts = network.split("/", 2);
+        int hostBits = Integer.SIZE - Integer.parseInt(parts[1]);
+        return number(address) >> hostBits == number(parts[0]) >> hostBits;
+    }
+
+    private static long number(String address) {
+        return Integer.toUnsignedLong(
+                ByteBuffer.wrap(InetAddress.ofLiteral(address).getAddress()).getInt());
+    }
+
+    @Override
+    public String toString() {
+        return name + "=" + address;
+    }
+}

@@ -1,0 +1,28 @@
+# The description of a cluster (docs/tasks/machines.md). kumkictl rewrites this file, and doesn't keep your comments.
+name: '{{name}}'
+
+# Change these with "kumkictl machine".
+machines:
+{{machines}}
+retired: {{retired}}
+
+# You may edit the next four. Then run "kumkictl certificates renew", and install the new bundles.
+# The networks from which the cluster's own roles log in:
+members_networks: {{members_networks}}
+# The networks from which only other roles log in:
+clients: {{clients}}
+# More names for the certificates, such as that of a load balancer:
+client_names: {{client_names}}
+# The URLs of etcd, if the machines don't run it:
+external_etcd: {{external_etcd}}
+
+# These count only at a machine's first installation.
+database: '{{database}}'
+role: '{{role}}'
+backups: {{backups}}
+rest_certificates: {{rest_certificates}}
+
+# With these, a machine recognises another cluster's bundle, an older bundle, and a change of the CAs.
+id: '{{id}}'
+revision: {{revision}}
+ca_step: {{ca_step}}

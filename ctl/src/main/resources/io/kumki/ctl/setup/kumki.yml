@@ -1,0 +1,72 @@
+# Written by "kumkictl install", which keeps your edits. Apply them with "systemctl reload kumki".
+# /usr/share/doc/kumki/docs/reference/settings.md explains all keys.
+scope: '{{cluster}}'
+name: '{{name}}'
+
+# A client that can write to etcd controls the cluster. So etcd has a CA of its own.
+etcd3:
+{{etcd_hosts}}
+  protocol: https
+  cacert: {{tls}}/etcd-ca.crt
+  cert: {{tls}}/etcd.crt
+  key: {{tls}}/etcd.key
+
+restapi:
+  listen: 0.0.0.0:8008
+  connect_address: {{address}}:8008
+  cafile: {{tls}}/ca.crt
+  certfile: {{tls}}/node.crt
+  keyfile: {{tls}}/node.key
+  # A request that changes something needs this password, and must come from one of these addresses.
+  authentication: {username: admin, password: {{rest_password}}}
+{{allowlist}}
+  # With "optional", it also needs a client certificate.
+  verify_client: {{verify_client}}
+
+# For calls to other members, by the agent and by kumkictl.
+ctl:
+  cacert: {{tls}}/ca.crt
+  certfile: {{tls}}/node.crt
+  keyfile: {{tls}}/node.key
+
+postgresql:
+  listen: 0.0.0.0:5432
+  connect_address: {{address}}:5432
+  data_dir: {{data_dir}}
+  bin_dir: {{bin_dir}}
+  parameters:
+    password_encryption: scram-sha-256
+    ssl: on
+    ssl_cert_file: {{tls}}/node.crt
+    ssl_key_file: {{tls}}/node.key
+  authentication:
+    superuser:
+      username: postgres
+      password: {{superuser_password}}
+      sslmode: verify-full
+      sslrootcert: {{tls}}/ca.crt
+    replication:
+      username: replicator
+      password: {{replication_password}}
+      sslmode: verify-full
+      sslrootcert: {{tls}}/ca.crt
+    rewind:
+      username: rewinder
+      password: {{rewind_password}}
+      sslmode: verify-full
+      sslrootcert: {{tls}}/ca.crt
+  # The first rule that matches counts. The cluster's own roles log in only from the members' networks.
+  pg_hba:
+{{pg_hba}}
+
+# Most drivers need PgBouncer 1.21 or newer. Keep this section the same on all members.
+pgbouncer:
+  enabled: {{pooler}}
+  listen: 0.0.0.0:6432
+  auth_password: {{pooler_password}}
+
+# /etc/pgbackrest.conf names the repository. Keep this section the same on all members.
+backup:
+  enabled: {{backups}}
+
+{{bootstrap}}

@@ -1,0 +1,8 @@
+# Add this job to Prometheus's file, and copy ca.crt beside that file. docs/monitoring/README.md has the alerts.
+scrape_configs:
+  - job_name: kumki
+    scrape_interval: 10s
+    scheme: https
+    tls_config: {ca_file: ca.crt}
+    static_configs:
+      - targets: {{targets}}

@@ -1,0 +1,202 @@
+package io.kumki.ctl.setup;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import java.io.IOException;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.List;
+import java.util.function.UnaryOperator;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+
+class ClusterDirectoryTest {
+
+    private final Workplace place;
+
+    ClusterDirectoryTest(@TempDir Path home) {
+        place = new Workplace(home);
+    }
+
+    @Test
+    void onlyTheOperatorReadsTheSecrets() throws Exception {
+        place.init();
+
+        assertThat(Workplace.mode(place.directory())).isEqualTo("rwx------");
+        for (String name :
+                List.of(
+                        "pg-1.kumki",
+                        "secrets/passwords.yml",
+                        "secrets/ca-1.pem",
+                        "clients/connections.env")) {
+            assertThat(Workplace.mode(place.directory().resolve(name))).isEqualTo("rw-------");
+        }
+        List<String> passwords =
+                Stream.of(Passwords.Use.values())
+                        .map(place.bundle("pg-1").passwords()::of)
+                        .toList();
+        assertThat(passwords).doesNotHaveDuplicates().allMatch(text -> text.matches("\\w{32}"));
+        assertThat(place.directory().resolve("cluster.yml")).content().doesNotContain(passwords);
+        assertThat(place.bundle("pg-1").node().authorities()).doesNotContain("KEY");
+    }
+
+    @Test
+    void eachMachineHasItsOwnKeysFromTwoAuthorities() throws Exception {
+        place.init();
+        Bundle bundle = place.bundle("pg-2");
+
+        assertThat(
+                        List.of(
+                                bundle.node().key(),
+                                bundle.etcd().key(),
+                                place.bundle("pg-1").node().key()))
+                .doesNotHaveDuplicates();
+        assertThat(bundle.etcd().trusts(bundle.node().own())).isFalse();
+        assertThat(bundle.node().own().getSubjectAlternativeNames())
+                .contains(List.of(7, "10.0.0.2"), List.of(2, "pg-2"), List.of(2, "db.example.com"));
+        assertThat(bundle.validUntil()).isEqualTo("2028-11-20T05:28:05Z");
+    }
+
+    @ParameterizedTest
+    @CsvSource(
+            delimiter = '|',
+            quoteCharacter = '~',
+            textBlock =
+                    """
+                    ../up a=10.0.0.1 --no-backups | the cluster's name is '../up'
+                    shop a$(id)=10.0.0.1 --no-backups | a machine's name
+                    shop 10.0.0.1 --no-backups | NAME=ADDRESS
+                    shop a=10.0.0.256 --no-backups | IPv4 address
+                    shop a=10.0.0.1 b=10.0.0.1 --no-backups | of another machine
+                    shop a=127.0.1.1 b=10.0.0.1 --no-backups | begins with 127
+                    shop a=10.0.0.1 | --no-backups
+                    shop a=10.0.0.1 --backups s3://bucket | absolute path
+                    shop a=10.0.0.1 --no-backups --clients 10.0.0.0/33 | IPv4 network
+                    shop a=10.0.0.200 --no-backups --members-network 10.0.0.0/25 | outside
+                    shop a=10.0.0.1 --no-backups --role replicator | reserved
+                    postgres a=10.0.0.1 --no-backups | --database
+                    shop a=10.0.0.1 --no-backups --etcd http://etcd:2379 | with TLS
+                    shop a=10.0.0.1 --no-backups --etcd https://etcd:2379 | together
+                    """)
+    void aWrongInitWritesNothing(String words, String message) throws Exception {
+        place.refuses(message, () -> place.run("init " + words));
+    }
+
+    @ParameterizedTest
+    @CsvSource(
+            delimiter = '|',
+            quoteCharacter = '~',
+            textBlock =
+                    """
+                    init shop a=10.0.0.1 --no-backups | exists already
+                    machine add pg-1=10.0.0.4 | of another machine
+                    machine add pg-4=10.9.0.4 | outside
+                    machine add pg-4=10.0.0.4 --replaces pg-9 | no machine 'pg-9'
+                    machine remove pg-2 | --replaces pg-2
+                    certificates replace-ca --phase 2 | phase 1 comes first
+                    certificates replace-ca --phase 3 | phase 1 comes first
+                    """)
+    void aWrongChangeWritesNothing(String words, String message) throws Exception {
+        place.init();
+
+        place.refuses(message, () -> place.run(words));
+    }
+
+    @ParameterizedTest
+    @CsvSource(
+            delimiter = '|',
+            quoteCharacter = '~',
+            textBlock =
+                    """
+                    backups: .* | # none | the key backups is missing
+                    clients: | client: | Did you mean clients?
+                    role: | database: | repeats the key
+                    revision: 1 | revision: one | whole number
+                    etcd: true | etcd: perhaps | true or false
+                    name: 'shop' | name: no | quotes
+                    """)
+    void aMistakeInTheDescriptionIsNamed(String pattern, String replacement, String message)
+            throws Exception {
+        place.init();
+        Workplace.edit(place.directory().resolve("cluster.yml"), pattern, replacement);
+
+        place.refuses(message, () -> place.run("certificates renew"));
+    }
+
+    @Test
+    void aRenewalAfterExpiryKeepsTheAuthorityAndThePasswords() throws Exception {
+        place.init();
+        Bundle old = place.bundle("pg-1");
+        Instant later = old.validUntil().plus(Duration.ofDays(30));
+
+        Bundle renewed = renewAt(later);
+
+        assertThat(renewed.validUntil()).isEqualTo(later.plus(Duration.ofDays(730)));
+        assertThat(renewed.node().authorities()).isEqualTo(old.node().authorities());
+        assertThat(renewed.passwords().text()).isEqualTo(old.passwords().text());
+        assertThat(ClusterDirectory.limitedByCa(renewed)).isFalse();
+    }
+
+    @Test
+    void anExpiredAuthorityCanOnlyBeReplaced() throws Exception {
+        place.init();
+        assertThat(ClusterDirectory.limitedByCa(renewAt(Instant.parse("2036-01-01T00:00:00Z"))))
+                .isTrue();
+        Instant late = Instant.parse("2040-01-01T00:00:00Z");
+        assertThatThrownBy(() -> renewAt(late)).hasMessageContaining("the CA expired");
+
+        for (int step : List.of(1, 2, 3)) {
+            new ClusterDirectory(place.directory()).update(cluster -> cluster.atCaStep(step), late);
+        }
+
+        assertThat(place.bundle("pg-1").validUntil()).isAfter(late);
+    }
+
+    private Bundle renewAt(Instant time) throws IOException {
+        return ClusterDirectory.find(place.home())
+                .update(UnaryOperator.identity(), time)
+                .getFirst();
+    }
+
+    @Test
+    void neighbouringPhasesTrustEachOtherAlsoOnTheWayBack() {
+        place.init();
+        Bundle first = place.bundle("pg-1");
+        Bundle before = first;
+        for (int phase : List.of(1, 1, 2, 1, 2, 3, 2, 3, 3, 1, 2, 3)) {
+            place.succeed("certificates replace-ca --phase " + phase);
+            Bundle after = place.bundle("pg-1");
+            assertThat(List.of(trusts(before, after), trusts(after, before)))
+                    .as("phase %d", phase)
+                    .containsOnly(true);
+            before = after;
+        }
+        assertThat(before.etcd().trusts(first.etcd().own())).isFalse();
+        assertThat(before.node().trusts(first.node().own())).isFalse();
+    }
+
+    private static boolean trusts(Bundle one, Bundle other) {
+        return one.node().trusts(other.node().own()) && one.etcd().trusts(other.etcd().own());
+    }
+
+    @Test
+    void theClientsFilesFollowTheMachines() {
+        place.init();
+        place.succeed("machine add pg-4=10.0.0.4");
+        place.succeed("machine add pg-5=10.0.0.5 --replaces pg-3");
+        place.succeed("machine remove pg-4");
+
+        assertThat(place.file("pg-3")).doesNotExist();
+        for (String name : List.of("haproxy.cfg", "prometheus.yml", "connections.env")) {
+            assertThat(place.directory().resolve("clients/" + name))
+                    .content()
+                    .contains("10.0.0.5:")
+                    .doesNotContain("10.0.0.3", "10.0.0.4");
+        }
+    }
+}
