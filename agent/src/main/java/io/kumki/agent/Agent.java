@@ -239,7 +239,7 @@ public final class Agent {
                     throw new IllegalArgumentException("adding or removing etcd needs a restart");
                 }
                 restConfig = Mapping.rest(fresh.rest());
-                freshTls = PeerTls.options(fresh.ctl(), fresh.rest().tls());
+                freshTls = PeerTls.options(fresh.ctl());
                 LogOutput.configure(fresh.log());
                 if (parts.store instanceof EtcdClusterStore etcd) {
                     etcd.reconfigure(Mapping.etcd(fresh.etcd()));

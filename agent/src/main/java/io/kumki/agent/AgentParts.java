@@ -206,7 +206,7 @@ final class AgentParts {
      */
     Future<Void> renewPeerTls() {
         NodeConfig asked = node;
-        return vertx.executeBlocking(() -> PeerTls.options(asked.ctl(), asked.rest().tls()))
+        return vertx.executeBlocking(() -> PeerTls.options(asked.ctl()))
                 .onSuccess(fresh -> {
                     if (asked.equals(node) && (peerTls.isTrustAll() || !fresh.isTrustAll())) {
                         peerTls = fresh;
@@ -374,7 +374,7 @@ final class AgentParts {
 
     private static ClientSSLOptions peerTls(NodeConfig node) throws RefusedConfigException {
         try {
-            return PeerTls.options(node.ctl(), node.rest().tls());
+            return PeerTls.options(node.ctl());
         } catch (IllegalArgumentException e) {
             throw new RefusedConfigException(String.valueOf(e.getMessage()));
         }

@@ -79,10 +79,10 @@ final class SecurityChecks {
         }
         if (rest.tls().isEmpty() && rest.authentication().isPresent()) {
             findings.add(note("the REST password crosses the network without TLS"));
-        } else if (rest.tls().isPresent()
-                && ctl.certfile().isEmpty()
-                && (ctl.insecure() || ctl.cacert().isEmpty())) {
-            findings.add(note("it doesn't verify the other members' certificates"));
+        } else if (rest.tls().isPresent() && ctl.certfile().isEmpty()) {
+            findings.add(
+                    note(
+                            "it doesn't verify the other members' certificates, because ctl.certfile isn't set"));
         }
         return findings;
     }

@@ -4,7 +4,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.kumki.agent.config.CtlSettings;
-import io.kumki.agent.config.RestSettings;
 import io.kumki.agent.ha.model.PeerAnswer;
 import io.kumki.agent.postgres.TestKeys;
 import io.kumki.agent.time.LoopClock;
@@ -99,24 +98,25 @@ class PeerTlsTest {
 
     @Test
     void withoutACertificateAMemberThatRequiresOneCantBeAsked() {
-        assertThat(ask(options(ctl(null, null, null)))).isInstanceOf(PeerAnswer.Unreachable.class);
+        assertThat(ask(PeerTls.options(ctl(null, null, null))))
+                .isInstanceOf(PeerAnswer.Unreachable.class);
     }
 
     @Test
     void theCertificateOfCtlOpensAMemberThatRequiresOne() {
-        assertThat(ask(options(ctl("member.key", null, "ca.crt"))))
+        assertThat(ask(PeerTls.options(ctl("member.key", null, "ca.crt"))))
                 .isNotInstanceOf(PeerAnswer.Unreachable.class);
-        assertThat(ask(options(ctl("member.locked", "hush", "ca.crt"))))
+        assertThat(ask(PeerTls.options(ctl("member.locked", "hush", "ca.crt"))))
                 .isNotInstanceOf(PeerAnswer.Unreachable.class);
     }
 
     @Test
     void aNewConfigurationCountsAtTheNextCall() {
         AtomicReference<ClientSSLOptions> tls =
-                new AtomicReference<>(options(ctl(null, null, null)));
+                new AtomicReference<>(PeerTls.options(ctl(null, null, null)));
         HttpPeers peers = new HttpPeers(vertx, clock, Optional::empty, tls::get);
         assertThat(ask(peers)).isInstanceOf(PeerAnswer.Unreachable.class);
-        tls.set(options(ctl("member.key", null, "ca.crt")));
+        tls.set(PeerTls.options(ctl("member.key", null, "ca.crt")));
         assertThat(ask(peers)).isNotInstanceOf(PeerAnswer.Unreachable.class);
     }
 
@@ -131,32 +131,32 @@ class PeerTlsTest {
                         Optional.of(Path.of(keys.file("member.crt"))),
                         Optional.of(Path.of(keys.file("member.key"))),
                         Optional.empty());
-        assertThat(ask(options(wrong)))
+        assertThat(ask(PeerTls.options(wrong)))
                 .isInstanceOfSatisfying(
                         PeerAnswer.Unreachable.class,
                         answer ->
                                 assertThat(answer.why()).contains("isn't from a CA in ctl.cacert"));
-        assertThat(ask(options(ctl("member.key", null, null))))
+        assertThat(ask(PeerTls.options(ctl("member.key", null, null))))
                 .as("without cacert and cafile the system's authorities count")
                 .isInstanceOf(PeerAnswer.Unreachable.class);
     }
 
     @Test
     void aFileThatCantBeUsedIsRefusedWithItsKey() {
-        assertThatThrownBy(() -> options(ctl("nowhere.key", null, null)))
+        assertThatThrownBy(() -> PeerTls.options(ctl("nowhere.key", null, null)))
                 .hasMessageContaining("ctl.keyfile = ")
                 .hasMessageContaining("nowhere.key");
-        assertThatThrownBy(() -> options(ctl("member.locked", null, null)))
+        assertThatThrownBy(() -> PeerTls.options(ctl("member.locked", null, null)))
                 .hasMessageContaining("ctl.keyfile = ")
                 .hasMessageContaining("ctl.keyfile_password");
-        assertThatThrownBy(() -> options(ctl("member.key", null, "nowhere.crt")))
+        assertThatThrownBy(() -> PeerTls.options(ctl("member.key", null, "nowhere.crt")))
                 .hasMessageContaining("ctl.cacert = ");
     }
 
     @Test
     void aNameIsTakenByWhoeverAnswersAndByWhoeverRefusesOurCertificate() {
-        ClientSSLOptions without = options(ctl(null, null, null));
-        ClientSSLOptions with = options(ctl("member.key", null, "ca.crt"));
+        ClientSSLOptions without = PeerTls.options(ctl(null, null, null));
+        ClientSSLOptions with = PeerTls.options(ctl("member.key", null, "ca.crt"));
         assertThat(nameCheck(url(), with))
                 .hasValueSatisfying(how -> assertThat(how).isEqualTo("answers"));
         assertThat(nameCheck(url(), without)).isPresent();
@@ -180,7 +180,7 @@ class PeerTlsTest {
         assertThat(
                         nameCheck(
                                 "https://127.0.0.1:" + proxy.actualPort() + "/patroni",
-                                options(ctl(null, null, null))))
+                                PeerTls.options(ctl(null, null, null))))
                 .isEmpty();
     }
 
@@ -242,78 +242,6 @@ class PeerTlsTest {
                         "GET /patroni?fresh=true " + agent + " Basic eA==",
                         "POST /failsafe " + agent + " Basic eA==",
                         "GET /liveness " + agent + " null");
-    }
-
-    @Test
-    void aMemberWithACertificateOfTheCaVerifiesTheOthersButNotTheirDates() {
-        TestKeys foreign =
-                new TestKeys(directory.resolve("foreign"))
-                        .certificate("member", "member", "-newkey", "rsa:2048");
-        keys.openssl(
-                "x509",
-                "-req",
-                "-days",
-                "0",
-                "-in",
-                "server.csr",
-                "-CA",
-                "ca.crt",
-                "-CAkey",
-                "ca.key",
-                "-out",
-                "expired.crt");
-        ClientSSLOptions verifying = serving(keys);
-        assertThat(askServer(verifying, keys.file("expired.crt"), keys.file("server.key")))
-                .isNotInstanceOf(PeerAnswer.Unreachable.class);
-        assertThat(askServer(verifying, foreign.file("member.crt"), foreign.file("member.key")))
-                .isInstanceOf(PeerAnswer.Unreachable.class);
-        assertThat(
-                        askServer(
-                                serving(foreign),
-                                foreign.file("member.crt"),
-                                foreign.file("member.key")))
-                .as("the CA is only for clients")
-                .isNotInstanceOf(PeerAnswer.Unreachable.class);
-    }
-
-    private ClientSSLOptions serving(TestKeys own) {
-        return PeerTls.options(
-                ctl(null, null, "ca.crt"),
-                Optional.of(
-                        new RestSettings.Tls(
-                                Path.of(own.file("member.crt")),
-                                Optional.of(Path.of(own.file("member.key"))),
-                                Optional.empty(),
-                                Optional.empty(),
-                                Optional.empty(),
-                                "none")));
-    }
-
-    private PeerAnswer askServer(ClientSSLOptions tls, String certificate, String key) {
-        HttpServer server =
-                await(
-                        vertx.createHttpServer(
-                                        new HttpServerOptions()
-                                                .setSsl(true)
-                                                .setKeyCertOptions(
-                                                        new PemKeyCertOptions()
-                                                                .addCertPath(certificate)
-                                                                .addKeyPath(key)))
-                                .requestHandler(strict.requestHandler())
-                                .listen(0, "127.0.0.1"));
-        Member member =
-                Member.reachedBy(
-                        new MemberName("n2"),
-                        "https://127.0.0.1:" + server.actualPort() + "/patroni");
-        return await(
-                        new HttpPeers(vertx, clock, Optional::empty, () -> tls)
-                                .ask(List.of(member), LIMIT))
-                .firstEntry()
-                .getValue();
-    }
-
-    private static ClientSSLOptions options(CtlSettings ctl) {
-        return PeerTls.options(ctl, Optional.empty());
     }
 
     private Optional<String> nameCheck(String url, ClientSSLOptions tls) {
