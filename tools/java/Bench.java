@@ -14,7 +14,7 @@ public class Bench {
     private static final int ROUNDS = count("BENCH_ROUNDS", 3);
     private static final int SWITCHOVERS = count("BENCH_SWITCHOVERS", 40);
     private static final int NODE_DEATHS = count("BENCH_NODE_DEATHS", ROUNDS);
-    private static final int IDLE_SECONDS = count("BENCH_IDLE_SECONDS", 60);
+    private static final int IDLE_SECONDS = count("BENCH_IDLE_SECONDS", 600);
 
     private final Figures figures = new Figures();
     private final Map<String, LocalCluster> clusters = new LinkedHashMap<>();
@@ -103,7 +103,7 @@ public class Bench {
         if (parts.contains("idle")) {
             IdleBench.measure(clusters, IDLE_SECONDS, figures);
         }
-        for (String part : List.of("switchover", "rest", "crash", "node", "sync")) {
+        for (String part : List.of("switchover", "rest", "crash", "node", "sync", "load")) {
             if (parts.contains(part)) {
                 for (String product : clusters.keySet()) {
                     measure(part, product);
@@ -122,6 +122,16 @@ public class Bench {
             case "sync" -> {
                 outages.becomeSynchronous();
                 switchovers(product, "synchronous switchover", outages);
+            }
+            case "load" -> {
+                LoadBench load = new LoadBench(clusters.get(product));
+                outages.becomeSynchronous();
+                load.prepare();
+                gaps(
+                        product,
+                        "synchronous switchover under load",
+                        ROUNDS,
+                        () -> load.switchover(outages));
             }
             default -> throw new IllegalArgumentException(part);
         }

@@ -9,13 +9,26 @@ import java.util.concurrent.TimeUnit;
 /** Measures what idle agents use. All clusters are measured at the same time. */
 final class IdleBench {
 
-    private static final int SETTLE_SECONDS = 15;
-
     private IdleBench() {}
 
+    /** With the default timing. The first half of the time is the warm-up. */
     static void measure(Map<String, LocalCluster> clusters, int seconds, Figures figures)
             throws Exception {
-        TimeUnit.SECONDS.sleep(Math.min(seconds, SETTLE_SECONDS));
+        configure(clusters, "{\"ttl\":30,\"loop_wait\":10,\"retry_timeout\":10}");
+        TimeUnit.SECONDS.sleep(seconds / 2);
+        sample(clusters, Math.ceilDiv(seconds, 2), figures);
+        configure(clusters, "{\"ttl\":20,\"loop_wait\":2,\"retry_timeout\":5}");
+    }
+
+    private static void configure(Map<String, LocalCluster> clusters, String json)
+            throws Exception {
+        for (LocalCluster cluster : clusters.values()) {
+            new Outages(cluster).configure(json);
+        }
+    }
+
+    private static void sample(Map<String, LocalCluster> clusters, int seconds, Figures figures)
+            throws Exception {
         Map<String, Map<String, Double>> before = new HashMap<>();
         for (String product : clusters.keySet()) {
             before.put(product, counters(clusters.get(product)));
@@ -34,13 +47,10 @@ final class IdleBench {
                                             / seconds));
             for (LocalCluster.Node node : cluster.nodes) {
                 AgentUsage usage = new AgentUsage(node);
-                figures.add(
-                        product,
-                        "idle agent: private memory, MB",
-                        usage.megabytes("Private_Clean") + usage.megabytes("Private_Dirty"));
+
                 figures.add(
                         product, "idle agent: anonymous memory, MB", usage.megabytes("Anonymous"));
-                figures.add(product, "idle agent: PSS, MB", usage.megabytes("Pss"));
+                figures.add(product, "idle agent: resident memory, MB", usage.megabytes("Rss"));
                 figures.add(product, "idle agent: threads", (double) usage.threads());
             }
         }
@@ -51,8 +61,8 @@ final class IdleBench {
         Map<String, Double> counters = new LinkedHashMap<>();
         for (LocalCluster.Node node : cluster.nodes) {
             counters.merge(
-                    "idle agent: CPU time per minute, s",
-                    new AgentUsage(node).cpuSeconds(),
+                    "idle agent: CPU time per minute, ms",
+                    1000 * new AgentUsage(node).cpuSeconds(),
                     Double::sum);
         }
         try (var in =

@@ -32,23 +32,32 @@ final class Outages {
         this.cluster = cluster;
     }
 
+    void configure(String json) throws Exception {
+        send(cluster.leader().orElseThrow(), "PATCH", "/config", json);
+    }
+
     void becomeSynchronous() throws Exception {
-        send(cluster.leader().orElseThrow(), "PATCH", "/config", "{\"synchronous_mode\":true}");
+        configure("{\"synchronous_mode\":true}");
         candidateState = "sync_standby streaming";
     }
 
     long switchover() throws Exception {
         LocalCluster.Node leader = cluster.leader().orElseThrow();
         cluster.await("candidate", LIMIT, () -> candidate(leader).isPresent());
+        try (WriteProbe probe = new WriteProbe(cluster)) {
+            return switchover(probe);
+        }
+    }
+
+    long switchover(WriteProbe probe) throws Exception {
+        LocalCluster.Node leader = cluster.leader().orElseThrow();
         String request =
                 "{\"leader\":\"%s\",\"candidate\":\"%s\"}"
                         .formatted(leader.name(), candidate(leader).orElseThrow());
-        try (WriteProbe probe = new WriteProbe(cluster)) {
-            awaitWrites(probe, FEW_WRITES);
-            send(leader, "POST", "/switchover", request);
-            awaitWrites(probe, FEW_WRITES);
-            return probe.longestGapMs();
-        }
+        awaitWrites(probe, FEW_WRITES);
+        send(leader, "POST", "/switchover", request);
+        awaitWrites(probe, FEW_WRITES);
+        return probe.longestGapMs();
     }
 
     private Optional<String> candidate(LocalCluster.Node leader) {
@@ -96,7 +105,7 @@ final class Outages {
         cluster.await("acknowledged writes", LIMIT, () -> probe.acknowledged() >= wanted);
     }
 
-    private static void send(LocalCluster.Node node, String method, String path, String body)
+    static void send(LocalCluster.Node node, String method, String path, String body)
             throws Exception {
         HttpRequest request =
                 HttpRequest.newBuilder(URI.create(node.rest() + path))

@@ -5,7 +5,6 @@ import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
-import java.util.concurrent.atomic.AtomicLong;
 
 /**
  * Records when writes are acknowledged. One writer per node inserts a row, or reconnects, every 10
@@ -22,13 +21,18 @@ final class WriteProbe implements AutoCloseable {
     private static final boolean KEEP_SESSIONS = "1".equals(System.getenv("BENCH_KEEP_SESSIONS"));
 
     private final LocalCluster cluster;
-    private final AtomicLong next = new AtomicLong();
+    private final String sql;
     private final List<Long> ackNanos = Collections.synchronizedList(new ArrayList<>());
     private final List<Thread> threads = new ArrayList<>();
     private volatile boolean running = true;
 
     WriteProbe(LocalCluster cluster) {
+        this(cluster, "INSERT INTO probe VALUES (1)");
+    }
+
+    WriteProbe(LocalCluster cluster, String sql) {
         this.cluster = cluster;
+        this.sql = sql;
         for (LocalCluster.Node node : cluster.nodes) {
             threads.add(Thread.ofPlatform().start(() -> write(node)));
         }
@@ -67,7 +71,7 @@ final class WriteProbe implements AutoCloseable {
 
     private void insert(Statement statement) throws SQLException {
         try {
-            statement.execute("INSERT INTO probe VALUES (" + next.incrementAndGet() + ")");
+            statement.execute(sql);
             ackNanos.add(System.nanoTime());
         } catch (SQLException e) {
             if (!KEEP_SESSIONS || !READ_ONLY.equals(e.getSQLState())) {
