@@ -67,7 +67,7 @@ class DashboardIT {
 
     private void showsBothMembers() {
         awaitText("members", "streaming");
-        awaitText("answers", standby.name + " would take over");
+        awaitText("answers", leader.name + " is the primary");
         awaitLive();
         assertThat(browser.text("members")).containsSubsequence(leader.name, "★ Leader", "running");
         assertThat(browser.text("leader")).isEqualTo(leader.name);
