@@ -97,6 +97,7 @@ public final class AgentProcess {
     static Vertx vertx() {
         return Vertx.vertx(
                 new VertxOptions()
+                        .setBlockedThreadCheckInterval(5_000) // each check wakes an idle agent
                         .setEventLoopPoolSize(1)
                         .setWorkerPoolSize(2)
                         .setInternalBlockingPoolSize(2)

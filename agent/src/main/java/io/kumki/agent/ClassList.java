@@ -9,6 +9,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.LinkedHashSet;
 import java.util.Set;
+import java.util.regex.Pattern;
 
 /**
  * Merges class lists for {@code lib/make-class-archives}, and adds the lambdas and string
@@ -16,6 +17,15 @@ import java.util.Set;
  * recorded list of them would be outdated by the next edit.
  */
 public final class ClassList {
+
+    /**
+     * An archived lambda costs memory even if it never runs. No failover waits for those of these
+     * packages.
+     */
+    private static final Pattern RARE =
+            Pattern.compile(
+                    "/(config|image|backup|verify|dump|restore|upgrade|passwords|rolling|procedure|citus|bootstrap|copy|rewind|routes|metrics)/");
+
     private ClassList() {}
 
     public static void main(String[] files) throws IOException {
@@ -25,7 +35,7 @@ public final class ClassList {
         }
         lines.forEach(System.out::println);
         for (String line : lines) {
-            if (line.startsWith("io/kumki/")) {
+            if (line.startsWith("io/kumki/") && !RARE.matcher(line).find()) {
                 printCallSites(line);
             }
         }

@@ -6,7 +6,8 @@ import java.util.function.LongConsumer;
 /** Measures how late the loop's thread runs what is due: whatever blocks it shows here. */
 public final class LagMeter {
 
-    private static final Duration INTERVAL = Duration.ofMillis(500);
+    /** Each sample wakes an idle agent. */
+    private static final Duration INTERVAL = Duration.ofSeconds(5);
 
     private final LoopClock clock;
     private final LongConsumer lag;
@@ -18,7 +19,7 @@ public final class LagMeter {
     }
 
     /**
-     * @param lag receives nanoseconds, twice a second
+     * @param lag receives the nanoseconds of each sample
      */
     public static LagMeter start(LoopClock clock, LongConsumer lag) {
         LagMeter meter = new LagMeter(clock, lag);

@@ -93,7 +93,7 @@ class LoopMeterTest {
     @Test
     void lagIsWhatComesBeyondTheInterval() {
         LagMeter lag = LagMeter.start(clock, meter::lagged);
-        after(507);
+        after(5_007);
         clock.due.run();
         lag.end();
         clock.due.run();

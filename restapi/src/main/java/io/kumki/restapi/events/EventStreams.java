@@ -69,6 +69,9 @@ public final class EventStreams {
     private final AtomicBoolean due = new AtomicBoolean();
     private final Runnable listener = this::eventAdded;
 
+    /** Runs only while there are subscribers. */
+    private long checkTimer;
+
     public EventStreams(Vertx vertx, NodeView view, InstantSource clock, RestMeter meter) {
         this.vertx = vertx;
         this.context = vertx.getOrCreateContext();
@@ -96,7 +99,6 @@ public final class EventStreams {
 
     public void begin() {
         journal.listen(listener);
-        vertx.setPeriodic(CHECK_MILLIS, _ -> checkSubscribers());
     }
 
     public void end() {
@@ -121,6 +123,9 @@ public final class EventStreams {
 
     private void begin(HttpServerRequest request, EventSource.Position position) {
         Subscriber subscriber = new Subscriber(request);
+        if (subscribers.isEmpty()) {
+            checkTimer = vertx.setPeriodic(CHECK_MILLIS, _ -> checkSubscribers());
+        }
         subscribers.add(subscriber);
         meter.subscribers(subscribers.size());
         subscriber.response().closeHandler(_ -> remove(subscriber));
@@ -135,7 +140,9 @@ public final class EventStreams {
     }
 
     private void remove(Subscriber subscriber) {
-        subscribers.remove(subscriber);
+        if (subscribers.remove(subscriber) && subscribers.isEmpty()) {
+            vertx.cancelTimer(checkTimer);
+        }
         meter.subscribers(subscribers.size());
     }
 

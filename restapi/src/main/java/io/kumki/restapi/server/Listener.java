@@ -40,7 +40,7 @@ final class Listener {
     /** Real clients finish a handshake much sooner. */
     private static final int HANDSHAKE_SECONDS = 5;
 
-    private static final long LAG_MILLIS = 500;
+    private static final long LAG_MILLIS = 5_000;
 
     /** The longest wait for the listener's thread when closing. */
     private static final long CLOSE_MILLIS = 2_000;
@@ -115,6 +115,7 @@ final class Listener {
 
     private static VertxOptions singleThreadOptions() {
         return new VertxOptions()
+                .setBlockedThreadCheckInterval(LAG_MILLIS)
                 .setEventLoopPoolSize(1)
                 .setWorkerPoolSize(2)
                 .setInternalBlockingPoolSize(1)
