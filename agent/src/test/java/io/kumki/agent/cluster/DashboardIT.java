@@ -67,7 +67,7 @@ class DashboardIT {
 
     private void showsBothMembers() {
         awaitText("members", "streaming");
-        awaitText("answers", leader.name + " is the primary");
+        awaitText("answers", "Kumki takes no backups");
         awaitLive();
         assertThat(browser.text("members")).containsSubsequence(leader.name, "★ Leader", "running");
         assertThat(browser.text("leader")).isEqualTo(leader.name);
