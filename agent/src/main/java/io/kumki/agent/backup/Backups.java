@@ -7,6 +7,7 @@ import io.kumki.agent.config.PostgresConfig;
 import io.kumki.agent.ha.model.Situation;
 import io.kumki.agent.postgres.programs.Cancellation;
 import io.kumki.agent.time.LoopClock;
+import io.kumki.dcs.health.Finding;
 import io.kumki.restapi.BackupControl;
 import io.kumki.restapi.BackupStatus;
 import io.kumki.restapi.VerificationControl;
@@ -18,7 +19,6 @@ import java.util.Optional;
 import java.util.UUID;
 import java.util.concurrent.Callable;
 import java.util.concurrent.Semaphore;
-import java.util.function.Function;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -41,6 +41,7 @@ public final class Backups implements BackupControl {
     private final Supplier<Optional<BackupSettings>> settings;
     private final Supplier<PostgresConfig> postgres;
     private final LoopClock clock;
+    private final BackupRequests requests;
     private final VerificationControl verifications;
     private final Semaphore queries = new Semaphore(MAX_QUERIES);
     private final Warnings warnings = new Warnings();
@@ -63,6 +64,7 @@ public final class Backups implements BackupControl {
         this.settings = settings;
         this.postgres = postgres;
         this.clock = clock;
+        this.requests = new BackupRequests(settings, clock);
     }
 
     /** As of the last turn; empty while backups are off. Any thread may call it. */
@@ -226,14 +228,14 @@ public final class Backups implements BackupControl {
 
     @Override
     public Future<Overview> overview() {
-        return onLoop(_ ->
+        return requests.onLoop(_ ->
                 new Overview(
                         Optional.ofNullable(duty).map(Duty::takenBy), currentStatus(), request));
     }
 
     @Override
     public Future<String> run(BackupType type) {
-        return onLoop(_ -> {
+        return requests.onLoop(_ -> {
             if (duty == null) {
                 throw new Refused(
                         "only the primary, or the member named by backup.standby while it streams, can take a backup");
@@ -253,27 +255,18 @@ public final class Backups implements BackupControl {
 
     @Override
     public Future<List<Stored>> list() {
-        return onLoop(this::tool).compose(tool -> offLoop(tool::list));
+        return requests.onLoop(this::tool).compose(tool -> offLoop(tool::list));
     }
 
     @Override
     public Future<List<Finding>> check() {
-        return onLoop(present ->
+        return requests.onLoop(present ->
                         new Checkup(tool(present), Optional.ofNullable(duty), currentStatus()))
                 .compose(checkup -> offLoop(checkup::run));
     }
 
     private PgBackRest tool(BackupSettings present) {
         return new PgBackRest(present, postgres.get(), new Cancellation(), warnings);
-    }
-
-    private <T> Future<T> onLoop(Function<BackupSettings, T> step) {
-        Promise<Optional<BackupSettings>> entered = Promise.promise();
-        Future<T> result =
-                entered.future()
-                        .map(wanted -> step.apply(wanted.orElseThrow(Refused::backupsAreOff)));
-        clock.execute(() -> entered.complete(settings.get()));
-        return result;
     }
 
     private <T> Future<T> offLoop(Callable<T> work) {

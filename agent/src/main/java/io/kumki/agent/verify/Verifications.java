@@ -1,5 +1,6 @@
 package io.kumki.agent.verify;
 
+import io.kumki.agent.backup.BackupRequests;
 import io.kumki.agent.backup.Warnings;
 import io.kumki.agent.config.BackupSettings;
 import io.kumki.agent.config.PostgresConfig;
@@ -20,7 +21,6 @@ import java.util.OptionalLong;
 import java.util.Set;
 import java.util.UUID;
 import java.util.concurrent.TimeoutException;
-import java.util.function.Function;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
@@ -42,6 +42,7 @@ public final class Verifications implements VerificationControl {
     private final Supplier<Optional<BackupSettings>> settings;
     private final Supplier<PostgresConfig> postgres;
     private final LoopClock clock;
+    private final BackupRequests requests;
     private final Results results = new Results();
     private final Warnings warnings = new Warnings();
     private volatile Optional<Duration> interval = Optional.empty();
@@ -63,6 +64,7 @@ public final class Verifications implements VerificationControl {
         this.settings = settings;
         this.postgres = postgres;
         this.clock = clock;
+        this.requests = new BackupRequests(settings, clock);
     }
 
     /** Doesn't block. */
@@ -165,7 +167,7 @@ public final class Verifications implements VerificationControl {
 
     @Override
     public Future<VerificationControl.Report> report() {
-        return onLoop(wanted ->
+        return requests.onLoop(wanted ->
                 new VerificationControl.Report(
                         Optional.ofNullable(latest).flatMap(s -> preferred(s, wanted)),
                         id,
@@ -174,7 +176,7 @@ public final class Verifications implements VerificationControl {
 
     @Override
     public Future<String> start() {
-        return onLoop(wanted -> {
+        return requests.onLoop(wanted -> {
             Situation s = latest;
             if (running.isPresent()) {
                 throw new Refused(
@@ -195,18 +197,9 @@ public final class Verifications implements VerificationControl {
 
     @Override
     public Future<Boolean> cancel() {
-        return onLoop(_ -> {
+        return requests.onLoop(_ -> {
             running.ifPresent(run -> run.stop("an operator cancelled it"));
             return running.isPresent();
         });
-    }
-
-    private <T> Future<T> onLoop(Function<BackupSettings, T> step) {
-        Promise<Optional<BackupSettings>> entered = Promise.promise();
-        Future<T> result =
-                entered.future()
-                        .map(wanted -> step.apply(wanted.orElseThrow(Refused::backupsAreOff)));
-        clock.execute(() -> entered.complete(settings.get()));
-        return result;
     }
 }

@@ -1,0 +1,28 @@
+package io.kumki.agent.backup;
+
+import io.kumki.agent.config.BackupSettings;
+import io.kumki.agent.time.LoopClock;
+import io.kumki.restapi.BackupControl.Refused;
+import io.vertx.core.Future;
+import io.vertx.core.Promise;
+import java.util.Optional;
+import java.util.function.Function;
+import java.util.function.Supplier;
+
+/**
+ * Carries a request about backups to the loop's context, and refuses it while backups are off.
+ *
+ * @param settings called on the loop's context
+ */
+public record BackupRequests(Supplier<Optional<BackupSettings>> settings, LoopClock clock) {
+
+    /** Any thread may call it. */
+    public <T> Future<T> onLoop(Function<BackupSettings, T> step) {
+        Promise<Optional<BackupSettings>> entered = Promise.promise();
+        Future<T> result =
+                entered.future()
+                        .map(wanted -> step.apply(wanted.orElseThrow(Refused::backupsAreOff)));
+        clock.execute(() -> entered.complete(settings.get()));
+        return result;
+    }
+}
