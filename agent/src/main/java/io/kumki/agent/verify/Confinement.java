@@ -19,7 +19,7 @@ import java.util.stream.Stream;
 final class Confinement {
 
     static final String NEW_TABLESPACE =
-            "a tablespace was created after the backup began, and its replay would write to the live location. Run kumkictl backup run, and verify again";
+            "a tablespace was created after the backup began, and its replay would write to the live location. No verification can run until the next backup. To take it now, run kumkictl backup run";
 
     /** These empty the location before they create the link. */
     private static final Pattern UNSAFE_RELEASE =

@@ -5,6 +5,7 @@ import io.kumki.agent.backup.Warnings;
 import io.kumki.agent.config.BackupSettings;
 import io.kumki.agent.config.PostgresConfig;
 import io.kumki.agent.ha.model.Situation;
+import io.kumki.agent.postgres.files.ControlFile;
 import io.kumki.agent.postgres.isolated.ServerHome;
 import io.kumki.agent.postgres.programs.Cancellation;
 import io.kumki.agent.postgres.programs.Meanwhile;
@@ -12,6 +13,8 @@ import io.kumki.agent.postgres.programs.PgPrograms;
 import io.kumki.agent.postgres.programs.ProgramRun;
 import io.kumki.agent.postgres.programs.Programs;
 import io.kumki.agent.time.Deadline;
+import io.kumki.dcs.cluster.Lsn;
+import io.kumki.dcs.cluster.Member;
 import io.kumki.restapi.Verification;
 import io.kumki.restapi.Verification.Outcome;
 import java.io.IOException;
@@ -50,6 +53,7 @@ final class VerifyRun {
     // the working thread only
     private final List<String> faults = new ArrayList<>();
     private final List<String> proven = new ArrayList<>();
+    private long segmentBytes;
     private Optional<String> label = Optional.empty();
     private Optional<Duration> restoreTime = Optional.empty();
     private Optional<Instant> reached = Optional.empty();
@@ -85,8 +89,7 @@ final class VerifyRun {
     /** Blocks. Empty if the schedule has to wait for a backup. */
     Optional<Verification> run(Cause cause) {
         try {
-            Optional<Subject> subject =
-                    Subject.newest(tool.info(), s.cluster().systemIdentifier().orElse(""));
+            Optional<Subject> subject = newest();
             if (cause == Cause.SCHEDULE
                     && subject.filter(found -> found.backup().timeline() >= timeline()).isEmpty()) {
                 return Optional.empty();
@@ -124,6 +127,10 @@ final class VerifyRun {
                         reached));
     }
 
+    private Optional<Subject> newest() throws IOException {
+        return Subject.newest(tool.info(), s.cluster().systemIdentifier().orElse(""));
+    }
+
     private int timeline() {
         return Math.max(
                 s.timeline(),
@@ -135,6 +142,7 @@ final class VerifyRun {
         LOG.atInfo()
                 .addKeyValue("label", subject.backup().label())
                 .log("the verification of a backup begins");
+        Deadline patience = Deadline.in(ArchiveLag.PATIENCE);
         requirePossible(subject);
         Scratch scratch = Scratch.of(tool.postgres(), tool.settings().verify().directory());
         try {
@@ -154,6 +162,26 @@ final class VerifyRun {
             step = "removing the restored data";
             remove(scratch);
         }
+        if (faults.isEmpty() && !s.followsRemote()) {
+            checkArchiving(subject, patience);
+        }
+    }
+
+    private void checkArchiving(Subject subject, Deadline patience)
+            throws IOException, InterruptedException {
+        step = "waiting for the archiver";
+        Optional<Member> leader = s.cluster().leaderMember();
+        Lsn written =
+                leader.flatMap(member -> member.wal().location())
+                        .orElseThrow(() ->
+                                new CannotVerify(
+                                        "the primary's WAL position is unknown; verify again"));
+        boolean stuck = leader.flatMap(member -> member.volumes().archiverStuck()).isPresent();
+        new ArchiveLag(subject.lastSegment(), written, segmentBytes)
+                .stall(
+                        () -> newest().orElse(subject).lastSegment(),
+                        stuck ? Deadline.in(Duration.ZERO) : patience)
+                .ifPresent(faults::add);
     }
 
     private void requirePossible(Subject subject) throws CannotVerify {
@@ -189,6 +217,9 @@ final class VerifyRun {
                         "PGBACKREST_LOCK_PATH",
                         scratch.path().resolve("lock").toString()));
         Confinement.impose(scratch);
+        segmentBytes =
+                ControlFile.print(new PgPrograms(tool.postgres()::files), scratch.data())
+                        .number("Bytes per WAL segment");
         step = "replaying WAL";
         reached =
                 Optional.of(

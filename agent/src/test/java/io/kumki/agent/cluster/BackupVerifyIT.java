@@ -21,6 +21,7 @@ import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.MethodOrderer;
 import org.junit.jupiter.api.Order;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestInstance;
 import org.junit.jupiter.api.TestMethodOrder;
@@ -108,6 +109,23 @@ class BackupVerifyIT {
                 .contains("on " + first.name + " passed");
         assertThat(cluster.home().resolve("scratch").toFile().list())
                 .containsExactly("it." + first.name + ".kumki-verified");
+    }
+
+    /** The verification waits 90 s for the archiver, which is too long for CI. */
+    @Test
+    @Tag("manual")
+    @Order(3)
+    void aStalledArchiverFails() throws Exception {
+        first.execute("ALTER SYSTEM SET archive_command = ''");
+        first.execute("SELECT pg_reload_conf()");
+        first.execute("UPDATE public.orders SET n = n; SELECT pg_switch_wal();".repeat(3));
+        long turns = first.turns();
+        await("the published position", () -> first.turns() > turns + 2);
+
+        assertThat(verify(1)).contains("failed: archiving has stalled");
+
+        first.execute("ALTER SYSTEM RESET archive_command");
+        archive(first, "SELECT pg_reload_conf(); UPDATE public.orders SET n = n");
     }
 
     @Test
