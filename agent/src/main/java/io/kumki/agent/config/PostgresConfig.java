@@ -22,6 +22,7 @@ import java.util.stream.Stream;
  * @param parameters all server parameters to be written, the ones controlled by the cluster
  *     included (already validated, but not yet adapted to the server's major version), without
  *     {@code listen_addresses}, {@code port} and {@code cluster_name}
+ * @param defaults server parameters that apply only if the server's own files don't set them
  * @param recoveryConf recovery parameters for standbys
  * @param createReplicaMethods names in order, {@code basebackup} if none is configured
  * @param replicaMethods options of each replica method by its name; {@code basebackup}'s as
@@ -45,13 +46,15 @@ public record PostgresConfig(
         SortedMap<String, Object> replicaMethods,
         Scripts scripts,
         Duration pgCtlTimeout,
-        Sockets sockets) {
+        Sockets sockets,
+        Map<String, String> defaults) {
 
     public PostgresConfig {
         parameters = Collections.unmodifiableSortedMap(new TreeMap<>(parameters));
         recoveryConf = Collections.unmodifiableSortedMap(new TreeMap<>(recoveryConf));
         replicaMethods = Collections.unmodifiableSortedMap(new TreeMap<>(replicaMethods));
         pgHba = List.copyOf(pgHba);
+        defaults = Collections.unmodifiableSortedMap(new TreeMap<>(defaults));
         pgIdent = List.copyOf(pgIdent);
         createReplicaMethods = List.copyOf(createReplicaMethods);
     }
@@ -207,7 +210,8 @@ public record PostgresConfig(
                 replicaMethods,
                 scripts,
                 pgCtlTimeout,
-                sockets);
+                sockets,
+                defaults);
     }
 
     /** The command that gives this member a new base backup, for messages. */

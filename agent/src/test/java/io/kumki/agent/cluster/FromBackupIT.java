@@ -80,6 +80,11 @@ class FromBackupIT {
                                 source.query("SHOW archive_command")
                                         .replaceAll("'?--pg1-path=\\S+", "--pg1-path=\\$PWD"))
                         + "\narchive_mode = on\n";
+        assertThat(source.query("SHOW archive_timeout")).isEqualTo("1min");
+        Files.writeString(
+                source.data().resolve("postgresql.base.conf"),
+                "archive_timeout = 5min\n",
+                StandardOpenOption.APPEND);
         for (String file : List.of("postgresql.auto.conf", "postgresql.base.conf")) {
             Files.writeString(source.data().resolve(file), command, StandardOpenOption.APPEND);
         }
@@ -127,6 +132,7 @@ class FromBackupIT {
         assertThat(rowsAfterStart(clone)).isEqualTo("1,2,3,4");
         TestRepository.awaitBackups(clone, 1);
         assertThat(leftovers).noneMatch(Files::exists);
+        assertThat(clone.query("SHOW archive_timeout")).as("from the base file").isEqualTo("5min");
         assertThat(
                         clone.query(
                                 "SELECT subname FROM pg_subscription WHERE NOT subenabled AND subslotname IS NULL"))

@@ -118,7 +118,8 @@ public final class ServerFixture implements AutoCloseable {
                 new TreeMap<>(),
                 new PostgresConfig.Scripts(new TreeMap<>(), Optional.empty(), Optional.empty()),
                 LIMIT,
-                new PostgresConfig.Sockets(false, false, Optional.empty()));
+                new PostgresConfig.Sockets(false, false, Optional.empty()),
+                Map.of());
     }
 
     /** The same but for the scripts. */
@@ -142,7 +143,8 @@ public final class ServerFixture implements AutoCloseable {
                 config.replicaMethods(),
                 scripts,
                 config.pgCtlTimeout(),
-                config.sockets());
+                config.sockets(),
+                Map.of());
     }
 
     /** The same but for these parts. */
@@ -171,7 +173,8 @@ public final class ServerFixture implements AutoCloseable {
                 config.replicaMethods(),
                 config.scripts(),
                 config.pgCtlTimeout(),
-                sockets);
+                sockets,
+                Map.of());
     }
 
     /** Debian's newest server; empty elsewhere: the PATH. */

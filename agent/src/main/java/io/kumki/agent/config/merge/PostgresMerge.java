@@ -138,14 +138,17 @@ final class PostgresMerge {
                 new PostgresConfig.Sockets(
                         PostgresKey.USE_UNIX_SOCKET.flag(merged),
                         PostgresKey.USE_UNIX_SOCKET_REPL.flag(merged),
-                        PostgresKey.KRBSRVNAME.text(merged)));
+                        PostgresKey.KRBSRVNAME.text(merged)),
+                // without it, a commit in a quiet database waits for a full WAL segment
+                node.backup().isPresent() && !parameters.containsKey("archive_timeout")
+                        ? Map.of("archive_timeout", "60s")
+                        : Map.of());
     }
 
     private void archive(
             BackupSettings backup, SortedMap<String, String> parameters, Path dataDir) {
         parameters.putIfAbsent("archive_mode", "on");
-        // without it, a commit in a quiet database waits for a full WAL segment
-        parameters.putIfAbsent("archive_timeout", "60s");
+
         String command =
                 parameters.computeIfAbsent(
                         "archive_command", _ -> backup.walCommand(dataDir, "archive-push %p"));

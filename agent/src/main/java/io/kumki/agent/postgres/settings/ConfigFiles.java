@@ -252,6 +252,8 @@ public final class ConfigFiles {
                                     : new TreeMap<>();
                 };
         StringBuilder text = new StringBuilder(HEADER);
+        // the last value counts, so the included file overrides these
+        text.append(GeneratedConf.lines(installation.config().defaults()));
         include()
                 .ifPresent(file ->
                         text.append("include ").append(GeneratedConf.quoted(file)).append('\n'));

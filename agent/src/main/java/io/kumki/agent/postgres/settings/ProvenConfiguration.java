@@ -65,6 +65,7 @@ public record ProvenConfiguration(
         }
         last.keySet().removeAll(RecoverySettings.NAMES);
         last.remove("include");
+        last.entrySet().removeAll(installation.config().defaults().entrySet());
         SortedMap<String, String> parameters = new TreeMap<>(failed);
         SortedMap<String, ParameterChange> changes = new TreeMap<>();
         SortedSet<String> names = new TreeSet<>(failed.keySet());

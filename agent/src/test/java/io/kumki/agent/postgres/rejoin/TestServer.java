@@ -137,7 +137,8 @@ public final class TestServer implements AutoCloseable {
                 new PostgresConfig.Scripts(
                         Collections.emptySortedMap(), Optional.empty(), Optional.empty()),
                 Duration.ofSeconds(20),
-                new PostgresConfig.Sockets(false, false, Optional.empty()));
+                new PostgresConfig.Sockets(false, false, Optional.empty()),
+                Map.of());
     }
 
     private SortedMap<String, Object> options() {
