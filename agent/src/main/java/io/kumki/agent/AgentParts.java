@@ -14,6 +14,7 @@ import io.kumki.agent.ha.model.Action;
 import io.kumki.agent.health.ClusterHealth;
 import io.kumki.agent.health.LocalFacts;
 import io.kumki.agent.health.RosterKeeper;
+import io.kumki.agent.health.VerifiedKeeper;
 import io.kumki.agent.host.CrashFile;
 import io.kumki.agent.host.DataDirectoryLock;
 import io.kumki.agent.host.RuntimeDirectory;
@@ -175,6 +176,7 @@ final class AgentParts {
         loop.accompany(new NameWarnings());
         if (!node.standalone()) {
             loop.accompany(new RosterKeeper(store)::afterTurn);
+            loop.accompany(new VerifiedKeeper(store, verifications::status)::afterTurn);
         }
         loop.accompany(new RewindGrants(configuration::postgres));
         this.procedures = new AgentProcedures(vertx, this, clients);

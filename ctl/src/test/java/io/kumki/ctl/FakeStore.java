@@ -23,6 +23,7 @@ import io.kumki.dcs.cluster.RestoreState;
 import io.kumki.dcs.cluster.Roster;
 import io.kumki.dcs.cluster.SyncState;
 import io.kumki.dcs.cluster.TimelineHistory;
+import io.kumki.dcs.cluster.Verified;
 import io.vertx.core.Future;
 import java.time.Duration;
 import java.util.Collections;
@@ -51,6 +52,16 @@ public final class FakeStore implements OperatorStore {
                     3,
                     Collections.nCopies(
                             3, new ServerHealth("e", Optional.of(Duration.ZERO), List.of())));
+
+    @Override
+    public Future<Optional<Verified>> readVerified() {
+        return Future.succeededFuture(Optional.empty());
+    }
+
+    @Override
+    public Future<WriteOutcome> putVerified(Verified verified) {
+        throw notForClients();
+    }
 
     @Override
     public Future<Roster> readRoster() {

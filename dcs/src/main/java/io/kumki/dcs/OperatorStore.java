@@ -2,6 +2,7 @@ package io.kumki.dcs;
 
 import io.kumki.dcs.cluster.RestoreState;
 import io.kumki.dcs.cluster.Roster;
+import io.kumki.dcs.cluster.Verified;
 import io.vertx.core.Future;
 import java.time.Duration;
 import java.util.List;
@@ -23,15 +24,17 @@ public interface OperatorStore extends ClusterStore, GroupStore, LeaderChangeSto
     record ServerHealth(String endpoint, Optional<Duration> latency, List<String> problems) {}
 
     /** The number of etcd's voting members, and the state of each known server. */
-    record StoreHealth(int voters, List<ServerHealth> servers, Optional<String> failure) {
+    record StoreHealth(
+            int voters, List<ServerHealth> servers, boolean behindProxy, Optional<String> failure) {
 
         public StoreHealth(int voters, List<ServerHealth> servers) {
-            this(voters, servers, Optional.empty());
+            this(voters, servers, false, Optional.empty());
         }
 
         /** Of an etcd that doesn't list its members. */
         public static StoreHealth unlisted(Throwable failure) {
-            return new StoreHealth(0, List.of(), Optional.of(String.valueOf(failure.getMessage())));
+            return new StoreHealth(
+                    0, List.of(), false, Optional.of(String.valueOf(failure.getMessage())));
         }
     }
 
@@ -39,6 +42,11 @@ public interface OperatorStore extends ClusterStore, GroupStore, LeaderChangeSto
     Future<List<Scope>> readScopes();
 
     Future<StoreHealth> checkHealth();
+
+    Future<Optional<Verified>> readVerified();
+
+    /** Writes the key {@code why/verified} if it still has that revision. */
+    Future<WriteOutcome> putVerified(Verified verified);
 
     Future<Roster> readRoster();
 

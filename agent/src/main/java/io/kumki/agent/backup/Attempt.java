@@ -1,5 +1,6 @@
 package io.kumki.agent.backup;
 
+import com.fasterxml.jackson.databind.JsonNode;
 import io.kumki.restapi.BackupControl.BackupType;
 import io.kumki.restapi.BackupControl.Stored;
 import io.kumki.restapi.BackupStatus;
@@ -49,6 +50,7 @@ final class Attempt {
     private final Duty duty;
     private final InstantSource clock;
     private volatile Optional<Stored> newest;
+    private volatile Optional<String> gap = Optional.empty();
     private volatile Optional<Instant> runningSince = Optional.empty();
     private volatile OptionalInt percent = OptionalInt.empty();
 
@@ -81,8 +83,12 @@ final class Attempt {
                 read();
                 return new Outcome.Elsewhere();
             }
+            JsonNode stanza = tool.info();
             Optional<BackupType> due =
-                    Schedule.due(duty.settings(), read(), clock.instant(), duty.timeline());
+                    Schedule.due(duty.settings(), read(stanza), clock.instant(), duty.timeline());
+            if (due.isEmpty() && !(order instanceof Order.Take) && duty.leads() && hasGap(stanza)) {
+                return take(BackupType.DIFF);
+            }
             return switch (order) {
                 case Order.Take(BackupType type) -> take(type);
                 case Order.TakeWhatIsDue() ->
@@ -106,8 +112,27 @@ final class Attempt {
         }
     }
 
+    /** The segment whose loss made this backup necessary. */
+    Optional<String> gap() {
+        return gap;
+    }
+
+    private boolean hasGap(JsonNode stanza) throws IOException {
+        gap = ArchiveGap.find(tool, stanza, newest.orElseThrow().label());
+        gap.ifPresent(segment ->
+                LOG.atError()
+                        .addKeyValue("segment", segment)
+                        .log(
+                                "the archived WAL has a gap, so later commits can't be restored until a new backup is complete"));
+        return gap.isPresent();
+    }
+
     private List<Stored> read() throws IOException {
-        List<Stored> backups = tool.list();
+        return read(tool.info());
+    }
+
+    private List<Stored> read(JsonNode stanza) throws IOException {
+        List<Stored> backups = PgBackRest.list(stanza);
         newest = Schedule.newest(backups);
         return backups;
     }
@@ -131,7 +156,7 @@ final class Attempt {
                                 new IOException("pgbackrest info doesn't list the new backup"));
         if (duty.keepsAll()) {
             LOG.atInfo().log(
-                    "no backup expires, because a restore is unconfirmed or less than a day old, or an upgrade is unconfirmed");
+                    "no backup expires, because a restore or recovery is unconfirmed or less than a day old, or an upgrade is unconfirmed");
         } else if (!backup.damaged()) {
             tool.expire();
         }

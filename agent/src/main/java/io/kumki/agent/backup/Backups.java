@@ -106,6 +106,9 @@ public final class Backups implements BackupControl {
         if (duty == null || !duty.settings().equals(now.settings())) {
             timetable.reset();
         }
+        if (duty != null && !duty.settings().program().equals(now.settings().program())) {
+            newest = Optional.empty();
+        }
         if (duty == null || !duty.takenBy().equals(now.takenBy())) {
             LOG.atInfo()
                     .addKeyValue("member", now.takenBy())
@@ -210,7 +213,14 @@ public final class Backups implements BackupControl {
                 clock.wall(),
                 last.map(Stored::ended),
                 Optional.ofNullable(attempt).flatMap(Attempt::running),
-                timetable.error().or(() -> damage),
+                timetable
+                        .error()
+                        .or(() -> damage)
+                        .or(() ->
+                                Optional.ofNullable(attempt)
+                                        .flatMap(Attempt::gap)
+                                        .map(segment ->
+                                                "the archive lacks the WAL segment " + segment)),
                 duty != null,
                 settings.get()
                         .map(wanted ->

@@ -7,8 +7,11 @@ import io.kumki.dcs.cluster.MajorUpgrade;
 import io.kumki.dcs.cluster.Member;
 import io.kumki.dcs.cluster.MemberName;
 import io.kumki.dcs.cluster.RestoreState;
+import io.kumki.dcs.cluster.TimelineHistory;
 import java.time.Duration;
 import java.time.Instant;
+import java.time.OffsetDateTime;
+import java.time.format.DateTimeParseException;
 import java.util.Optional;
 
 /**
@@ -77,12 +80,30 @@ record Duty(
     private static boolean keepsAll(Situation s) {
         RestoreState stored = s.cluster().restore();
         return s.cluster().upgrade().filter(MajorUpgrade::unconfirmed).isPresent()
+                || recoveredLately(s.cluster().history(), s.timeline(), s.wallClock())
                 || keepsAll(
                         new RestoreState(
                                 stored.currentOf(s.cluster().systemIdentifier()),
                                 stored.request(),
                                 stored.modRevision()),
                         s.wallClock());
+    }
+
+    /** The first backup after a recovery begins before its leader has read the new history. */
+    static boolean recoveredLately(TimelineHistory history, int timeline, Instant now) {
+        return timeline > 1 && history.entries().isEmpty()
+                || history.entries().stream()
+                        .filter(TimelineHistory.Entry::endedByRecovery)
+                        .flatMap(entry -> entry.time().stream())
+                        .anyMatch(time -> isAfter(time, now.minus(SECOND_CHANCE)));
+    }
+
+    private static boolean isAfter(String time, Instant limit) {
+        try {
+            return OffsetDateTime.parse(time).toInstant().isAfter(limit);
+        } catch (DateTimeParseException _) {
+            return false; // no agent wrote it
+        }
     }
 
     static boolean keepsAll(RestoreState restore, Instant now) {

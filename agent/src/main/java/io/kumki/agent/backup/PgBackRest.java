@@ -217,12 +217,28 @@ public record PgBackRest(
                 : OptionalInt.empty();
     }
 
+    /** The names in one directory of an entry of the stanza's list {@code archive}. */
+    List<String> archivedFiles(JsonNode archive, String directory) throws IOException {
+        return longOutput(
+                        "repo-ls",
+                        "--repo=" + archive.at("/database/repo-key").asInt(1),
+                        "archive/%s/%s/%s"
+                                .formatted(
+                                        settings.stanza(), archive.path("id").asText(), directory))
+                .lines()
+                .toList();
+    }
+
     private String info(String format) throws IOException {
+        return longOutput("info", "--output=" + format);
+    }
+
+    private String longOutput(String command, String... arguments) throws IOException {
         // the captured output of a program is limited, and this one grows with every backup
         Path output = Files.createTempFile("kumki-backups", ".txt");
         try {
             run(
-                    "info",
+                    command,
                     ProgramCall.of(
                                     List.of(
                                             "/bin/sh",
@@ -234,8 +250,8 @@ public record PgBackRest(
                                     List.of(
                                             "--log-level-console=off",
                                             "--log-level-stderr=error",
-                                            "--output=" + format,
-                                            "info"))
+                                            command))
+                            .plus(List.of(arguments))
                             .within(QUERY_LIMIT));
             // with a wrong passphrase, the error quotes random bytes
             return new String(Files.readAllBytes(output), StandardCharsets.UTF_8)

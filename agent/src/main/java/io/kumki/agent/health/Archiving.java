@@ -1,5 +1,8 @@
 package io.kumki.agent.health;
 
+import io.kumki.agent.citus.RestorePoints;
+import io.kumki.agent.config.PostgresConfig;
+import io.kumki.agent.postgres.sql.PgConnections;
 import io.kumki.dcs.health.Finding;
 import io.kumki.dcs.sql.Sql;
 import java.sql.Connection;
@@ -44,6 +47,16 @@ final class Archiving {
                                         "it doesn't archive with pgBackRest, so its WAL doesn't reach the repository",
                                         "Remove your own archive_command or archive_library, also from ALTER SYSTEM. Then run kumkictl backup run.")
                                 .openly("its WAL doesn't reach the repository"));
+    }
+
+    /** Citus groups are consistent only at the coordinator's restore points. */
+    static Optional<Instant> lastRestorePoint(PostgresConfig postgres, Instant archived)
+            throws SQLException {
+        return RestorePoints.listOn(PgConnections.Target.local(postgres, "health"))
+                .reversed()
+                .stream()
+                .filter(archived::isAfter)
+                .findFirst();
     }
 
     /** Empty on a standby. */

@@ -1,5 +1,6 @@
 package io.kumki.agent.health;
 
+import io.kumki.agent.citus.CitusNode;
 import io.kumki.agent.config.NodeConfig;
 import io.kumki.agent.config.PostgresConfig;
 import io.kumki.agent.postgres.sql.PgConnections;
@@ -70,6 +71,12 @@ public record LocalFacts(
                     Optional<Finding> diverted = Archiving.diverted(connection);
                     diverted.ifPresent(findings::add);
                     archived = diverted.isEmpty() ? Archiving.until(connection) : Optional.empty();
+                    if (archived.isPresent()
+                            && config.citus()
+                                    .filter(own -> own.group() == CitusNode.COORDINATOR)
+                                    .isPresent()) {
+                        archived = Archiving.lastRestorePoint(postgres.get(), archived.get());
+                    }
                 }
             } catch (SQLException e) {
                 server = ServerFacts.failed(Sql.message(e));

@@ -8,16 +8,20 @@ import io.kumki.agent.config.CitusSettings;
 import io.kumki.agent.config.FromBackup;
 import io.kumki.agent.config.PostgresConfig;
 import io.kumki.agent.linux.MarkedProcesses;
+import io.kumki.agent.postgres.files.AtomicFiles;
 import io.kumki.agent.postgres.files.ControlFile;
+import io.kumki.agent.postgres.files.ForeignText;
 import io.kumki.agent.postgres.files.GeneratedConf;
 import io.kumki.agent.postgres.isolated.IsolatedServer;
 import io.kumki.agent.postgres.isolated.ServerHome;
 import io.kumki.agent.postgres.programs.Cancellation;
+import io.kumki.agent.postgres.rejoin.HistoryFile;
 import io.kumki.agent.postgres.settings.Installation;
 import io.kumki.agent.postgres.sql.PgConnections;
 import io.kumki.agent.restore.ReplayTarget;
 import io.kumki.agent.restore.RestoredCatalog;
 import io.kumki.dcs.cluster.LenientValues;
+import io.kumki.dcs.cluster.TimelineHistory;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.sql.SQLException;
@@ -100,6 +104,12 @@ record FirstReplay(
                             + timeline
                             + " is already in the archive, but its history file couldn't be read; check the repository, or use the mode clone");
         }
+        // every later timeline inherits this, so that a surviving member keeps its data
+        Path history = HistoryFile.file(data, timeline);
+        AtomicFiles.replace(
+                history,
+                ForeignText.read(history).stripTrailing() + TimelineHistory.FROM_BACKUP + "\n",
+                AtomicFiles.Access.in(data));
         return catalog.verdict(lastCommit);
     }
 

@@ -56,6 +56,28 @@ class AllMachinesLostIT {
         leader.start();
         assertThat(cluster.awaitLeader(LIMIT).query(rows.query())).isEqualTo(rows.result());
         assertThat(witness).exists();
+        aSurvivorKeepsItsCommits(leader);
+    }
+
+    /** An empty machine starts first, and recovers less than the old leader has. */
+    private void aSurvivorKeepsItsCommits(TestNode survivor) throws Exception {
+        TestNode empty = cluster.others(survivor).getFirst();
+        survivor.execute("ALTER SYSTEM SET archive_command = '/bin/false'");
+        survivor.query("SELECT pg_reload_conf()");
+        survivor.execute("SET synchronous_commit = local; CREATE TABLE public.late AS SELECT 7");
+        Path table =
+                survivor.data()
+                        .resolve(survivor.query("SELECT pg_relation_filepath('public.late')"));
+        survivor.stop();
+        DataRemoval.remove(empty.data());
+        cluster.etcd.kill(0);
+        cluster.etcd.restartEmpty();
+        empty.start();
+        assertThat(cluster.awaitLeader(LIMIT).query("SELECT to_regclass('public.late') IS NULL"))
+                .isEqualTo("t");
+        survivor.start();
+        cluster.awaitDecision(survivor, "rejoin.keeps-data-from-before-recovery");
+        assertThat(table).exists();
     }
 
     /** The rows that must survive. */
@@ -144,6 +166,7 @@ class AllMachinesLostIT {
         }
         TestNode leader = cluster.awaitLeader(LIMIT);
         TestRepository.awaitBackups(leader, timeline + 1);
+        assertThat(leader.logText()).contains("no backup expires");
         await(
                 "a synchronous standby",
                 () -> cluster.states().containsValue("sync_standby streaming"));

@@ -72,6 +72,24 @@ final class CitusCluster implements AutoCloseable {
         groups.put(group, nodes);
     }
 
+    /** Loses all machines and etcd, and starts one new member for each group, on other ports. */
+    void recoverTo(String restorePoint) throws IOException {
+        cluster.nodes.forEach(TestNode::end);
+        cluster.etcd.kill(0);
+        cluster.etcd.restartEmpty();
+        for (int group : List.copyOf(groups.keySet())) {
+            TestNode node = cluster.addNode("new" + group);
+            assign(node, group);
+            node.writeConfig(
+                    RecoveryManual.applied(
+                            "Recover the cluster",
+                            TestRepository.withBackups(Files.readString(node.config()), node),
+                            "restore_point: '" + restorePoint + "'"));
+            node.start();
+            groups.put(group, List.of(node));
+        }
+    }
+
     void assign(TestNode node, int group) {
         node.writeConfig(cluster.yaml(node) + "citus: {database: shop, group: " + group + "}\n");
     }

@@ -74,4 +74,33 @@ class CitusRestoreIT {
                     () -> Files.notExists(RestoreCluster.shelf(citus.leader(2))));
         }
     }
+
+    @Test
+    void allGroupsComeBackFromTheRepository() throws Exception {
+        try (CitusCluster citus = new CitusCluster()) {
+            citus.startGroupWithBackups(0, 1);
+            citus.startGroupWithBackups(1, 1);
+            citus.awaitRegistered();
+            List.of(0, 1).forEach(group -> TestRepository.awaitBackups(citus.leader(group), 1));
+            citus.sql(
+                    "CREATE TABLE accounts (id int PRIMARY KEY, balance int); SELECT create_distributed_table('accounts', 'id', shard_count => 4); INSERT INTO accounts SELECT n, 0 FROM generate_series(1, 20) n");
+            InProcessCtl ctl = new InProcessCtl(citus.leader(0));
+            ctl.exits(0, "citus backup");
+            String point = ctl.exits(0, "citus backup --list").lines().toList().getLast();
+            citus.sql("DELETE FROM accounts WHERE id > 5");
+            for (int group : List.of(0, 1)) {
+                TestRepository.archive(citus.leader(group), "CREATE TABLE public.later ()");
+            }
+            assertThat(ctl.prints("doctor"))
+                    .contains(
+                            "yes: group 0: up to about",
+                            "group 1: to the coordinator's restore points");
+
+            citus.recoverTo(point);
+
+            citus.awaitRegistered();
+            citus.sql("UPDATE accounts SET balance = 1");
+            assertThat(citus.sql(STATE)).containsExactly("20 20");
+        }
+    }
 }

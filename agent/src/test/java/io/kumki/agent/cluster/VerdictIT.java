@@ -155,6 +155,32 @@ class VerdictIT {
     }
 
     @Test
+    @Order(5)
+    void aGapInTheArchiveIsClosedByANewBackup() throws Exception {
+        int backups = first.logText().split("the backup is complete", -1).length;
+        alter(first, "SET archive_command = '/bin/true'");
+        awaitFinding("backups", "doesn't archive with pgBackRest");
+        String lost = TestRepository.archive(first, "CREATE TABLE public.gap ()");
+        alter(first, "RESET archive_command");
+        awaitNoProblem();
+        TestRepository.archive(first, "DROP TABLE public.gap");
+        // other settings make the leader read the repository now
+        for (TestNode node : cluster.nodes) {
+            reload(
+                    node,
+                    Files.readString(node.config())
+                            .replace("stanza: it", "stanza: it, keep_full: 3"));
+        }
+        Await.until(
+                "a new backup for " + lost,
+                LIMIT,
+                () -> first.logText().split("the backup is complete", -1).length > backups,
+                first::logTail);
+        assertThat(first.logText()).contains("the archived WAL has a gap");
+        awaitNoProblem();
+    }
+
+    @Test
     @Order(6)
     void aFailedVerification() throws Exception {
         Path bundle = cluster.home().resolve("repo/backup/it/latest/bundle/1");
@@ -162,6 +188,11 @@ class VerdictIT {
         kumkictl.exits(1, "backup verify");
         awaitFinding("backups", "the last verification of a backup failed");
         assertThat(verdict().at("/answers/restore/answer").asText()).isEqualTo("no");
+        Await.until(
+                "the result in etcd",
+                LIMIT,
+                () -> cluster.etcd.ctl("get", "/service/it/why/verified").contains("false"),
+                cluster::describe);
         Files.move(away, bundle);
         kumkictl.exits(0, "backup verify");
         awaitNoProblem();

@@ -37,6 +37,7 @@ final class PauseRows {
 
     private static final OperatorCommand RESTART = new OperatorCommand.RestartNow(Conditions.NONE);
     private static final PeerAnswer AWAY = new PeerAnswer.Unreachable("no answer");
+
     private static final Divergence DIVERGED =
             new Divergence.Diverged("the local WAL has diverged");
 
@@ -342,6 +343,10 @@ final class PauseRows {
         return Stream.of(
                 row("diverged in pause", diverged(1).paused(), "rejoin.not-in-pause"),
                 row("diverged", diverged(1), "rejoin.rewinds"),
+                row(
+                        "diverged before a recovery",
+                        diverged(1).verdict(new Divergence.Diverged("later WAL", false, true)),
+                        "rejoin.keeps-data-from-before-recovery"),
                 row("diverged, newer than the leader", diverged(3), "rejoin.rewinds"),
                 row(
                         "diverged, newer than the leader, commits wait for standbys",

@@ -14,6 +14,9 @@ public record TimelineHistory(boolean known, List<Entry> entries) {
     public static final TimelineHistory UNKNOWN = new TimelineHistory(false, List.of());
     public static final TimelineHistory EMPTY = new TimelineHistory(true, List.of());
 
+    /** Ends the reason of a timeline that {@code bootstrap.from_backup} has left. */
+    public static final String FROM_BACKUP = " (from the backup repository)";
+
     public TimelineHistory {
         entries = List.copyOf(entries);
     }
@@ -30,7 +33,12 @@ public record TimelineHistory(boolean known, List<Entry> entries) {
             Lsn switchLsn,
             String reason,
             Optional<String> time,
-            Optional<String> newLeader) {}
+            Optional<String> newLeader) {
+
+        public boolean endedByRecovery() {
+            return reason.endsWith(FROM_BACKUP);
+        }
+    }
 
     /**
      * The cluster's current timeline: one more than the last finished one, 1 without any, 0 if

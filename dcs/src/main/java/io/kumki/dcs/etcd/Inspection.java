@@ -84,7 +84,9 @@ record Inspection(
                                             .filter(member -> !member.getIsLearner())
                                             .count();
                     return Future.all(endpoints.inOrder().stream().map(this::check).toList())
-                            .map(all -> new StoreHealth(voters, all.list()));
+                            .map(all ->
+                                    new StoreHealth(
+                                            voters, all.list(), !discovers, Optional.empty()));
                 });
     }
 

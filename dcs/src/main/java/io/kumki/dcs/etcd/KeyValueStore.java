@@ -16,6 +16,7 @@ import io.kumki.dcs.cluster.RestoreState;
 import io.kumki.dcs.cluster.Roster;
 import io.kumki.dcs.cluster.SyncState;
 import io.kumki.dcs.cluster.TimelineHistory;
+import io.kumki.dcs.cluster.Verified;
 import io.kumki.dcs.json.ConfigJson;
 import io.kumki.dcs.json.FailoverJson;
 import io.kumki.dcs.json.FailsafeJson;
@@ -27,6 +28,7 @@ import io.kumki.dcs.json.RestoreJson;
 import io.kumki.dcs.json.RosterJson;
 import io.kumki.dcs.json.StatusJson;
 import io.kumki.dcs.json.SyncJson;
+import io.kumki.dcs.json.VerifiedJson;
 import io.vertx.core.Future;
 import java.util.Map;
 import java.util.Optional;
@@ -210,6 +212,21 @@ abstract class KeyValueStore implements OperatorStore {
                 LeaderChangeKeys.RESIGNATION,
                 LeaderChangesJson.write(resignation),
                 OptionalLong.empty());
+    }
+
+    @Override
+    public Future<Optional<Verified>> readVerified() {
+        return readBelow(
+                path.key(LeaderChangeKeys.PREFIX),
+                keys -> LeaderChangeKeys.readVerified(path, keys.getKvsList()));
+    }
+
+    @Override
+    public Future<WriteOutcome> putVerified(Verified verified) {
+        return put(
+                LeaderChangeKeys.VERIFIED,
+                VerifiedJson.write(verified),
+                OptionalLong.of(verified.modRevision()));
     }
 
     @Override

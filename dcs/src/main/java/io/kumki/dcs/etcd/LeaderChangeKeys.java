@@ -3,22 +3,25 @@ package io.kumki.dcs.etcd;
 import io.etcd.jetcd.api.KeyValue;
 import io.kumki.dcs.cluster.LeaderChanges;
 import io.kumki.dcs.cluster.Roster;
+import io.kumki.dcs.cluster.Verified;
 import io.kumki.dcs.json.LeaderChangesJson;
 import io.kumki.dcs.json.Parsed;
 import io.kumki.dcs.json.RosterJson;
+import io.kumki.dcs.json.VerifiedJson;
 import java.util.List;
 import java.util.Optional;
 import java.util.function.Function;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** The keys that explain changes of leader and of members. */
+/** The keys below {@code why/}. They are for people: no decision depends on them. */
 final class LeaderChangeKeys {
 
     static final String PREFIX = "why/";
     static final String CHANGES = PREFIX + "changes";
     static final String RESIGNATION = PREFIX + "resignation";
     static final String ROSTER = PREFIX + "roster";
+    static final String VERIFIED = PREFIX + "verified";
 
     private static final Logger LOG = LoggerFactory.getLogger(LeaderChangeKeys.class);
 
@@ -31,6 +34,11 @@ final class LeaderChangeKeys {
                 changes.map(KeyValue::getModRevision).orElse(0L),
                 find(keys, path.key(RESIGNATION))
                         .flatMap(key -> parse(key, LeaderChangesJson::readResignation)));
+    }
+
+    static Optional<Verified> readVerified(ClusterPath path, List<KeyValue> keys) {
+        return find(keys, path.key(VERIFIED))
+                .map(key -> parse(key, text -> VerifiedJson.read(text, key.getModRevision())));
     }
 
     static Roster readRoster(ClusterPath path, List<KeyValue> keys) {

@@ -1,6 +1,7 @@
 package io.kumki.dcs.health;
 
 import com.fasterxml.jackson.databind.JsonNode;
+import com.fasterxml.jackson.databind.node.JsonNodeFactory;
 import io.kumki.dcs.cluster.Amounts;
 import io.kumki.dcs.cluster.ClusterView;
 import io.kumki.dcs.health.Finding.Check;
@@ -11,12 +12,16 @@ import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;
+import java.util.stream.Stream;
 
 /** Checks whether one group could be restored from its backups. */
 final class BackupChecks {
 
     /** How long a backup or verification may take after it became due. */
     private static final Duration GRACE = Duration.ofHours(12);
+
+    /** The coordinator makes one every hour. */
+    private static final Duration LATE_RESTORE_POINT = Duration.ofHours(2);
 
     private static final String VERIFICATION = "backup_verification";
     private static final String SEE_CHECK = "kumkictl backup check shows the cause.";
@@ -74,7 +79,13 @@ final class BackupChecks {
                 .max(Comparator.naturalOrder());
     }
 
+    /** Empty on a Citus worker, because only the coordinator has the list of restore points. */
     static Optional<Instant> restorableUntil(Evidence evidence) {
+        Optional<Report> citus = evidence.leader().filter(leader -> leader.status().has("citus"));
+        if (citus.isPresent()) {
+            return citus.filter(BackupChecks::coordinates)
+                    .flatMap(leader -> evidence.factsOf(leader).archivedUntil());
+        }
         return lastBackup(evidence)
                 .map(backup ->
                         evidence.leader()
@@ -114,6 +125,31 @@ final class BackupChecks {
         }
         if (hasBackups(leader)) {
             age(leader.status().path("backup"));
+            if (coordinates(leader)) {
+                restorePoint();
+            }
+        }
+    }
+
+    static boolean coordinates(Report report) {
+        return report.status().at("/citus/role").asText().equals("coordinator");
+    }
+
+    private void restorePoint() {
+        Optional<Duration> age =
+                restorableUntil(evidence).map(point -> Duration.between(point, evidence.now()));
+        String remedy = "Run kumkictl citus backup.";
+        if (age.isEmpty()) {
+            findings.add(
+                    Check.backups.unknown(
+                            "no archived restore point for all Citus groups is known", remedy));
+        } else if (age.get().compareTo(LATE_RESTORE_POINT) > 0) {
+            findings.add(
+                    Check.backups.warning(
+                            "the last restore point for all Citus groups is "
+                                    + Amounts.time(age.get())
+                                    + " old",
+                            remedy));
         }
     }
 
@@ -203,7 +239,7 @@ final class BackupChecks {
                                     "archive_mode is off on "
                                             + report.name()
                                             + ", so its commits can't be restored from the repository",
-                                    "If you have set it, for example with ALTER SYSTEM, remove it. Then restart that member.")
+                                    "If you have set it, for example with ALTER SYSTEM, remove it. Then restart that member, and run kumkictl backup run.")
                             .openly("archiving is off on " + report.name())
                             .criticalIf(report.leads(view)));
         }
@@ -248,10 +284,19 @@ final class BackupChecks {
                                         "Run kumkictl backup verify.")));
     }
 
-    /** Any member may have run the last one. */
+    /** Any member may have run the last one, also one that has left. */
     private Optional<JsonNode> newest(String field) {
-        return reports.stream()
-                .map(report -> report.status().path(VERIFICATION).path(field))
+        Stream<JsonNode> stored =
+                evidence.verified().stream()
+                        .map(last ->
+                                JsonNodeFactory.instance
+                                        .objectNode()
+                                        .put("ended", last.ended().toString())
+                                        .put("outcome", last.passed() ? "passed" : "failed"));
+        return Stream.concat(
+                        stored,
+                        reports.stream()
+                                .map(report -> report.status().path(VERIFICATION).path(field)))
                 .filter(JsonNode::isObject)
                 .max(Comparator.comparing(BackupChecks::ended));
     }

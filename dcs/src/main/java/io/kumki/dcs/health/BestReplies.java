@@ -70,6 +70,13 @@ final class BestReplies {
                                         + Amounts.time(Duration.between(time, evidence.now()))
                                         + " ago")
                         .orElse("no test restore has run yet");
+        if (evidence.leader()
+                .filter(leader -> leader.status().has("citus") && !BackupChecks.coordinates(leader))
+                .isPresent()) {
+            return BackupChecks.lastBackup(evidence)
+                    .map(_ ->
+                            new Reply(Answer.yes, "to the coordinator's restore points; " + proof));
+        }
         return BackupChecks.restorableUntil(evidence)
                 .map(time ->
                         new Reply(Answer.yes, "up to about " + TIME.format(time) + "; " + proof));

@@ -31,7 +31,7 @@ final class Checks {
         findings.addAll(EtcdChecks.of(evidence.etcd().get(), evidence.view()));
         return Stream.concat(
                         vanished(evidence).stream(),
-                        Switchover.explain(evidence, findings).stream())
+                        PlannedChanges.explain(evidence, findings).stream())
                 .toList();
     }
 

@@ -36,7 +36,14 @@ final class EtcdChecks {
         }
         ClusterSettings settings = view.settings();
         List<Finding> findings = new ArrayList<>();
-        if (health.servers().size() < health.voters()) {
+        if (health.behindProxy() && health.servers().size() < health.voters()) {
+            findings.add(
+                    Check.etcd
+                            .note(
+                                    "etcd's members are behind a proxy, so they weren't checked",
+                                    "Monitor etcd itself.")
+                            .answers(Answer.unknown, Question.failover));
+        } else if (health.servers().size() < health.voters()) {
             findings.add(
                     Check.etcd.unknown(
                             "only "

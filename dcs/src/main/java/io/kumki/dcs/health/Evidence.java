@@ -6,6 +6,7 @@ import io.kumki.dcs.cluster.ClusterView;
 import io.kumki.dcs.cluster.LeaderChanges;
 import io.kumki.dcs.cluster.Member;
 import io.kumki.dcs.cluster.Roster;
+import io.kumki.dcs.cluster.Verified;
 import io.vertx.core.Future;
 import java.time.Duration;
 import java.time.Instant;
@@ -30,6 +31,7 @@ public record Evidence(
         Map<Member, MemberFacts> facts,
         Roster roster,
         LeaderChanges changes,
+        Optional<Verified> verified,
         Optional<StoreHealth> etcd,
         Instant now) {
 
@@ -76,6 +78,7 @@ public record Evidence(
                 facts,
                 await(store.readRoster()),
                 await(store.readLeaderChanges()),
+                await(store.readVerified()),
                 await(etcd),
                 clock.instant());
     }
@@ -83,10 +86,14 @@ public record Evidence(
     private record Answers(Report report, Optional<MemberFacts> facts) {}
 
     private static Map<Member, Answers> ask(ClusterView view, Members members) {
+        // the leader comes first, or a busy one would seem to be far ahead of its standbys
+        Optional<Report> leader = view.leader().flatMap(view::member).map(members::report);
         return Parallel.ask(
                 List.copyOf(view.members().values()),
                 member -> {
-                    Report report = members.report(member);
+                    Report report =
+                            leader.filter(first -> first.member().equals(member))
+                                    .orElseGet(() -> members.report(member));
                     return new Answers(
                             report,
                             Optional.of(report)

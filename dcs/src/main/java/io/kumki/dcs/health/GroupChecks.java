@@ -49,10 +49,7 @@ final class GroupChecks {
                                                         + " is in progress: "
                                                         + now.activity(),
                                                 "Look again when it has ended.")
-                                        .answers(
-                                                Answer.changing,
-                                                Question.write,
-                                                Question.failover)));
+                                        .answers(Answer.changing, Question.failover)));
         view.upgrade().filter(MajorUpgrade::unconfirmed).ifPresent(checks::unconfirmed);
         ApplicationNames.clashes(view.members().keySet())
                 .forEach(clash ->

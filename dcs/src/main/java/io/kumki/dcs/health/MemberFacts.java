@@ -13,7 +13,8 @@ import java.util.stream.Stream;
  *
  * @param sections for {@code backup} and {@code pgbouncer}, the settings that all members should
  *     share
- * @param archivedUntil on a primary, about the time up to which all commits are archived
+ * @param archivedUntil on a primary, about the time up to which all commits are archived; on a
+ *     Citus coordinator, the last archived restore point
  * @param findings of the checks that only the member itself can run. They don't name the member
  */
 public record MemberFacts(

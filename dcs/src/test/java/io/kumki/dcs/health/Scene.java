@@ -9,6 +9,7 @@ import io.kumki.dcs.cluster.Leadership;
 import io.kumki.dcs.cluster.Member;
 import io.kumki.dcs.cluster.MemberName;
 import io.kumki.dcs.cluster.Roster;
+import io.kumki.dcs.cluster.Verified;
 import io.kumki.dcs.json.ConfigJson;
 import io.kumki.dcs.json.SyncJson;
 import java.time.Duration;
@@ -37,6 +38,7 @@ final class Scene {
     ClusterView view;
     Roster roster = Roster.NONE.seeing(Set.copyOf(NAMES), NOW);
     LeaderChanges changes = LeaderChanges.NONE;
+    Optional<Verified> verified = Optional.empty();
     final List<Report> reports = new ArrayList<>();
     final List<ServerHealth> etcd = new ArrayList<>();
     private final Map<Member, MemberFacts> facts = new LinkedHashMap<>();
@@ -113,7 +115,14 @@ final class Scene {
 
     Evidence evidence() {
         return new Evidence(
-                view, reports, facts, roster, changes, Optional.of(new StoreHealth(3, etcd)), NOW);
+                view,
+                reports,
+                facts,
+                roster,
+                changes,
+                verified,
+                Optional.of(new StoreHealth(3, etcd)),
+                NOW);
     }
 
     Verdict verdict() {

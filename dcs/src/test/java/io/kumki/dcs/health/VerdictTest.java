@@ -6,11 +6,16 @@ import io.kumki.dcs.OperatorStore.ServerHealth;
 import io.kumki.dcs.cluster.FailoverRequest;
 import io.kumki.dcs.cluster.LeaderChanges;
 import io.kumki.dcs.cluster.Leadership;
+import io.kumki.dcs.cluster.ProcedureKind;
+import io.kumki.dcs.cluster.ProcedureRun;
+import io.kumki.dcs.cluster.ProcedureState;
 import io.kumki.dcs.cluster.Roster;
+import io.kumki.dcs.cluster.Verified;
 import io.kumki.dcs.json.JsonText;
 import io.kumki.dcs.json.LeaderChangesJson;
 import io.kumki.dcs.json.Parsed;
 import io.kumki.dcs.json.RosterJson;
+import io.kumki.dcs.json.VerifiedJson;
 import io.kumki.dcs.tls.CertificateInUse;
 import io.kumki.dcs.tls.CertificateReport;
 import io.kumki.dcs.tls.CertificateUse;
@@ -198,6 +203,25 @@ class VerdictTest {
     }
 
     @Test
+    void aRollingRestartExplainsOneStandbyThatIsDown() {
+        scene.view =
+                scene.view.withProcedures(
+                        ProcedureState.NONE.with(
+                                new ProcedureRun(
+                                        ProcedureKind.ROLLING_RESTART,
+                                        1,
+                                        ProcedureRun.Phase.RUNNING,
+                                        "restart",
+                                        new TreeMap<>(),
+                                        new TreeMap<>(),
+                                        "")));
+        scene.status(1, "'state': 'restarting'");
+        assertFound("rolling restart is in progress", "changing yes changing yes");
+        scene.status(2, "'state': 'crashed'");
+        assertThat(scene.summary()).startsWith("critical yes no");
+    }
+
+    @Test
     void aLaterSwitchoverDoesNotExplainACrash() {
         scene.view =
                 scene.view.withFailover(
@@ -258,6 +282,26 @@ class VerdictTest {
         assertThat(verdict.status() + " " + verdict.reply(Question.write).answer())
                 .isEqualTo(summary);
         assertThat(verdict.toString()).doesNotContain("secret");
+    }
+
+    @Test
+    void aFailedVerificationOutlastsItsMember() {
+        scene.verified =
+                Optional.of(
+                        VerifiedJson.read(VerifiedJson.write(new Verified(Scene.NOW, false, 0)), 1)
+                                .value());
+        assertFound("verification of a backup failed", "critical yes yes no");
+    }
+
+    @Test
+    void citusNeedsARecentRestorePoint() {
+        scene.status(0, "'citus': {'role': 'coordinator'}");
+        scene.facts(0, "'archived_until': '2030-01-01T00:00:00Z'");
+        assertFound("is 12 hours old", "warning yes yes at_risk");
+        assertThat(scene.verdict().restorableUntil())
+                .contains(Instant.parse("2030-01-01T00:00:00Z"));
+        scene.facts(0, "'slots': []");
+        assertFound("no archived restore point", "unknown yes yes unknown");
     }
 
     @Test

@@ -17,8 +17,15 @@ public sealed interface Divergence {
      *
      * @param unnoticed PostgreSQL wouldn't detect it, because it compares only timeline numbers and
      *     positions. Streaming would overwrite the local WAL and hide the divergence
+     * @param beforeRecovery the leader's history has a recovery from the repository that the local
+     *     one lacks
      */
-    record Diverged(String reason, boolean unnoticed) implements Divergence {
+    record Diverged(String reason, boolean unnoticed, boolean beforeRecovery)
+            implements Divergence {
+
+        public Diverged(String reason, boolean unnoticed) {
+            this(reason, unnoticed, false);
+        }
 
         /** A divergence by which PostgreSQL itself refuses to stream. */
         public Diverged(String reason) {
@@ -51,7 +58,7 @@ public sealed interface Divergence {
             case None(String reason) -> "the local WAL hasn't diverged (" + reason + ")";
             case Stranded(String reason) ->
                     "the WAL that this member needs is gone (" + reason + ")";
-            case Diverged(String reason, _) -> "the local WAL has diverged (" + reason + ")";
+            case Diverged(String reason, _, _) -> "the local WAL has diverged (" + reason + ")";
             case Unknown(String reason, _, _) -> "the WAL couldn't be compared (" + reason + ")";
         };
     }

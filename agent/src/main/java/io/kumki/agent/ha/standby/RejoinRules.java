@@ -112,7 +112,7 @@ public final class RejoinRules {
                                     times + " checks failed, the last with: " + why);
             case Divergence.None(String why) -> startsWhatFits(s, target, why);
             case Divergence.Stranded(String why) -> startsWhatFits(s, target, why);
-            case Divergence.Diverged(String why, boolean unnoticed) ->
+            case Divergence.Diverged(String why, boolean unnoticed, _) ->
                     endsRecovery(s, control, why)
                             .or(() -> Repair.rewindOrClone(s, leader.orElseThrow(), why))
                             .orElseGet(() -> withoutRepair(s, target, why, unnoticed));
@@ -195,7 +195,7 @@ public final class RejoinRules {
         if (wait.isPresent()) {
             return wait;
         }
-        if (Comparison.verdict(s).orElse(null) instanceof Divergence.Diverged(String found, _)) {
+        if (Comparison.verdict(s).orElse(null) instanceof Divergence.Diverged(String found, _, _)) {
             return Optional.of(
                     Repair.rewindOrClone(s, leader.orElseThrow(), found)
                             .orElseGet(() -> needsOperator(s, found)));
@@ -298,7 +298,7 @@ public final class RejoinRules {
                                             ? SLOWLY
                                             : nextLook(s, rejoin.stalledSinceNanos()));
         }
-        if (verdict.get() instanceof Divergence.Diverged(String why, _)) {
+        if (verdict.get() instanceof Divergence.Diverged(String why, _, _)) {
             return Repair.rewindOrClone(s, leader.orElseThrow(), why)
                     .orElseGet(() -> needsOperator(s, why));
         }
@@ -379,7 +379,7 @@ public final class RejoinRules {
         if (remote.isEmpty()) {
             return Optional.empty();
         }
-        if (Comparison.verdict(s).orElse(null) instanceof Divergence.Diverged(String why, _)) {
+        if (Comparison.verdict(s).orElse(null) instanceof Divergence.Diverged(String why, _, _)) {
             return Optional.of(leaderLeftRemote(s, remote.get(), why));
         }
         return s.reached(s.memory().rejoin().compareAtNanos())
@@ -415,7 +415,7 @@ public final class RejoinRules {
                                     s,
                                     remote.get(),
                                     "this cluster hasn't followed " + remote.get()));
-            case Divergence.Diverged(String why, _) ->
+            case Divergence.Diverged(String why, _, _) ->
                     Optional.of(leaderLeftRemote(s, remote.get(), why));
             case Divergence.Unknown _, Divergence.None _, Divergence.Stranded _ -> Optional.empty();
         };
@@ -446,7 +446,7 @@ public final class RejoinRules {
                     rejoin.restartTried() || s.followsRemote()
                             ? comparesAgain(s, found)
                             : Optional.of(followsInStart(s, found));
-            case Divergence.Diverged(String why, _) ->
+            case Divergence.Diverged(String why, _, _) ->
                     Repair.rewindOrClone(s, leader.orElseThrow(), why);
         };
     }

@@ -7,6 +7,7 @@ import io.kumki.agent.ha.keys.OtherMembers;
 import io.kumki.agent.ha.model.Action;
 import io.kumki.agent.ha.model.ClonePurpose;
 import io.kumki.agent.ha.model.Decision;
+import io.kumki.agent.ha.model.Divergence;
 import io.kumki.agent.ha.model.Operation;
 import io.kumki.agent.ha.model.Self;
 import io.kumki.agent.ha.model.Situation;
@@ -87,7 +88,23 @@ public final class Repair {
 
         return s.followsRemote()
                 ? SiteData.keptBecause(s).map(because -> SiteData.keeps(s, why + "; " + because))
-                : keepsNewerWal(s, why);
+                : keepsNewerWal(s, why).or(() -> keepsDataFromBeforeRecovery(s, why));
+    }
+
+    /**
+     * The repository lacks the last commits, and a member that was taken for lost may have them.
+     */
+    private static Optional<Decision> keepsDataFromBeforeRecovery(Situation s, String why) {
+        return Comparison.verdict(s).orElse(null) instanceof Divergence.Diverged found
+                        && found.beforeRecovery()
+                ? Optional.of(
+                        Decision.of(
+                                "rejoin.keeps-data-from-before-recovery",
+                                why
+                                        + "; the cluster was recovered from its backups, so this may be the last copy of commits that were never archived. If it isn't needed, run "
+                                        + s.self().command("reinit"),
+                                s.memory()))
+                : Optional.empty();
     }
 
     /**

@@ -80,7 +80,7 @@ public final class DivergenceCheck {
     private Divergence compare(
             PostgresConfig current, LocalLog mine, Source source, Upstream leader)
             throws SQLException {
-        Source.Identity theirs = source.identify(mine.timeline());
+        Source.Identity theirs = source.identify(1); // with its history in any case
         if (!theirs.systemIdentifier().equals(mine.systemIdentifier())) {
             return new Divergence.Unknown(
                     leader
@@ -110,6 +110,10 @@ public final class DivergenceCheck {
                 && leader.member().isEmpty()
                 && theirs.timeline() == mine.timeline()) {
             divergence = sameEnd(dataDir, mine, source, none);
+        }
+        if (divergence instanceof Divergence.Diverged found
+                && missedRecovery(dataDir, mine, theirs.history())) {
+            return new Divergence.Diverged(found.reason(), found.unnoticed(), true);
         }
         boolean runs = mine.standby() && postmaster.get() == Postmaster.RUNNING;
         return runs && divergence instanceof Divergence.None fits
@@ -206,6 +210,11 @@ public final class DivergenceCheck {
         } catch (IOException e) {
             return new Divergence.Unknown(String.valueOf(e.getMessage()));
         }
+    }
+
+    private static boolean missedRecovery(Path dataDir, LocalLog mine, List<Entry> ofLeader) {
+        List<Entry> own = HistoryFile.entries(dataDir, mine.timeline()).orElse(List.of());
+        return ofLeader.stream().anyMatch(entry -> entry.endedByRecovery() && !own.contains(entry));
     }
 
     private static String bytes(Path file, long offset, int length) throws IOException {

@@ -70,7 +70,7 @@ public final class RemoteProspect {
             return new RemoteFit.Fits(remote + " is a standby: it is compared once it is promoted");
         }
         if (theirs.timeline() == own.timeline()) {
-            return check.assess(remote) instanceof Divergence.Diverged(String why, _)
+            return check.assess(remote) instanceof Divergence.Diverged(String why, _, _)
                     ? new RemoteFit.Impossible(why + ", and pg_rewind can't tell them apart")
                     : new RemoteFit.Fits("both are on timeline " + own.timeline());
         }

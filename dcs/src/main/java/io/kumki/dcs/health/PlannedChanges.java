@@ -3,6 +3,7 @@ package io.kumki.dcs.health;
 import io.kumki.dcs.cluster.ClusterView;
 import io.kumki.dcs.cluster.LeaderChanges;
 import io.kumki.dcs.cluster.MemberName;
+import io.kumki.dcs.cluster.ProcedureKind;
 import io.kumki.dcs.health.Finding.Check;
 import io.kumki.dcs.health.Question.Answer;
 import java.time.Duration;
@@ -12,8 +13,8 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.stream.Stream;
 
-/** Tells the passing states of a planned switchover from an outage. */
-final class Switchover {
+/** Tells the passing states of a switchover or a rolling restart from an outage. */
+final class PlannedChanges {
 
     /** After the hand-over, the members have this long to take their new roles. */
     private static final Duration SETTLING = Duration.ofSeconds(20);
@@ -29,14 +30,19 @@ final class Switchover {
                     Check.citus,
                     Check.sql);
 
-    private Switchover() {}
+    private PlannedChanges() {}
 
     /** Replaces the findings that a switchover causes with one that names it. */
     static List<Finding> explain(Evidence evidence, List<Finding> findings) {
-        List<Finding> passing = findings.stream().filter(Switchover::isPassing).toList();
+        List<Finding> passing = findings.stream().filter(PlannedChanges::isPassing).toList();
         Optional<MemberName> from = formerLeader(evidence);
         if (passing.isEmpty() || from.isEmpty() || !goesAsPlanned(evidence, from.get())) {
-            return findings;
+            return restartsOneStandby(evidence)
+                    ? findings.stream()
+                            .filter(one ->
+                                    !isPassing(one) || one.effects().containsKey(Question.write))
+                            .toList()
+                    : findings;
         }
         Finding named =
                 Check.maintenance
@@ -51,6 +57,18 @@ final class Switchover {
                         .answers(Answer.changing, Question.failover);
         return Stream.concat(Stream.of(named), findings.stream().filter(one -> !isPassing(one)))
                 .toList();
+    }
+
+    /** The procedure has a finding and a time limit of its own. */
+    private static boolean restartsOneStandby(Evidence evidence) {
+        List<Report> reports = evidence.reports();
+        return evidence.view()
+                        .procedures()
+                        .active()
+                        .filter(run -> run.kind() == ProcedureKind.ROLLING_RESTART)
+                        .isPresent()
+                && reports.stream().allMatch(report -> report.failure().isEmpty())
+                && reports.stream().filter(report -> !report.running()).count() < 2;
     }
 
     private static boolean isPassing(Finding finding) {
