@@ -95,11 +95,8 @@ class StandaloneIT {
                                 ADMIN
                                         + "POSTGRES_PASSWORD=new BACKUP_ENABLED=true PGBACKREST_REPO1_RETENTION_FULL=9 PGBACKREST_COMPRESS_TYPE=lz4",
                                 ""));
-        // a server can be healthy before it leads, and only a leader sets the password
-        until(
-                node,
-                "the new password",
-                () -> login(node, "host=second password=new").output().equals("3"));
+        assertThat(login(node, "host=second password=new").output()).isEqualTo("3");
+        assertThat(docker("logs", node)).doesNotContain("etcd");
         assertThat(sql(node, "app", "SELECT current_setting('jit'), pg_is_in_recovery()"))
                 .isEqualTo("off|f");
         until(node, "a backup", () -> docker("logs", node).contains("the backup is complete"));

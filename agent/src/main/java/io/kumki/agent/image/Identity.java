@@ -94,7 +94,7 @@ final class Identity {
         asked.ifPresent(path -> draft.set(DATA_DIR, path.toString(), draft.names(Variable.PGDATA)));
         Optional<Path> used = draft.text(DATA_DIR).map(Path::of);
         if (used.isPresent()) {
-            overlookedVolumes(draft, container, used.get());
+            OverlookedVolumes.report(draft, container, used.get());
         }
         if (used.isEmpty() || holdsCluster(used.get())) {
             return;
@@ -106,30 +106,6 @@ final class Identity {
                         draft.get(Variable.PGDATA).map(Sourced::origin).orElse("PGDATA"),
                         "%s holds no database, but %2$s does. Set PGDATA=%2$s to use it, or move it away to start empty"
                                 .formatted(used.get(), other));
-            }
-        }
-    }
-
-    /** Other images use these places without a variable. */
-    private static void overlookedVolumes(Draft draft, Container container, Path used)
-            throws IOException {
-        Path volume = container.file(ImageFiles.VOLUME);
-        List<Path> places = new ArrayList<>(List.of(container.file("/usr/local/pgsql/data")));
-        if (Files.isReadable(volume)) {
-            Container.list(volume).stream()
-                    .filter(entry -> entry.toString().matches(".*/\\d+"))
-                    .forEach(places::add);
-        }
-        for (Path other : places) {
-            if (!used.startsWith(other)
-                    && (holdsCluster(other) || container.mounts().containsKey(other))) {
-                draft.refuseFirstStart(
-                        other.toString(),
-                        "%s, but the data directory is %s. Set PGDATA=%s to use it, or move it away"
-                                .formatted(
-                                        holdsCluster(other) ? "holds a database" : "is a volume",
-                                        used,
-                                        other));
             }
         }
     }

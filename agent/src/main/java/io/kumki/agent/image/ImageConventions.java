@@ -115,6 +115,7 @@ public final class ImageConventions implements LocalConfigLoader.Conventions {
 
     private LocalConfig translate(Draft draft) {
         answerUnsupported(draft);
+        warnOfWalG(draft);
         Modes modes = new Modes(draft);
         Parameters parameters = new Parameters(draft, container);
         Tls tls = new Tls(draft, container, parameters);
@@ -152,6 +153,22 @@ public final class ImageConventions implements LocalConfigLoader.Conventions {
                         tls.certificateDirectory(),
                         firstStart.everyStart(),
                         upgrade));
+    }
+
+    private static void warnOfWalG(Draft draft) {
+        List<String> names =
+                draft.environment().entrySet().stream()
+                        .filter(variable -> variable.getKey().matches("WAL[GE]_.*"))
+                        .filter(variable ->
+                                !variable.getValue().isEmpty()
+                                        && LenientValues.bool(variable.getValue()).orElse(true))
+                        .map(Map.Entry::getKey)
+                        .toList();
+        if (!names.isEmpty()) {
+            draft.warn(
+                    String.join(", ", names)
+                            + ": WAL-G's variables make no backups here, because Kumki uses pgBackRest. Set BACKUP_ENABLED=true and PGBACKREST_REPO1_*");
+        }
     }
 
     private static void answerUnsupported(Draft draft) {

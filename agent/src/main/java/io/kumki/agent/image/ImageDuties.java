@@ -117,16 +117,19 @@ public final class ImageDuties {
                         || leads
                         || s.paused()
                         || s.settings().standbyCluster().isPresent();
+        boolean setsPasswords = setup.standalone() && setup.managesRoles() && leads && !s.paused();
         try {
             if (answers) {
                 whileRunning(config, leads && !s.paused());
             }
         } finally {
             // a single server passes through recovery at its start, and clients expect to write
-            if (ready) {
-                Files.deleteIfExists(starting);
-            } else {
+            if (!ready) {
                 announce("the server isn't the primary yet; see \"kumkictl why\"");
+            } else if (setsPasswords && !passwords.applied()) {
+                announce("the configured passwords don't apply yet; the log has the details");
+            } else {
+                Files.deleteIfExists(starting);
             }
         }
         Optional<MajorUpgrade> upgrade = s.cluster().upgrade();

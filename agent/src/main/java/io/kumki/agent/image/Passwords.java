@@ -32,6 +32,11 @@ final class Passwords {
         newCluster = true;
     }
 
+    /** Whether this member, as the leader, has made the roles match the configuration. */
+    boolean applied() {
+        return applied;
+    }
+
     void update(PostgresConfig config, boolean leads) throws SQLException {
         List<Credentials> roles =
                 List.of(config.superuser(), config.replication(), config.rewind());

@@ -83,7 +83,12 @@ final class StoreExchange {
     void accept(ClusterView fresh) {
         if (knowledge.lastGood().isEmpty()
                 || knowledge.view().leadership() instanceof Leadership.Unknown) {
-            LOG.atInfo().addKeyValue("member", me).log("etcd answers");
+            LOG.atInfo()
+                    .addKeyValue("member", me)
+                    .log(
+                            knowledge.lastGood().isEmpty()
+                                    ? "the cluster's state was read"
+                                    : "etcd answers");
         }
         if (knowledge.lastGood().isEmpty()) {
             own.restarts().takeOver(fresh);

@@ -64,6 +64,40 @@ class OtherImagesTest {
         assertThat(container.load("PGDATA=~/usr/local/pgsql/data").problems()).isEmpty();
     }
 
+    @ParameterizedTest
+    @ValueSource(
+            strings = {
+                "var/lib/postgresql/9.3/main",
+                "var/lib/postgresql/18/docker",
+                "var/lib/postgres",
+                "var/lib/pgsql/data",
+                "bitnami/postgresql"
+            })
+    void anUnusedVolumeIsNamedWithItsVariable(String place) throws Exception {
+        mount(place);
+        String variable = "PGDATA=" + container.root().resolve(place);
+
+        assertThat(container.load("").problems()).isEmpty();
+        assertThat(container.load("").warnings().toString()).contains(variable);
+        assertThat(container.load(variable).problems()).isEmpty();
+        assertThat(container.load(variable).warnings()).isEmpty();
+
+        container.write(place + "/data/PG_VERSION", "17");
+        assertThat(container.load("").problems().toString()).contains(variable + "/data");
+    }
+
+    @Test
+    void theVariablesOfWalGAreNamedWithoutTheirValues() throws Exception {
+        assertThat(
+                        container
+                                .load("WALG_S3_PREFIX=s3://a;WALG_PGP_KEY=hidden")
+                                .warnings()
+                                .toString())
+                .contains("WALG_PGP_KEY, WALG_S3_PREFIX", "make no backups", "BACKUP_ENABLED")
+                .doesNotContain("hidden");
+        assertThat(container.load("WALG_ENABLED=false").warnings()).isEmpty();
+    }
+
     @Test
     void theArchiveCommandRepeatsButNeverReplaces() throws Exception {
         mount("opt/archivedir");

@@ -110,7 +110,7 @@ public final class IdentityRules {
         return Optional.of(
                 Decision.of(
                                 "identity.introduces-cluster",
-                                "etcd has no cluster; this data directory's identifier is "
+                                "no cluster is registered; this data directory's identifier is "
                                         + control.systemIdentifier(),
                                 s.memory(),
                                 new Action.RecordIdentifier(control.systemIdentifier(), true))
@@ -126,7 +126,7 @@ public final class IdentityRules {
                 ? Optional.of(
                         Decision.of(
                                         "identity.restored-backup-leads",
-                                        "etcd has no cluster, and the data directory is a restored backup"
+                                        "no cluster is registered, and the data directory is a restored backup"
                                                 + " (recovery.signal)",
                                         s.memory(),
                                         new Action.AcquireLeadership())
