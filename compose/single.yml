@@ -10,6 +10,7 @@ services:
       ETCD_DATA_DIR: /var/lib/etcd/data
       ETCD_LISTEN_CLIENT_URLS: http://0.0.0.0:2379
       ETCD_ADVERTISE_CLIENT_URLS: http://etcd:2379
+      ETCD_AUTO_COMPACTION_RETENTION: "1"
     command: [etcd]
     healthcheck:
       test: [CMD, etcdctl, --endpoints=127.0.0.1:2379, endpoint, health]
