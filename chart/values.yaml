@@ -1,5 +1,10 @@
 # docs/start/kubernetes.md leads through the installation.
 
+# For a parent chart whose dependency has "condition: kumki.enabled".
+enabled: true
+# Replaces the release's name in all objects, the cluster's name and walg.path. It can't change after the installation.
+fullnameOverride: ""
+
 # The number of members. Change it with "helm upgrade", which first moves the leadership to a pod that stays.
 replicas: 3
 # One server without etcd. "replicas", "etcd" and "cluster" don't apply.
@@ -24,6 +29,8 @@ database:
   # Your own Secret instead, with the keys postgres-password, user-password, agent-password, replication-password and
   # rest-password. PostgREST also needs postgrest-password.
   existingSecret: ""
+  # Creates the Secret RELEASE-app with host, port, dbname, username, password and uri. With existingSecret, it has no password.
+  applicationSecret: false
   # The major version; default: the image's. Existing data is upgraded only with autoUpgrade, and the image needs both versions.
   version: ""
   autoUpgrade: false
@@ -56,7 +63,12 @@ persistence:
 
 service:
   type: ClusterIP
+  # For all three Services. Well-known annotations that claim a DNS name or an address go only to the primary's.
   annotations: {}
+  # For one Service: type, annotations, nodePort, loadBalancerIP, loadBalancerClass and loadBalancerSourceRanges.
+  primary: {}
+  standbys: {}
+  pooler: {}
   # The family of the pods' first address.
   ipFamily: IPv4
 
@@ -77,6 +89,8 @@ etcd:
   nodeSelector: {}
   tolerations: []
   affinity: {}
+  topologySpreadConstraints: []
+  podLabels: {}
   priorityClassName: ""
 
 pgbouncer:
@@ -123,6 +137,9 @@ walg:
     # Default: the first streaming standby by name.
     member: ""
 
+# Tells "kumkictl doctor" and the alerts that this release has no backups on purpose.
+withoutBackups: false
+
 # Creates the cluster from the bucket of "walg", as docs/tasks/recover.md describes. It never touches existing data.
 fromBackup:
   # "recovery" replaces a lost release, and "clone" copies another one.
@@ -152,6 +169,9 @@ monitoring:
 env: []
 extraVolumes: []
 extraVolumeMounts: []
+# Each needs its own securityContext. While one isn't ready, its pod isn't either, which holds up upgrades and drains.
+extraContainers: []
+podLabels: {}
 podAnnotations: {}
 serviceAccountAnnotations: {}
 podSecurityContext: {runAsUser: 999, runAsGroup: 999, fsGroup: 999}
@@ -159,6 +179,8 @@ nodeSelector: {}
 tolerations: []
 # Replaces the default, which prefers different nodes and zones.
 affinity: {}
+# One without a labelSelector counts the members of this release.
+topologySpreadConstraints: []
 priorityClassName: ""
 terminationGracePeriodSeconds: 90
 

@@ -1,4 +1,4 @@
-# Runs after Helm has changed the objects, and applies what etcd and the database store. setup.sh follows it.
+# Runs after Helm has changed the objects, and applies what etcd and the database store. setup.sh and finish.sh follow it.
 check_image
 for pod in "${pods[@]}"; do
     await "$pod runs with the new pod template" shows "$pod" /patroni "\"$JOB_TEMPLATE\""
@@ -26,14 +26,29 @@ restart_pending() {
     done
 }
 
-await_primary() { await "the primary's Service answers" psql -Xw -d 'dbname=postgres target_session_attrs=primary' -c ''; }
+# The pods that a lower "replicas" removed have left for good.
+forget_surplus() {
+    local verdict number
+    verdict=$(request "${pods[0]}" 30 'GET /verdict HTTP/1.0') || return
+    for number in $(grep -oP "\"name\": \"$KUMKI_SCOPE-\\K[0-9]+(?=\")" <<<"$verdict"); do
+        [ "$number" -lt "$JOB_REPLICAS" ] || kumkictl forget "$KUMKI_SCOPE-$number" || return
+    done
+}
+
+await_primary() { await "the primary's Service answers" through_slice primary psql -Xw -d 'dbname=postgres target_session_attrs=primary' -c ''; }
 
 if has_etcd; then
     configure
     await_health
+    await "the removed members are forgotten" forget_surplus
+    # A restart would put the default in place of a wrong value. Before a major upgrade, a parameter may be meant for the next version.
+    [ "$JOB_UPGRADE" = true ] || check_parameters
     restart_pending
     # A standby cluster gets its roles from its source.
-    [[ $SETUP_DYNAMIC != *'"standby_cluster":{'* ]] || exit 0
+    if follows_source; then
+        check_parameters
+        exit 0
+    fi
 fi
 PGPASSWORD=$(<"$KUMKI_SUPERUSER_PASSWORD_FILE")
 export PGPASSWORD

@@ -21,10 +21,13 @@ await() { # WHAT COMMAND...
     done
 }
 
+rest_socket() { echo "/dev/tcp/$1.$KUMKI_SCOPE-members/8008"; } # POD
+
 # Prints the whole answer of the REST API. The image has no curl.
-get() { # POD PATH
-    timeout 3 bash -c 'exec 3<>"/dev/tcp/$0/8008" && printf "GET %s HTTP/1.0\r\n\r\n" "$1" >&3 && cat <&3' "$1.$KUMKI_SCOPE-members" "$2"
+request() { # POD SECONDS LINE...
+    printf '%s\r\n' "${@:3}" '' | timeout "$2" bash -c 'exec 3<>"$0" && cat >&3 && cat <&3' "$(rest_socket "$1")"
 }
+get() { request "$1" 3 "GET $2 HTTP/1.0"; } # POD PATH
 shows() { [[ $(get "$1" "$2") == *"$3"* ]]; } # POD PATH TEXT
 passes() { [[ $(get "$1" "$2") == HTTP/1.?" 200"* ]]; } # POD PATH
 
@@ -35,6 +38,7 @@ setting() { # POD NAME DEFAULT: a number in the dynamic configuration
 }
 
 has_etcd() { [ -n "${KUMKI_ETCD3_HOSTS:-}" ]; }
+follows_source() { [[ ${SETUP_DYNAMIC:-} == *'"standby_cluster":{'* ]]; }
 await_health() { kumkictl wait --members "$JOB_REPLICAS" --timeout "$JOB_TIMEOUT" || refuse 'the cluster is unhealthy; see "kumkictl why"'; }
 
 wanted_major() { echo "${JOB_MAJOR:-$(basename "${KUMKI_IMAGE_BIN_DIR%/bin}")}"; }

@@ -8,14 +8,14 @@
 {{- $member := list . "member" }}
 {{- $backups := .Values.walg.enabled | ternary .Values.walg dict -}}
 metadata:
-  labels: {{ include "kumki.selector" $member }}
+  labels: {{ include "kumki.podLabels" $member }}
   {{- with .Values.podAnnotations }}
   annotations: {{ toJson . }}
   {{- end }}
 spec:
   {{- include "kumki.pod" $member | nindent 2 }}
-  {{- include "kumki.affinity" $member | nindent 2 }}
-  serviceAccountName: {{ .Release.Name }}-member
+  {{- include "kumki.placement" $member | nindent 2 }}
+  serviceAccountName: {{ include "kumki.name" . }}-member
   terminationGracePeriodSeconds: {{ int .Values.terminationGracePeriodSeconds }}
   containers:
     - name: kumki
@@ -35,7 +35,7 @@ spec:
         - {name: pooler, containerPort: 6432}
         {{- end }}
       envFrom:
-        - configMapRef: {name: {{ .Release.Name }}-contents}
+        - configMapRef: {name: {{ include "kumki.name" . }}-contents}
         {{- with $backups.existingSecret }}
         - secretRef: {name: {{ quote . }}}
         {{- end }}
@@ -52,6 +52,9 @@ spec:
         {{- end }}
         {{- if and .Values.standalone .Values.database.autoUpgrade }}
         - {name: AUTO_UPGRADE, value: "true"}
+        {{- end }}
+        {{- if .Values.withoutBackups }}
+        - {name: BACKUP_ENABLED, value: "false"}
         {{- end }}
         {{- if $backups }}
         - {name: BACKUP_ENABLED, value: "true"}
@@ -100,6 +103,9 @@ spec:
         {{- range .Values.extraVolumeMounts }}
         - {{ toJson . }}
         {{- end }}
+    {{- range .Values.extraContainers }}
+    - {{ toJson . }}
+    {{- end }}
   volumes:
     - {name: shm, emptyDir: {medium: Memory}}
     - {name: socket, emptyDir: {medium: Memory}}
@@ -107,7 +113,7 @@ spec:
     - {name: backup-log, emptyDir: {}}
     - {name: backup-spool, emptyDir: {}}
     - {name: passwords, secret: {secretName: {{ include "kumki.secret" . | quote }}}}
-    - {name: scripts, configMap: {name: {{ .Release.Name }}-scripts}}
+    - {name: scripts, configMap: {name: {{ include "kumki.name" . }}-scripts}}
     {{- with $backups.caSecret }}
     - {name: backup-ca, secret: {secretName: {{ quote . }}}}
     {{- end }}

@@ -1,14 +1,31 @@
 {{/* Parts that several objects share. Those with a list take the root first, and then the component. */}}
 
-{{- define "kumki.selector" -}}
-{{ toJson (dict "app.kubernetes.io/name" "kumki" "app.kubernetes.io/instance" (first .).Release.Name "app.kubernetes.io/component" (index . 1)) }}
+{{/* The cluster's name, with which the names of all objects begin. */}}
+{{- define "kumki.name" -}}
+{{ .Values.fullnameOverride | default .Release.Name }}
 {{- end }}
 
-{{/* The third item follows the release's name. */}}
+{{- define "kumki.selector" -}}
+{{ toJson (dict "app.kubernetes.io/name" "kumki" "app.kubernetes.io/instance" (include "kumki.name" (first .)) "app.kubernetes.io/component" (index . 1)) }}
+{{- end }}
+
+{{/* The third item follows the cluster's name. */}}
 {{- define "kumki.metadata" -}}
-name: {{ print (first .).Release.Name (index . 2) | quote }}
+name: {{ print (include "kumki.name" (first .)) (index . 2) | quote }}
 namespace: {{ quote (first .).Release.Namespace }}
 labels: {{ include "kumki.selector" . }}
+{{- end }}
+
+{{- define "kumki.podLabels" -}}
+{{- $all := (first .).Values }}
+{{- $own := (eq (last .) "etcd" | ternary $all.etcd $all).podLabels | default dict }}
+{{- $selector := include "kumki.selector" . | fromJson }}
+{{- range $key, $value := $own }}
+{{- if hasKey $selector $key }}
+{{- fail (printf "podLabels: %s = %s: the chart finds its pods by this label; remove it" $key $value) }}
+{{- end }}
+{{- end }}
+{{- merge $selector $own | toJson }}
 {{- end }}
 
 {{/* A value as text. Helm would print a large number with an exponent. */}}
@@ -46,10 +63,11 @@ securityContext: {{ mergeOverwrite $restricted (default dict $own.podSecurityCon
 {{- end }}
 {{- end }}
 
-{{/* Only preferred, so that a fourth member also starts on three nodes. */}}
-{{- define "kumki.affinity" -}}
+{{/* Where pods run. The default is only preferred, so that a fourth member also starts on three nodes. */}}
+{{- define "kumki.placement" -}}
 {{- $all := (first .).Values }}
-{{- with (eq (last .) "etcd" | ternary $all.etcd $all).affinity -}}
+{{- $own := eq (last .) "etcd" | ternary $all.etcd $all }}
+{{- with $own.affinity -}}
 affinity: {{ toJson . }}
 {{- else -}}
 affinity:
@@ -62,6 +80,13 @@ affinity:
           labelSelector:
             matchLabels: {{ include "kumki.selector" $ }}
       {{- end }}
+{{- end }}
+{{- with $own.topologySpreadConstraints }}
+topologySpreadConstraints:
+  {{- $selector := dict "matchLabels" (include "kumki.selector" $ | fromJson) }}
+  {{- range . }}
+  - {{ set (deepCopy .) "labelSelector" (.labelSelector | default $selector) | toJson }}
+  {{- end }}
 {{- end }}
 {{- end }}
 

@@ -9,7 +9,7 @@
 {{- end }}
 
 {{- define "kumki.secret" -}}
-{{ .Values.database.existingSecret | default (print .Release.Name "-passwords") }}
+{{ .Values.database.existingSecret | default (print (include "kumki.name" .) "-passwords") }}
 {{- end }}
 
 {{/* Their names in SQL, separated by spaces. */}}
@@ -60,13 +60,13 @@ SETUP_DYNAMIC: {{ mergeOverwrite (deepCopy .Values.cluster) $parameters | toJson
 
 {{/* Variables for both the agent and kumkictl. */}}
 {{- define "kumki.access" -}}
-- {name: KUMKI_SCOPE, value: {{ quote .Release.Name }}}
+- {name: KUMKI_SCOPE, value: {{ quote (include "kumki.name" .) }}}
 {{- if .Values.standalone }}
 - {name: PATRONI_ENABLE, value: "false"}
 {{- else }}
 - {name: KUMKI_NAMESPACE, value: /kumki/{{ .Release.Namespace }}/}
 - name: KUMKI_ETCD3_HOSTS
-  value: {{ join "," .Values.etcd.hosts | default (printf "%[1]s-etcd-0:2379,%[1]s-etcd-1:2379,%[1]s-etcd-2:2379" .Release.Name) | quote }}
+  value: {{ join "," .Values.etcd.hosts | default (printf "%[1]s-etcd-0:2379,%[1]s-etcd-1:2379,%[1]s-etcd-2:2379" (include "kumki.name" .)) | quote }}
 {{- end }}
 - {name: KUMKI_SUPERUSER_USERNAME, value: kumki}
 - {name: KUMKI_SUPERUSER_PASSWORD_FILE, value: /etc/passwords/agent-password}
@@ -92,8 +92,8 @@ bootstrap: {dcs: "@DYNAMIC@"}
 endpoint_slices:
   api_server: "{{ include "kumki.host" (list . "KUBERNETES_SERVICE_HOST") }}:$(KUBERNETES_SERVICE_PORT)"
   account_dir: /var/run/secrets/kubernetes.io/serviceaccount
-  primary: {{ .Release.Name }}-primary
-  standbys: {{ .Release.Name }}-standbys
+  primary: {{ include "kumki.name" . }}-primary
+  standbys: {{ include "kumki.name" . }}-standbys
 {{- end }}
 {{- if .Values.pgbouncer.enabled }}
 pgbouncer:
@@ -108,7 +108,7 @@ pgbouncer:
 {{/* The options of pgBackRest. */}}
 {{- define "kumki.repository" -}}
 {{- with .Values.walg -}}
-repo1-path: {{ .path | default (printf "/%s/%s" $.Release.Namespace $.Release.Name) | quote }}
+repo1-path: {{ .path | default (printf "/%s/%s" $.Release.Namespace (include "kumki.name" $)) | quote }}
 {{- if .s3.bucket }}
 repo1-type: s3
 repo1-s3-bucket: {{ quote .s3.bucket }}
@@ -126,4 +126,16 @@ repo1-azure-container: {{ quote .azure.container }}
 repo1-storage-ca-file: /etc/backup-ca/ca.crt
 {{- end }}
 {{- end }}
+{{- end }}
+
+{{/* Not empty if pgBackRest gets a key, a key type, a repository host, or a file that may hold those. */}}
+{{- define "kumki.hasCredentials" -}}
+{{- $variables := list }}
+{{- range .Values.env }}{{ $variables = append $variables .name }}{{ end }}
+{{- range $option, $_ := .Values.walg.options }}
+{{- $variables = append $variables (print "PGBACKREST_" (upper $option | replace "-" "_")) }}
+{{- end }}
+{{- range $variables }}{{ regexFind "^(PGBACKREST_(CONFIG|REPO1?_(HOST|TYPE|(S3|GCS|AZURE)_KEY))|KUMKI_BACKUP_CONFIG)" . }}{{ end }}
+{{- range .Values.extraVolumeMounts }}{{ regexFind "^/etc/pgbackrest" .mountPath }}{{ end }}
+{{- or .Values.walg.existingSecret (dig "backup" "config" "" .Values.configuration) }}
 {{- end }}

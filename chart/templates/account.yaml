@@ -13,13 +13,13 @@ metadata: {{- $metadata }}
 rules:
   - apiGroups: [discovery.k8s.io]
     resources: [endpointslices]
-    resourceNames: [{{ .Release.Name }}-primary, {{ .Release.Name }}-standbys]
+    resourceNames: [{{ include "kumki.name" . }}-primary, {{ include "kumki.name" . }}-standbys]
     verbs: [get, patch]
 ---
 apiVersion: rbac.authorization.k8s.io/v1
 kind: RoleBinding
 metadata: {{- $metadata }}
-roleRef: {apiGroup: rbac.authorization.k8s.io, kind: Role, name: {{ .Release.Name }}-member}
+roleRef: {apiGroup: rbac.authorization.k8s.io, kind: Role, name: {{ include "kumki.name" . }}-member}
 subjects:
-  - {kind: ServiceAccount, name: {{ .Release.Name }}-member, namespace: {{ quote .Release.Namespace }}}
+  - {kind: ServiceAccount, name: {{ include "kumki.name" . }}-member, namespace: {{ quote .Release.Namespace }}}
 {{- end }}

@@ -1,7 +1,11 @@
 {{- /* Mistakes that the schema can't explain. This file makes no object. */}}
 {{- $database := .Values.database }}
-{{- if not (regexMatch "^[a-z][a-z0-9-]{0,44}$" .Release.Name) }}
-{{- fail (printf "the release's name %s can't be part of a Service's name; begin with a letter, and use at most 45 letters, digits and hyphens" .Release.Name) }}
+{{- $name := include "kumki.name" . }}
+{{- if eq (toString .Values.enabled) "false" }}
+{{- fail (printf "enabled = false: only a parent chart can leave this chart out; add \"condition: %s.enabled\" to its dependency" .Chart.Name) }}
+{{- end }}
+{{- if not (regexMatch "^[a-z][a-z0-9-]{0,44}$" $name) }}
+{{- fail (printf "%s %s can't be part of a Service's name; begin with a letter, and use at most 45 letters, digits and hyphens" (empty .Values.fullnameOverride | ternary "the release's name" "fullnameOverride =") $name) }}
 {{- end }}
 {{- if and .Values.standalone .Values.etcd.hosts }}
 {{- fail "standalone = true: a single server uses no etcd; remove it or etcd.hosts" }}
@@ -31,7 +35,10 @@
 {{- if and .enabled (ne 1 (list .s3.bucket .gcs.bucket .azure.container | compact | len)) }}
 {{- fail "walg.enabled = true: set exactly one of walg.s3.bucket, walg.gcs.bucket and walg.azure.container" }}
 {{- end }}
-{{- if and .enabled (not (or .existingSecret .options $.Values.env)) }}
+{{- if and .enabled $.Values.withoutBackups }}
+{{- fail "withoutBackups = true: walg.enabled turns backups on; remove one of them" }}
+{{- end }}
+{{- if and .enabled (not (include "kumki.hasCredentials" $)) }}
 {{- fail "walg.enabled = true: without credentials, WAL would fill the volume; set walg.existingSecret, or a key type in walg.options" }}
 {{- end }}
 {{- end }}
@@ -44,7 +51,7 @@
 {{- fail "fromBackup needs a mode and a bucket; set fromBackup.mode and walg.enabled" }}
 {{- end }}
 {{- $own := get (include "kumki.repository" . | fromYaml) "repo1-path" }}
-{{- if and (eq $from.mode "clone") (eq ($from.path | default $own) $own) (eq ($from.stanza | default .Release.Name) .Release.Name) }}
+{{- if and (eq $from.mode "clone") (eq ($from.path | default $own) $own) (eq ($from.stanza | default $name) $name) }}
 {{- fail (printf "fromBackup.mode = clone: its own backups in %s would go into its source; name the source in fromBackup.stanza and fromBackup.path, and not in walg.path" $own) }}
 {{- end }}
 {{- if and (eq $from.mode "recovery") (or $from.path $from.stanza) }}
@@ -52,7 +59,16 @@
 {{- end }}
 {{- end }}
 {{- $store := include "kumki.store" . }}
-{{- $before := lookup "apps/v1" "StatefulSet" .Release.Namespace .Release.Name | dig "metadata" "annotations" "kumki.io/store" $store }}
+{{- $members := lookup "apps/v1" "StatefulSet" .Release.Namespace $name }}
+{{- if and .Release.IsUpgrade (not $members) }}
+{{- range (lookup "apps/v1" "StatefulSet" .Release.Namespace "").items }}
+{{- $notes := .metadata.annotations | default dict }}
+{{- if and (hasKey $notes "kumki.io/store") (eq (get $notes "meta.helm.sh/release-name") $.Release.Name) (eq (dig "kumki.io/alias" "kumki" $notes) $.Chart.Name) }}
+{{- fail (printf "this release's cluster is named %s, and under the name %s it would start empty; set fullnameOverride = %[1]s" .metadata.name $name) }}
+{{- end }}
+{{- end }}
+{{- end }}
+{{- $before := $members | dig "metadata" "annotations" "kumki.io/store" $store }}
 {{- if ne $before $store }}
 {{- fail (printf "this release uses %s, and new pods with %s would start a second primary; restore standalone and etcd.hosts, or see \"Change the store\" in docs/start/kubernetes.md" $before $store) }}
 {{- end }}

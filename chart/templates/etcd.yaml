@@ -6,7 +6,7 @@ apiVersion: apps/v1
 kind: StatefulSet
 metadata: {{- $metadata }}
 spec:
-  serviceName: {{ .Release.Name }}-etcd
+  serviceName: {{ include "kumki.name" . }}-etcd
   replicas: 3
   podManagementPolicy: Parallel
   minReadySeconds: 5
@@ -15,10 +15,10 @@ spec:
   {{- include "kumki.claim" .Values.etcd.persistence | nindent 2 }}
   template:
     metadata:
-      labels: {{ $selector }}
+      labels: {{ include "kumki.podLabels" $etcd }}
     spec:
       {{- include "kumki.pod" $etcd | nindent 6 }}
-      {{- include "kumki.affinity" $etcd | nindent 6 }}
+      {{- include "kumki.placement" $etcd | nindent 6 }}
       # An etcd that ignores SIGTERM must not hold up a drain.
       terminationGracePeriodSeconds: 15
       containers:
@@ -49,7 +49,7 @@ metadata: {{- include "kumki.metadata" (append $etcd (printf "-etcd-%d" .)) | ni
 spec:
   publishNotReadyAddresses: true
   selector:
-    statefulset.kubernetes.io/pod-name: {{ $.Release.Name }}-etcd-{{ . }}
+    statefulset.kubernetes.io/pod-name: {{ include "kumki.name" $ }}-etcd-{{ . }}
   ports:
     - {name: client, port: 2379}
     - {name: peer, port: 2380}

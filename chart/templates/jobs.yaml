@@ -1,17 +1,29 @@
-{{- $job := list . "job" }}
+{{- /* Helm replaces a Job, which also ends one that still runs. "kubectl apply" can't change a Job, so it needs a new name. */}}
+{{- $byHelm := lookup "v1" "ServiceAccount" .Release.Namespace "default" }}
 {{- range $name, $hooks := dict "prepare" "pre-upgrade,pre-rollback" "apply" "post-install,post-upgrade,post-rollback" "test" "test" }}
-{{- /* The scripts are arguments, because the first Job runs before Helm updates any ConfigMap. */}}
-{{- $script := print ($.Files.Get "files/job.sh") ($.Files.Get (printf "files/%s.sh" $name)) }}
-{{- if eq $name "apply" }}{{ $script = print $script ($.Files.Get "files/setup.sh") }}{{ end }}
-{{- with $ }}
+{{- $spec := include "kumki.job" (list $ $name) }}
+{{- $checksum := empty $byHelm | ternary (print "-" (sha256sum $spec | trunc 8)) "" }}
 ---
 apiVersion: batch/v1
 kind: Job
-metadata: {{- include "kumki.metadata" (append $job (print "-" $name)) | nindent 2 }}
+metadata: {{- include "kumki.metadata" (list $ "job" (print "-" $name $checksum)) | nindent 2 }}
   annotations:
     helm.sh/hook: {{ $hooks }}
     helm.sh/hook-delete-policy: before-hook-creation,hook-succeeded
     helm.sh/hook-output-log-policy: hook-failed
+{{ $spec }}
+{{- end }}
+
+{{- /* Takes the root and the Job's name. */}}
+{{- define "kumki.job" -}}
+{{- $name := last . }}
+{{- with $root := first . }}
+{{- $job := list . "job" }}
+{{- /* The scripts are arguments, because the first Job runs before Helm updates any ConfigMap. */}}
+{{- $script := .Files.Get "files/job.sh" }}
+{{- range get (dict "prepare" "prepare" "apply" "effects apply setup finish" "test" "effects test") $name | splitList " " }}
+{{- $script = print $script ($root.Files.Get (printf "files/%s.sh" .)) }}
+{{- end -}}
 spec:
   backoffLimit: 2
   podFailurePolicy:
@@ -44,6 +56,7 @@ spec:
             - {name: JOB_MAJOR, value: {{ toString .Values.database.version | regexFind "^[0-9]+" | quote }}}
             - {name: JOB_UPGRADE, value: {{ quote .Values.database.autoUpgrade }}}
             - {name: JOB_POOLER, value: {{ quote .Values.pgbouncer.enabled }}}
+            - {name: JOB_BACKUPS, value: {{ quote .Values.walg.enabled }}}
             - {name: JOB_TIMEOUT, value: {{ eq $name "test" | ternary 60 (int .Values.jobTimeoutSeconds) | quote }}}
             {{- range .Values.env }}
             - {{ toJson . }}

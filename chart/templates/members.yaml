@@ -3,8 +3,11 @@ kind: StatefulSet
 metadata: {{- include "kumki.metadata" (list . "member" "") | nindent 2 }}
   annotations:
     kumki.io/store: {{ include "kumki.store" . }}
+    {{- if ne .Chart.Name "kumki" }}
+    kumki.io/alias: {{ quote .Chart.Name }}
+    {{- end }}
 spec:
-  serviceName: {{ .Release.Name }}-members
+  serviceName: {{ include "kumki.name" . }}-members
   replicas: {{ include "kumki.replicas" . }}
   # A standby isn't ready without a leader, so an ordered start could wait indefinitely.
   podManagementPolicy: Parallel

@@ -1,3 +1,5 @@
+{{- /* Annotations that claim a DNS name, an address or one load balancer. Others, such as "internal", must reach every Service. */}}
+{{- $claims := "(?i)(hostname|dns-label-name|pip-name|eip-allocations|ip(v[46])?-addresses|load-?balancer[-./]?(name|id|ips?|ipv[46])|ipam.*[-/]ips)$" }}
 {{- $members := include "kumki.selector" (list . "member") -}}
 apiVersion: v1
 kind: Service
@@ -11,18 +13,31 @@ spec:
     - {name: rest, port: 8008}
 {{- range $name, $exists := dict "primary" true "standbys" (not .Values.standalone) "pooler" .Values.pgbouncer.enabled }}
 {{- if $exists }}
+{{- $own := get $.Values.service $name | default dict }}
+{{- $type := $own.type | default $.Values.service.type }}
+{{- $balancer := omit $own "type" "annotations" "nodePort" }}
+{{- if or (and $balancer (ne $type "LoadBalancer")) (and $own.nodePort (eq $type "ClusterIP")) }}
+{{- fail (printf "service.%s: the type %s can't have %s; set service.%[1]s.type" $name $type (omit $own "type" "annotations" | toJson)) }}
+{{- end }}
+{{- $annotations := dict }}
+{{- range $key, $value := $.Values.service.annotations }}
+{{- if or (eq $name "primary") (not (regexMatch $claims $key)) }}{{ $_ := set $annotations $key $value }}{{ end }}
+{{- end }}
 ---
 apiVersion: v1
 kind: Service
 metadata: {{- include "kumki.metadata" (list $ "member" (print "-" $name)) | nindent 2 }}
-  {{- with $.Values.service.annotations }}
+  {{- with mergeOverwrite $annotations (default dict $own.annotations) }}
   annotations: {{ toJson . }}
   {{- end }}
 spec:
-  type: {{ $.Values.service.type }}
+  type: {{ $type }}
+  {{- range $key, $value := $balancer }}
+  {{ $key }}: {{ toJson $value }}
+  {{- end }}
   ipFamilies: [{{ $.Values.service.ipFamily }}]
   ports:
-    - {name: postgresql, port: {{ eq $name "pooler" | ternary 6432 5432 }}}
+    - {name: postgresql, port: {{ eq $name "pooler" | ternary 6432 5432 }}{{ with $own.nodePort }}, nodePort: {{ int . }}{{ end }}}
 {{- if or $.Values.standalone (eq $name "pooler") }}
   selector: {{ $members }}
 {{- else }}
@@ -31,10 +46,10 @@ spec:
 apiVersion: discovery.k8s.io/v1
 kind: EndpointSlice
 metadata:
-  name: {{ $.Release.Name }}-{{ $name }}
+  name: {{ include "kumki.name" $ }}-{{ $name }}
   namespace: {{ quote $.Release.Namespace }}
   labels:
-    kubernetes.io/service-name: {{ $.Release.Name }}-{{ $name }}
+    kubernetes.io/service-name: {{ include "kumki.name" $ }}-{{ $name }}
     endpointslice.kubernetes.io/managed-by: kumki
 addressType: {{ $.Values.service.ipFamily }}
 ports:

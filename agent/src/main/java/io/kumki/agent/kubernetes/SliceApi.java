@@ -28,6 +28,7 @@ import java.util.concurrent.TimeoutException;
 final class SliceApi {
 
     private static final Duration LIMIT = Duration.ofSeconds(3);
+    private static final int NOT_FOUND = 404;
     private static final int CONFLICT = 409;
 
     record Slice(String name, String version, Set<String> addresses) {}
@@ -99,18 +100,16 @@ final class SliceApi {
                 .compose(reply ->
                         reply.status() == 200 || reply.status() == CONFLICT
                                 ? Future.succeededFuture(reply)
-                                : Future.failedFuture(
-                                        new IOException(
-                                                "the API server answered "
-                                                        + reply.status()
-                                                        + ": "
-                                                        + reply.body()
-                                                                .getString(
-                                                                        0,
-                                                                        Math.min(
-                                                                                400,
-                                                                                reply.body()
-                                                                                        .length())))));
+                                : Future.failedFuture(new IOException(refusal(name, reply))));
+    }
+
+    private static String refusal(String name, Reply reply) {
+        if (reply.status() == NOT_FOUND) {
+            return "the EndpointSlice %s doesn't exist, so its Service refuses all clients; apply the chart again. With Argo CD, first remove EndpointSlice from resource.exclusions in argocd-cm"
+                    .formatted(name);
+        }
+        String text = reply.body().getString(0, Math.min(400, reply.body().length()));
+        return "the API server answered " + reply.status() + ": " + text;
     }
 
     /** Reads the account's files for each call, because Kubernetes replaces them. */

@@ -49,9 +49,10 @@ final class SingleContainer implements AutoCloseable {
     private final Path home;
     private final Mount mount;
     private final List<String> jvm;
-    private final int port = FreePort.next();
-    private final int restPort = FreePort.next();
+    final int port = FreePort.next();
+    final int restPort = FreePort.next();
     private Path volume;
+    private Path temporary;
     private Optional<Process> process = Optional.empty();
 
     SingleContainer(Path home, Mount mount) throws IOException {
@@ -67,6 +68,7 @@ final class SingleContainer implements AutoCloseable {
                 "NOT TESTED: this user can't create namespaces");
         this.home = home;
         this.mount = mount;
+        this.temporary = home;
         this.jvm = AgentJvm.commandWithJarsIn(Files.createDirectory(home.resolve("jars")));
         this.volume = Files.createDirectory(home.resolve("volume"));
         this.data = Files.createDirectory(volume.resolve("data"));
@@ -104,7 +106,7 @@ final class SingleContainer implements AutoCloseable {
                         "PG_TUNE=false"));
         command.addAll(List.of(variables.split(" ", -1)));
         command.addAll(jvm);
-        Path temporary = Files.createTempDirectory(home, "");
+        temporary = Files.createTempDirectory(home, "");
         command.addAll(
                 List.of(
                         "-Dkumki.runtime-directory=" + temporary,
@@ -135,6 +137,12 @@ final class SingleContainer implements AutoCloseable {
     void awaitPrimary() {
         await("the primary", () -> log().contains("ready to accept connections"));
         kumkictl("wait");
+    }
+
+    /** Whether the agent tells the health check that its start is incomplete. */
+    boolean starting() {
+        return Stream.of(temporary.toFile().listFiles())
+                .anyMatch(runtime -> Files.exists(runtime.toPath().resolve("starting")));
     }
 
     /** Returns the log. */

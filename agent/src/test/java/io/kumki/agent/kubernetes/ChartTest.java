@@ -3,6 +3,9 @@ package io.kumki.agent.kubernetes;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.fasterxml.jackson.databind.JsonNode;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.Path;
 import java.util.Base64;
 import java.util.HashMap;
 import java.util.List;
@@ -10,8 +13,10 @@ import java.util.Map;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** The rendered objects. {@code make test-all ONLY=kubernetes} runs them. */
 @Timeout(60)
@@ -156,7 +161,7 @@ class ChartTest {
                         "standalone=true,database.config.work_mem=8MB,database.version=18,database.autoUpgrade=true");
 
         assertThat(all.toString())
-                .doesNotContain("shop-etcd", "EndpointSlice", "endpoint_slices", "RoleBinding");
+                .doesNotContain("shop-etcd", "discovery.k8s.io", "endpoint_slices", "RoleBinding");
         assertThat(text(all, "/StatefulSet/shop/spec/replicas")).isEqualTo("1");
         assertThat(all.requiredAt("/Service/shop-primary/spec/selector"))
                 .isEqualTo(all.at(MEMBERS + "/metadata/labels"));
@@ -179,12 +184,116 @@ class ChartTest {
         aMistakeIsNamed(clone + "/default/shop", "would go into its source");
     }
 
+    @Test
+    void aJobsNameChangesOnlyWithItsContent() throws Exception {
+        JsonNode before = Helm.render("").required("Job");
+        JsonNode after = Helm.render("database.config.work_mem=8MB").required("Job");
+
+        assertThat(Helm.render("").required("Job")).isEqualTo(before);
+        for (String job : List.of("/shop-prepare", "/shop-apply", "/shop-test")) {
+            assertThat(text(after, job + "/metadata/name"))
+                    .isNotEqualTo(text(before, job + "/metadata/name"));
+        }
+        assertThat(text(after, "/shop-apply/spec/template/spec/containers/0/args/2"))
+                .containsSubsequence("check_backups()", "forget_surplus()", "CREATE EXTENSION")
+                .endsWith("check_backups\n");
+    }
+
+    @Test
+    void eachServiceHasItsOwnSettingsAndOnlyOneClaimsAName() throws Exception {
+        JsonNode services =
+                Helm.render(
+                                "pgbouncer.enabled=true,service.type=LoadBalancer,service.annotations.dns/hostname=db,service.annotations.internal=yes,"
+                                        + "service.primary.loadBalancerIP=192.0.2.1,service.pooler.type=NodePort,service.pooler.nodePort=30432,service.pooler.annotations.dns/hostname=pool")
+                        .required("Service");
+
+        assertThat(services.findValuesAsText("dns/hostname"))
+                .containsExactlyInAnyOrder("db", "pool");
+        assertThat(services.findValuesAsText("internal")).hasSize(3);
+        assertThat(services.findValuesAsText("loadBalancerIP")).containsExactly("192.0.2.1");
+        assertThat(text(services, "/shop-standbys/spec/type")).isEqualTo("LoadBalancer");
+        assertThat(text(services, "/shop-pooler/spec/ports/0/nodePort")).isEqualTo("30432");
+    }
+
+    @Test
+    void anotherNameReplacesTheReleasesEverywhere() throws Exception {
+        JsonNode all = Helm.render(OPTIONS + ",enabled=true,fullnameOverride=db");
+
+        assertThat(all.toString()).doesNotContain("shop");
+        assertThat(variables(all, "/StatefulSet/db/spec/template"))
+                .containsEntry("KUMKI_SCOPE", "db");
+    }
+
+    @Test
+    void podValuesLeaveTheSelectorAlone() throws Exception {
+        JsonNode all =
+                Helm.render(
+                        "withoutBackups=true,podLabels.team=a,etcd.podLabels.team=b,extraContainers[0].name=side,extraContainers[0].image=car,"
+                                + "topologySpreadConstraints[0].maxSkew=1,topologySpreadConstraints[0].topologyKey=zone,topologySpreadConstraints[0].whenUnsatisfiable=DoNotSchedule");
+
+        assertThat(text(all, MEMBERS + "/metadata/labels/team")).isEqualTo("a");
+        assertThat(text(all, ETCD + "/metadata/labels/team")).isEqualTo("b");
+        assertThat(all.findValues("team")).hasSize(2);
+        assertThat(text(all, MEMBERS + "/spec/containers/1/name")).isEqualTo("side");
+        assertThat(all.requiredAt(MEMBERS + "/spec/topologySpreadConstraints/0/labelSelector"))
+                .isEqualTo(all.at("/StatefulSet/shop/spec/selector"));
+        assertThat(variables(all, MEMBERS)).containsEntry("BACKUP_ENABLED", "false");
+    }
+
+    @Test
+    void theApplicationsSecretHasOnlyItsOwnLogin() throws Exception {
+        String on = "database.applicationSecret=true,";
+        JsonNode secrets = Helm.render(on).required("Secret");
+
+        assertThat(secrets.at("/shop-app/data")).hasSize(6);
+        assertThat(text(secrets, "/shop-app/data/password"))
+                .isEqualTo(text(secrets, "/shop-passwords/data/user-password"));
+        assertThat(uri(on + "database.userPassword=a b+@/"))
+                .isEqualTo(
+                        "postgresql://app:a%20b%2B%40%2F@shop-primary.default.svc:5432/app?connect_timeout=3");
+        assertThat(uri(on + "database.existingSecret=mine")).startsWith("postgresql://app@shop-");
+    }
+
+    @Test
+    void onlyCredentialsCountAsCredentials() throws Exception {
+        String bucket = "walg.enabled=true,walg.s3.bucket=a,";
+
+        aMistakeIsNamed(
+                bucket + "env[0].name=TZ,walg.options.repo1-bundle=true", "without credentials");
+        for (String way :
+                List.of(
+                        "env[0].name=PGBACKREST_REPO1_S3_KEY_FILE",
+                        "walg.options.repo1-s3-key-type=web-id")) {
+            assertThat(variables(Helm.render(bucket + way), MEMBERS))
+                    .containsEntry("BACKUP_ENABLED", "true");
+        }
+    }
+
+    @ParameterizedTest
+    @ValueSource(
+            strings = {
+                "database: {password: 012345}",
+                "database: {userPassword: 000}",
+                "image: {tag: 17.0}",
+                "walg: {options: {repo1-cipher-pass: 1e5}}"
+            })
+    void aNumberIsRefusedWhereTextIsMeant(String values, @TempDir Path directory) throws Exception {
+        Path file = Files.writeString(directory.resolve("values.yml"), values);
+
+        assertThat(Helm.run("template", "shop", Helm.CHART, "-f", file.toString()).output())
+                .contains("put it in quotes");
+    }
+
     @ParameterizedTest
     @CsvSource(
             delimiter = '|',
             textBlock =
                     """
                     database.pasword=x                            | pasword
+                    enabled=false                                 | condition: kumki.enabled
+                    fullnameOverride=A.b                          | fullnameOverride = A.b
+                    service.primary.nodePort=30432                | set service.primary.type
+                    podLabels.app\\.kubernetes\\.io/name=a        | finds its pods
                     replicas=0                                    | replicas
                     database.user=postgres                        | database.user = postgres
                     database.resetPassword=true                   | set database.password
@@ -201,6 +310,12 @@ class ChartTest {
 
         assertThat(result.code()).isEqualTo(1);
         assertThat(result.output()).contains(message);
+    }
+
+    private static String uri(String values) throws Exception {
+        return new String(
+                Base64.getDecoder().decode(text(Helm.render(values), "/Secret/shop-app/data/uri")),
+                StandardCharsets.UTF_8);
     }
 
     private static String text(JsonNode node, String pointer) {

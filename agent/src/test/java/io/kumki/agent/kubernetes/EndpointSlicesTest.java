@@ -171,6 +171,18 @@ class EndpointSlicesTest {
     }
 
     @Test
+    void aMissingSliceIsNamedWithItsUsualCause() {
+        SliceSettings settings =
+                new SliceSettings(
+                        new HostPort("127.0.0.1", api.port), account, "dropped", Optional.empty());
+
+        assertThatThrownBy(() ->
+                        onLoop(() ->
+                                new SliceApi(vertx, settings, clock).read("dropped").mapEmpty()))
+                .hasMessageContainingAll("dropped doesn't exist", "resource.exclusions");
+    }
+
+    @Test
     void aHostNameIsRefused() {
         assertThatThrownBy(() -> member("shop-0"))
                 .isInstanceOf(RefusedConfigException.class)

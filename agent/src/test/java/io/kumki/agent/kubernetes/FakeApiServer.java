@@ -79,6 +79,8 @@ final class FakeApiServer {
     private synchronized void answer(HttpServerRequest request, Buffer body) {
         if (!("Bearer " + token).equals(request.getHeader("Authorization"))) {
             request.response().setStatusCode(401).end();
+        } else if (!slices.containsKey(request.uri())) {
+            request.response().setStatusCode(404).end();
         } else if (request.method().equals(HttpMethod.GET)) {
             request.response().end(slice(request.uri()).encode());
         } else if (!request.uri().endsWith("primary")

@@ -44,7 +44,7 @@ final class Helm {
         return new Result(helm.waitFor(), output);
     }
 
-    /** The objects of the release "shop", by kind and then by name. */
+    /** The objects of the release "shop", by kind and then by name without a checksum. */
     static JsonNode render(String values, String files) throws IOException, InterruptedException {
         Result result = run("template", "shop", CHART, "--set", values, "--set-file", files);
         assertThat(result.code()).as(result.output()).isZero();
@@ -55,7 +55,11 @@ final class Helm {
             if (document != null) {
                 JsonNode object = JSON.valueToTree(document);
                 objects.withObjectProperty(object.required("kind").asText())
-                        .set(object.requiredAt("/metadata/name").asText(), object);
+                        .set(
+                                object.requiredAt("/metadata/name")
+                                        .asText()
+                                        .replaceFirst("-[0-9a-f]{8}$", ""),
+                                object);
             }
         }
         return objects;

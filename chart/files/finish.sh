@@ -1,0 +1,3 @@
+# Follows setup.sh, so that a broken repository doesn't hold up new passwords.
+check_parameters
+check_backups
