@@ -36,6 +36,12 @@ final class InstallCommand extends SetupCommand {
     private boolean recover;
 
     @Option(
+            names = "--new-etcd",
+            description =
+                    "found a new etcd with a surviving member, after the loss of two machines")
+    private boolean newEtcd;
+
+    @Option(
             names = "--time",
             paramLabel = "TIME",
             description = "recover only up to this time, such as 2027-01-10T03:00:00+00:00")
@@ -93,7 +99,7 @@ final class InstallCommand extends SetupCommand {
                                 Optional.ofNullable(binDir),
                                 Optional.ofNullable(dataDir),
                                 Optional.ofNullable(pooler),
-                                recover,
+                                occasion(),
                                 Optional.ofNullable(time)));
         Duration limit = Duration.ofSeconds(timeoutSeconds);
         if (root != null) {
@@ -103,6 +109,16 @@ final class InstallCommand extends SetupCommand {
         } else {
             new Arrival(session(), bundle).awaitCertificates(limit);
         }
+    }
+
+    private InstallRequest.Occasion occasion() {
+        if (recover && newEtcd) {
+            throw wrongUsage("Give only one of --recover and --new-etcd.");
+        }
+        if (recover) {
+            return InstallRequest.Occasion.RECOVERY;
+        }
+        return newEtcd ? InstallRequest.Occasion.NEW_ETCD : InstallRequest.Occasion.USUAL;
     }
 
     private Set<Installer.Consent> consents() {

@@ -130,16 +130,22 @@ public final class Arrival {
     }
 
     private static Optional<String> forget(ClusterAccess cluster, Set<MemberName> retired) {
-        Optional<MemberName> present =
-                cluster.read().members().keySet().stream().filter(retired::contains).findFirst();
-        if (present.isPresent()) {
-            return Optional.of(present.get() + " is still a member");
+        try {
+            Optional<MemberName> present =
+                    cluster.read().members().keySet().stream()
+                            .filter(retired::contains)
+                            .findFirst();
+            if (present.isPresent()) {
+                return Optional.of(present.get() + " is still a member");
+            }
+            Roster roster = cluster.await(cluster.store().readRoster());
+            return cluster.write(cluster.store().putRoster(roster.without(retired)))
+                            instanceof WriteOutcome.Applied
+                    ? Optional.empty()
+                    : Optional.of("etcd refused the change");
+        } catch (CtlException e) {
+            return Optional.of(String.valueOf(e.getMessage()));
         }
-        Roster roster = cluster.await(cluster.store().readRoster());
-        return cluster.write(cluster.store().putRoster(roster.without(retired)))
-                        instanceof WriteOutcome.Applied
-                ? Optional.empty()
-                : Optional.of("etcd refused the change");
     }
 
     private List<String> missingMachines() {

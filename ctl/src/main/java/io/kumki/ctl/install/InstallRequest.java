@@ -8,15 +8,26 @@ import java.util.Optional;
  * The operator's choices for a machine's first installation.
  *
  * @param pooler empty to decide by PgBouncer's version
- * @param recover whether the cluster is created from its backups
- * @param time up to which it is recovered; empty for the end of the archive
+ * @param time up to which the cluster is recovered; empty for the end of the archive
  */
 public record InstallRequest(
         Optional<String> binDir,
         Optional<String> dataDir,
         Optional<Boolean> pooler,
-        boolean recover,
+        Occasion occasion,
         Optional<String> time) {
+
+    /** What the cluster has lost. */
+    public enum Occasion {
+        /** Nothing, or one machine. */
+        USUAL,
+        /**
+         * etcd's quorum. The machines found a new etcd, and copy the data of a surviving member.
+         */
+        NEW_ETCD,
+        /** All machines. The cluster is created from its backups. */
+        RECOVERY
+    }
 
     public InstallRequest {
         binDir.ifPresent(path -> Syntax.PATH.check("--bin-dir", path));
@@ -26,6 +37,18 @@ public record InstallRequest(
 
     /** In a recovery all machines begin together, also those that were added later. */
     boolean mayCreateCluster(Machine machine) {
-        return recover || !machine.added();
+        return recover() || (occasion == Occasion.USUAL && !machine.added());
+    }
+
+    boolean needsRunningCluster(Machine machine) {
+        return occasion == Occasion.USUAL && machine.added();
+    }
+
+    boolean recover() {
+        return occasion == Occasion.RECOVERY;
+    }
+
+    boolean newEtcd() {
+        return occasion == Occasion.NEW_ETCD;
     }
 }

@@ -8,6 +8,7 @@ import io.kumki.ctl.setup.Bundle;
 import io.kumki.ctl.setup.Credentials;
 import io.kumki.ctl.setup.Description;
 import io.kumki.ctl.setup.Disk;
+import io.kumki.ctl.setup.Machine;
 import io.kumki.dcs.config.Section;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -40,7 +41,7 @@ public record Installer(Session session, Bundle bundle, InstallRequest request) 
         } else {
             MachineFiles files = files(Optional.empty());
             target.requireUnused(files);
-            boolean joins = !request.mayCreateCluster(bundle.machine());
+            boolean joins = request.needsRunningCluster(bundle.machine());
             target.begin(
                     files,
                     new EtcdStart(
@@ -154,21 +155,33 @@ public record Installer(Session session, Bundle bundle, InstallRequest request) 
 
     /** A founder that finds no etcd creates it with the others. */
     private Trial.Seen lookAtCluster(MachineFiles files) throws IOException {
+        Optional<Machine> survivor =
+                bundle.others().stream()
+                        .filter(other -> Ports.answers(other.address(), Machine.POSTGRES_PORT))
+                        .findFirst();
         try (Trial trial = new Trial(session, bundle)) {
-            return trial.join(files)
-                    .orElseGet(() ->
-                            new Trial.Seen(
-                                    false,
-                                    Optional.empty(),
-                                    EtcdStart.founding(bundle.cluster().layout())));
+            Trial.Seen seen =
+                    trial.join(files)
+                            .orElseGet(() ->
+                                    new Trial.Seen(
+                                            false,
+                                            Optional.empty(),
+                                            EtcdStart.founding(bundle.cluster().layout())));
+            if (survivor.isPresent() && !seen.exists() && !request.newEtcd()) {
+                throw new CtlException(
+                        "PostgreSQL runs on "
+                                + survivor.get().name()
+                                + ", but etcd has no quorum or no such cluster. That server may have the newest data. See \"After the loss of two machines\" in docs/tasks/machines.md");
+            }
+            return seen;
         }
     }
 
     private void requireSource(Trial.Seen seen, BackupPlace backups) {
         String name = bundle.cluster().name();
-        if (!request.mayCreateCluster(bundle.machine()) && !seen.exists()) {
+        if (request.needsRunningCluster(bundle.machine()) && !seen.exists()) {
             throw new CtlException(
-                    "this machine can only join a running cluster, but %s wasn't found at %s. Check those machines and the firewall. If all are lost, add --recover"
+                    "this machine can only join a running cluster, but %s wasn't found at %s. Check those machines and the firewall. If they are lost, see docs/tasks/machines.md"
                             .formatted(name, bundle.cluster().layout().etcdUrls()));
         }
         if (request.recover() && backups.major().isEmpty()) {
@@ -177,11 +190,14 @@ public record Installer(Session session, Bundle bundle, InstallRequest request) 
                             + name
                             + ". Check that it is mounted, and that its path is right");
         }
-        if (!request.recover() && !seen.exists() && backups.major().isPresent()) {
+        if (!request.recover()
+                && !request.newEtcd()
+                && !seen.exists()
+                && backups.major().isPresent()) {
             throw new CtlException(
                     "the repository has backups of "
                             + name
-                            + ", but that cluster doesn't answer. If all its machines are lost, add --recover");
+                            + ", but that cluster doesn't answer. If all its machines are lost, add --recover. If one still has its data, see docs/tasks/machines.md");
         }
         if (request.recover() && seen.exists()) {
             print("The cluster " + name + " is in etcd already, so this machine joins it.");

@@ -141,9 +141,11 @@ final class MachineChecks {
         if (!Files.getOwner(directory).getName().equals("root")
                 || !Disk.entries(directory).isEmpty()) {
             throw new CtlException(
-                    "the user postgres can't write to "
-                            + directory
-                            + ". Make it the owner. For a shared directory, it needs the same user ID on all machines");
+                    "the user postgres (ID %s) can't write to %s, whose owner has the ID %s. If other machines use that directory, give postgres their ID. Otherwise make it the owner"
+                            .formatted(
+                                    LocalProgram.require("id", "-u", "postgres"),
+                                    directory,
+                                    Files.getAttribute(directory, "unix:uid")));
         }
         return new Preparation(
                 "give the empty directory " + directory + " to the user postgres",

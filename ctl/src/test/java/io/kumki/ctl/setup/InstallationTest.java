@@ -155,6 +155,16 @@ class InstallationTest {
     }
 
     @Test
+    void aFounderOfANewEtcdCannotCreateACluster() {
+        place.init();
+
+        assertThat(place.install(place.file("pg-2"), "--new-etcd").err()).isEmpty();
+
+        assertThat(place.setting("bootstrap")).isEqualTo("absent");
+        assertThat(place.installed("etc/default/etcd")).content().contains("STATE=new");
+    }
+
+    @Test
     void noBackupsIsWrittenAsAChoice() {
         place.succeed("init shop " + Workplace.MACHINES + " --no-backups --rest-certificates");
 
