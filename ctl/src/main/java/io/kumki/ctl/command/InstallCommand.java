@@ -1,6 +1,5 @@
 package io.kumki.ctl.command;
 
-import io.kumki.ctl.install.Arrival;
 import io.kumki.ctl.install.InstallRequest;
 import io.kumki.ctl.install.Installer;
 import io.kumki.ctl.setup.Bundle;
@@ -104,10 +103,8 @@ final class InstallCommand extends SetupCommand {
         Duration limit = Duration.ofSeconds(timeoutSeconds);
         if (root != null) {
             installer.writeBelow(root);
-        } else if (installer.install(consents())) {
-            new Arrival(session(), bundle).awaitMember(limit);
         } else {
-            new Arrival(session(), bundle).awaitCertificates(limit);
+            installer.install(consents(), limit);
         }
     }
 

@@ -9,6 +9,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
@@ -124,7 +125,7 @@ final class MachineCommand extends CtlCommand {
                 paramLabel = "NETWORK",
                 split = ",",
                 description =
-                        "from where the cluster's own roles may log in (default: the /24 around each machine)")
+                        "from where the cluster's own roles may log in (default: as before, and the new machines)")
         private List<String> networks = new ArrayList<>();
 
         @Option(
@@ -139,7 +140,10 @@ final class MachineCommand extends CtlCommand {
 
         @Override
         void run() throws IOException {
-            update(this::moved);
+            Description after = update(this::moved);
+            print(
+                    "All roles may log in from %s, and applications also from %s."
+                            .formatted(after.layout().networks(), after.clients().networks()));
             print(
                     numbered(
                             List.of(
@@ -149,10 +153,11 @@ final class MachineCommand extends CtlCommand {
         }
 
         private Description moved(Description cluster) {
+            List<Machine> given = machines.stream().map(Machine::parse).toList();
             Layout layout =
                     Layout.founding(
-                            machines.stream().map(Machine::parse).toList(),
-                            networks,
+                            given,
+                            networks.isEmpty() ? cluster.layout().networksWith(given) : networks,
                             cluster.layout().externalEtcd());
             print(
                     "This drops the machines "
@@ -162,7 +167,18 @@ final class MachineCommand extends CtlCommand {
                 throw new AbortedException();
             }
             return cluster.with(layout)
-                    .withClientNetworks(clients.isEmpty() ? cluster.clients().networks() : clients);
+                    .withClientNetworks(
+                            clients.isEmpty() ? formerClients(cluster, layout) : clients);
+        }
+
+        /** Applications could log in from the old members' networks too. */
+        private static List<String> formerClients(Description cluster, Layout next) {
+            Stream<String> dropped =
+                    cluster.layout().networks().stream()
+                            .filter(network -> !next.networks().contains(network));
+            return Stream.concat(cluster.clients().networks().stream(), dropped)
+                    .distinct()
+                    .toList();
         }
     }
 }

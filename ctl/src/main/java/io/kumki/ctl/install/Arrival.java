@@ -38,6 +38,8 @@ public final class Arrival {
     /** A member's key ends with its lease, after 30 s by default. */
     private static final Duration LEASE_LIMIT = Duration.ofSeconds(60);
 
+    private static final String STARTING = " is starting";
+
     private final Session session;
     private final Bundle bundle;
     private final Map<SystemdUnit, Integer> restarts = new EnumMap<>(SystemdUnit.class);
@@ -52,7 +54,7 @@ public final class Arrival {
      * After a first installation. Other machines or a long copy may be missing, which isn't a
      * failure.
      */
-    public void awaitMember(Duration limit) {
+    public void awaitMember(Duration limit, boolean recovers) {
         List<String> missing = missingMachines();
         if (missing.isEmpty()) {
             try (ClusterAccess cluster =
@@ -62,6 +64,12 @@ public final class Arrival {
                                 session,
                                 limit,
                                 () -> startingService().or(() -> obstacle(cluster)));
+                // only an external etcd outlives the machines
+                if (recovers
+                        && obstacle.isPresent()
+                        && !bundle.cluster().layout().externalEtcd().isEmpty()) {
+                    requireNoLostCluster(cluster.read());
+                }
                 print(
                         obstacle.map(text ->
                                         "Not ready yet: "
@@ -99,10 +107,35 @@ public final class Arrival {
                         session,
                         Collections.min(List.of(limit, RELOAD_LIMIT)),
                         () -> startingService().or(this::oldCertificate));
-        print(
-                obstacle.map(text ->
-                                "Not in use yet: " + text + ". See journalctl -u kumki -u etcd.")
-                        .orElse("The agent uses them."));
+        print(renewalResult(obstacle, limit));
+    }
+
+    /** A service that is starting isn't a failure: after expiry, it needs a second machine. */
+    static String renewalResult(Optional<String> obstacle, Duration limit) {
+        if (obstacle.isEmpty()) {
+            return "The agent uses them.";
+        }
+        if (!limit.isZero() && !obstacle.get().endsWith(STARTING)) {
+            throw new CtlException(
+                    "the certificates are installed, but "
+                            + obstacle.get()
+                            + ". See journalctl -u kumki");
+        }
+        return "Not in use yet: "
+                + obstacle.get()
+                + ". After expiry, continue with the other machines. Otherwise see journalctl -u kumki -u etcd.";
+    }
+
+    /** While a machine restores the backup, etcd has no system identifier yet. */
+    private void requireNoLostCluster(ClusterView view) {
+        if (view.leader().isEmpty() && view.systemIdentifier().isPresent()) {
+            throw new CtlException(leaderless(bundle.cluster().name()));
+        }
+    }
+
+    static String leaderless(String name) {
+        return "etcd has the cluster %s without a leader, so this machine starts no recovery. If all old machines are lost for good, and no new one is recovering, run this on an installed machine: kumkictl remove %s"
+                .formatted(name, name);
     }
 
     private String ready(ClusterView view) {
@@ -168,7 +201,7 @@ public final class Arrival {
                                 .formatted(unit, unit));
             }
             if (!unit.isReady()) {
-                return Optional.of("the service " + unit + " is starting");
+                return Optional.of("the service " + unit + STARTING);
             }
         }
         return Optional.empty();

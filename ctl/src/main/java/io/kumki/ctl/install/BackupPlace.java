@@ -7,6 +7,7 @@ import io.kumki.ctl.setup.Passwords;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Instant;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
@@ -17,12 +18,19 @@ import java.util.TreeMap;
 /**
  * What the bundle's repository looks like from this machine.
  *
- * @param major PostgreSQL's version in the newest backup; empty if the cluster has no backup there
+ * @param newest empty if the cluster has no backup there
  */
-record BackupPlace(Optional<Integer> major, List<Preparation> preparations, List<String> warnings) {
+record BackupPlace(Optional<Backup> newest, List<Preparation> preparations, List<String> warnings) {
 
     /** The status of {@code pgbackrest info} for a repository that it can't read. */
     private static final int UNREADABLE = 99;
+
+    /** A backup, with its version of PostgreSQL. */
+    record Backup(int major, Instant end) {}
+
+    Optional<Integer> major() {
+        return newest.map(Backup::major);
+    }
 
     static SortedMap<String, String> options(Bundle bundle) {
         SortedMap<String, String> options = new TreeMap<>(bundle.storage().values());
@@ -37,7 +45,7 @@ record BackupPlace(Optional<Integer> major, List<Preparation> preparations, List
             return new BackupPlace(Optional.empty(), List.of(), List.of());
         }
         if (!bundle.storage().isDirectory()) {
-            return new BackupPlace(newestMajor(bundle), List.of(), List.of());
+            return new BackupPlace(readNewest(bundle), List.of(), List.of());
         }
         Path path = Path.of(bundle.cluster().options().backups().get());
         if (!Files.isDirectory(path)) {
@@ -46,6 +54,7 @@ record BackupPlace(Optional<Integer> major, List<Preparation> preparations, List
                             + path
                             + " doesn't exist. Mount the same shared directory there on all machines");
         }
+        requireOwner(path, bundle.cluster().name(), MachineChecks.postgresId());
         List<String> warnings =
                 isOnRootVolume(path)
                         ? List.of(
@@ -56,7 +65,23 @@ record BackupPlace(Optional<Integer> major, List<Preparation> preparations, List
             return new BackupPlace(
                     Optional.empty(), List.of(MachineChecks.handOver(path)), warnings);
         }
-        return new BackupPlace(newestMajor(bundle), List.of(), warnings);
+        return new BackupPlace(readNewest(bundle), List.of(), warnings);
+    }
+
+    /** The right to write at the top isn't enough: pgBackRest's files are closed to other users. */
+    static void requireOwner(Path repository, String cluster, int postgres) throws IOException {
+        for (String part :
+                List.of("", "archive", "backup", "archive/" + cluster, "backup/" + cluster)) {
+            Path directory = repository.resolve(part);
+            if (Files.exists(directory)) {
+                int owner = (int) Files.getAttribute(directory, "unix:uid");
+                if (owner != 0 && owner != postgres) {
+                    throw new CtlException(
+                            "the user postgres has the ID %d here, but the owner of %s has the ID %d. If other machines use that directory, give postgres their ID, as in \"Add a machine\" in docs/tasks/machines.md. Otherwise make postgres the owner"
+                                    .formatted(postgres, directory, owner));
+                }
+            }
+        }
     }
 
     private static boolean isOnRootVolume(Path path) throws IOException {
@@ -64,7 +89,7 @@ record BackupPlace(Optional<Integer> major, List<Preparation> preparations, List
                 .equals(Files.getAttribute(Path.of("/"), "unix:dev"));
     }
 
-    private static Optional<Integer> newestMajor(Bundle bundle) {
+    private static Optional<Backup> readNewest(Bundle bundle) {
         Map<String, String> variables = new TreeMap<>();
         options(bundle)
                 .forEach((key, value) ->
@@ -97,12 +122,17 @@ record BackupPlace(Optional<Integer> major, List<Preparation> preparations, List
                                             .findFirst()
                                             .orElse("")));
         }
-        JsonNode database =
-                stanza.path("backup").path(stanza.path("backup").size() - 1).at("/database/id");
+        return newestOf(stanza);
+    }
+
+    static Optional<Backup> newestOf(JsonNode stanza) {
+        JsonNode backup = stanza.path("backup").path(stanza.path("backup").size() - 1);
+        JsonNode database = backup.at("/database/id");
+        Instant end = Instant.ofEpochSecond(backup.at("/timestamp/stop").asLong());
         return stanza.path("db")
                 .valueStream()
                 .filter(entry -> entry.path("id").equals(database))
-                .map(entry -> entry.path("version").asInt())
+                .map(entry -> new Backup(entry.path("version").asInt(), end))
                 .findFirst();
     }
 }

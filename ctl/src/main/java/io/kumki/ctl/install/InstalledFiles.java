@@ -12,6 +12,7 @@ import io.kumki.ctl.setup.Template;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 
@@ -36,6 +37,7 @@ record InstalledFiles(Path root) {
     /** Work that the next run must do if this one is interrupted. */
     enum Pending {
         start,
+        arrival,
         etcd_restart
     }
 
@@ -84,7 +86,13 @@ record InstalledFiles(Path root) {
 
     /** Refuses a machine with data or settings of its own. */
     void requireUnused(MachineFiles files) throws IOException {
-        requireEmpty(files.software().dataDir());
+        Path data = files.software().dataDir();
+        requireEmpty(data);
+        if (Files.exists(at(data).resolve("lost+found"))) {
+            throw new CtlException(
+                    "%s contains lost+found, so PostgreSQL can't create its data there. Use a subdirectory: --data-dir %s"
+                            .formatted(at(data), data.resolve("data")));
+        }
         if (files.bundle().machine().etcd()) {
             requireEmpty(MachineFiles.ETCD_DATA);
             requireNoSettings(MachineFiles.ETCD);
@@ -150,6 +158,8 @@ record InstalledFiles(Path root) {
 
     /** Replaces the certificates, and the lists of addresses that the operator hasn't edited. */
     void update(Description before, Bundle bundle, Console console) throws IOException {
+        warnOfOtherRepository(bundle, console);
+        keepForeignCertificates(bundle, console);
         switchCertificates(bundle);
         for (MachineFiles.Passage passage : MachineFiles.PASSAGES) {
             String old = "\n" + passage.lines().apply(before);
@@ -170,6 +180,46 @@ record InstalledFiles(Path root) {
             }
         }
         record(bundle);
+    }
+
+    /** Shows no value, because one of them is the passphrase. */
+    private void warnOfOtherRepository(Bundle bundle, Console console) {
+        if (bundle.cluster().options().backups().isEmpty()) {
+            return;
+        }
+        Map<String, String> offered = BackupPlace.options(bundle);
+        for (String key : List.of("repo1-path", "repo1-cipher-pass")) {
+            if (text(MachineFiles.PGBACKREST)
+                    .lines()
+                    .map(line -> line.strip().split("\\s*=\\s*", 2))
+                    .anyMatch(pair ->
+                            pair.length == 2
+                                    && pair[0].equals(key)
+                                    && !pair[1].equals(offered.get(key)))) {
+                console.printError(
+                        "Warning: %s in %s differs from the bundle's, which a new machine or a recovery would use. See \"Change the repository\" in docs/tasks/machines.md."
+                                .formatted(key, at(MachineFiles.PGBACKREST)));
+            }
+        }
+    }
+
+    /** A file that the operator has put in place of a link may be the only copy of a key. */
+    private void keepForeignCertificates(Bundle bundle, Console console) throws IOException {
+        for (var offered : bundle.tlsFiles().entrySet()) {
+            Path file = MachineFiles.TLS.resolve(offered.getKey());
+            boolean own =
+                    Files.isSymbolicLink(at(file))
+                            && Files.readSymbolicLink(at(file))
+                                    .equals(Path.of(CURRENT, offered.getKey()));
+            String old = text(file);
+            if (!own && !old.isEmpty() && !old.equals(offered.getValue())) {
+                Path copy = unusedName(Path.of(file + ".before-kumki"));
+                write(copy, old, Disk.Access.PRIVATE);
+                console.printError(
+                        "Warning: the bundle replaces your own file %s. A copy is in %s."
+                                .formatted(at(file), at(copy)));
+            }
+        }
     }
 
     /** Each file is a link through the link {@code current}, so that all change in one step. */
@@ -212,11 +262,14 @@ record InstalledFiles(Path root) {
         write(marker(work), "", Disk.Access.PUBLIC);
     }
 
-    void finish(Pending work, Runnable action) throws IOException {
-        if (Files.exists(at(marker(work)))) {
+    /** Does the work if it is pending, and returns whether it was. */
+    boolean finish(Pending work, Runnable action) throws IOException {
+        boolean pending = Files.exists(at(marker(work)));
+        if (pending) {
             action.run();
-            Files.delete(at(marker(work)));
+            Files.deleteIfExists(at(marker(work)));
         }
+        return pending;
     }
 
     private static Path marker(Pending work) {

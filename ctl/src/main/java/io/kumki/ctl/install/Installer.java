@@ -12,6 +12,7 @@ import io.kumki.ctl.setup.Machine;
 import io.kumki.dcs.config.Section;
 import java.io.IOException;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -56,12 +57,8 @@ public record Installer(Session session, Bundle bundle, InstallRequest request) 
                         .formatted(bundle.machine().name(), root));
     }
 
-    /**
-     * Installs on this machine, and starts or reloads its services.
-     *
-     * @return whether this was the machine's first installation
-     */
-    public boolean install(Set<Consent> consents) throws IOException {
+    /** Installs on this machine, starts or reloads its services, and waits for them. */
+    public void install(Set<Consent> consents, Duration limit) throws IOException {
         MachineChecks.requireAddress(bundle.machine());
         MachineChecks.requireSystemd();
         try (var _ = Disk.lock(Path.of("/run/kumki-install.lock"))) {
@@ -72,7 +69,12 @@ public record Installer(Session session, Bundle bundle, InstallRequest request) 
                 installFirst(consents);
             }
             HERE.finish(InstalledFiles.Pending.start, this::start);
-            return before.isEmpty();
+        }
+        Arrival arrival = new Arrival(session, bundle);
+        if (!HERE.finish(
+                InstalledFiles.Pending.arrival,
+                () -> arrival.awaitMember(limit, request.recover()))) {
+            arrival.awaitCertificates(limit);
         }
     }
 
@@ -144,6 +146,7 @@ public record Installer(Session session, Bundle bundle, InstallRequest request) 
         HERE.begin(files, seen.etcd());
         new EtcdServers(bundle, MachineFiles.TLS).prepare(seen.etcd(), session);
         HERE.note(InstalledFiles.Pending.start);
+        HERE.note(InstalledFiles.Pending.arrival);
         HERE.complete(files);
         print(
                 "Installed %s of the cluster %s. Its settings are in %s."
@@ -199,8 +202,20 @@ public record Installer(Session session, Bundle bundle, InstallRequest request) 
                             + name
                             + ", but that cluster doesn't answer. If all its machines are lost, add --recover. If one still has its data, see docs/tasks/machines.md");
         }
+        if (request.recover()) {
+            print(
+                    "The newest backup in %s ended at %s."
+                            .formatted(
+                                    bundle.cluster().options().backups().orElseThrow(),
+                                    backups.newest().orElseThrow().end()));
+        }
         if (request.recover() && seen.exists()) {
-            print("The cluster " + name + " is in etcd already, so this machine joins it.");
+            print(
+                    seen.major().isPresent() || bundle.cluster().layout().externalEtcd().isEmpty()
+                            ? "The cluster "
+                                    + name
+                                    + " is in etcd already, so this machine joins it."
+                            : Arrival.leaderless(name));
         }
     }
 

@@ -143,12 +143,27 @@ final class MachineChecks {
             throw new CtlException(
                     "the user postgres (ID %s) can't write to %s, whose owner has the ID %s. If other machines use that directory, give postgres their ID. Otherwise make it the owner"
                             .formatted(
-                                    LocalProgram.require("id", "-u", "postgres"),
+                                    postgresId(),
                                     directory,
                                     Files.getAttribute(directory, "unix:uid")));
         }
         return new Preparation(
                 "give the empty directory " + directory + " to the user postgres",
-                () -> LocalProgram.require("chown", "postgres:", directory.toString()));
+                () -> takeFromRoot(directory, postgresId()));
+    }
+
+    /** Another machine may have taken the directory while the operator was asked. */
+    private static void takeFromRoot(Path directory, int postgres) {
+        LocalProgram.require("chown", "--from=root", "postgres:", directory.toString());
+        String owner = LocalProgram.require("stat", "-L", "--format=%u", directory.toString());
+        if (!owner.equals(String.valueOf(postgres))) {
+            throw new CtlException(
+                    "the user postgres has the ID %d here, but %s now belongs to the ID %s. Give postgres the same ID on all machines, as in \"Add a machine\" in docs/tasks/machines.md"
+                            .formatted(postgres, directory, owner));
+        }
+    }
+
+    static int postgresId() {
+        return Integer.parseInt(LocalProgram.require("id", "-u", "postgres"));
     }
 }

@@ -81,6 +81,20 @@ public record Layout(
                 externalEtcd);
     }
 
+    /**
+     * The present networks, and one for each machine outside them. That has only the machine's
+     * address if the operator has chosen a network narrower than the default.
+     */
+    public List<String> networksWith(List<Machine> others) {
+        boolean narrow = networks.stream().anyMatch(network -> network.matches(".*/(2[5-9]|3\\d)"));
+        Stream<String> added =
+                others.stream()
+                        .filter(machine -> networks.stream().noneMatch(machine::isIn))
+                        .map(machine ->
+                                narrow ? machine.address() + "/32" : machine.neighbourhood());
+        return Stream.concat(networks.stream(), added).distinct().toList();
+    }
+
     public Machine machine(String name) {
         return machines.stream()
                 .filter(machine -> machine.name().equals(name))

@@ -10,6 +10,7 @@ import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 class InstallationTest {
@@ -152,6 +153,58 @@ class InstallationTest {
                 .content()
                 .contains("repo1-cipher-pass=" + passphrase);
         assertThat(place.installed("etc/default/etcd")).content().contains("STATE=new");
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"repo1-path", "repo1-cipher-pass"})
+    void aLaterRunWarnsOfAnotherRepository(String key) throws Exception {
+        place.init();
+        place.install("pg-1");
+        assertThat(place.install("pg-1")).doesNotContain("Warning");
+        Workplace.edit(place.installed("etc/pgbackrest.conf"), key + "=.*", key + " = /changed");
+
+        assertThat(place.install("pg-1")).contains("Warning: " + key).doesNotContain("/changed");
+    }
+
+    @Test
+    void theTopOfAVolumeIsNoDataDirectory() throws Exception {
+        place.init();
+        Files.createDirectories(place.installed("data/lost+found"));
+
+        place.refuses("--data-dir /data/data", () -> place.install(place.file("pg-1"), ""));
+    }
+
+    @Test
+    void theOperatorsOwnKeyIsKept() throws Exception {
+        place.init();
+        place.install("pg-1");
+        Disk.write(place.installed("etc/kumki/tls/node.key"), "mine", Disk.Access.PRIVATE);
+        place.succeed("certificates renew");
+
+        assertThat(place.install("pg-1")).containsOnlyOnce("Warning");
+
+        Path copy = place.installed("etc/kumki/tls/node.key.before-kumki");
+        assertThat(copy).hasContent("mine");
+        assertThat(Workplace.mode(copy)).isEqualTo("rw-------");
+    }
+
+    @ParameterizedTest
+    @CsvSource(
+            delimiter = '|',
+            textBlock =
+                    """
+                    24 | b=10.0.2.6 | [10.0.0.0/24, 10.0.2.0/24] | []
+                    28 | b=10.0.0.6 | [10.0.0.0/28] | []
+                    28 | b=10.0.2.6 | [10.0.0.0/28, 10.0.2.6/32] | []
+                    24 | b=10.0.2.6 --members-network 10.0.2.0/28 | [10.0.2.0/28] | [10.0.0.0/24]
+                    """)
+    void newMachinesKeepTheNetworks(int bits, String words, String members, String clients) {
+        place.succeed("init shop a=10.0.0.1 --no-backups --members-network 10.0.0.0/" + bits);
+
+        assertThat(place.run("machine replace-all --force " + words).out()).contains(members);
+
+        assertThat(place.bundle("b").cluster().layout().networks()).hasToString(members);
+        assertThat(place.bundle("b").cluster().clients().networks()).hasToString(clients);
     }
 
     @Test
