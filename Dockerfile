@@ -57,7 +57,7 @@ RUN set -eux; \
     jdk=$(echo /usr/lib/jvm/java-25-openjdk-*); \
     "$jdk/bin/jlink" --output /opt/java-25 --strip-java-debug-attributes --no-header-files --no-man-pages \
         --compress zip-0 --generate-cds-archive --add-modules \
-        java.base,java.logging,java.management,java.naming,java.net.http,java.security.jgss,java.security.sasl,java.sql,java.transaction.xa,java.xml,jdk.management,jdk.naming.dns,jdk.unsupported; \
+        java.base,java.logging,java.management,java.naming,java.net.http,java.security.jgss,java.security.sasl,java.sql,java.transaction.xa,java.xml,jdk.management,jdk.naming.dns,jdk.net,jdk.unsupported; \
     rm -f /opt/java-25/lib/server/classes_nocoops*.jsa; \
     ln -s "$jdk" /opt/jdk
 ENV JAVA_HOME=/opt/jdk

@@ -47,6 +47,8 @@ extensions:
 cluster:
   synchronous_mode: true
   synchronous_node_count: 1
+  # Replaces a dead primary within seconds. It needs three members; read docs/options/fast-failover.md first.
+  fast_failover: false
   loop_wait: 10
 # Merged into each member's local configuration, such as log: {type: json}.
 configuration: {}

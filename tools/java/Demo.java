@@ -66,6 +66,7 @@ public class Demo {
         say("healthy after " + millisSince(begun) + " ms");
         poolers.start();
         switchOver();
+        useFastFailover();
         kumkictl(ProcessBuilder.Redirect.INHERIT, "list");
         System.out.println();
         for (LocalCluster.Node node : cluster.nodes) {
@@ -89,6 +90,25 @@ public class Demo {
                         + ")");
         System.out.println("  look at a log: tail -f " + leader.dir().resolve("agent.log"));
         System.out.println();
+    }
+
+    private void useFastFailover() throws IOException {
+        kumkictl(
+                ProcessBuilder.Redirect.DISCARD,
+                "edit-config",
+                "--force",
+                "-s",
+                "synchronous_mode=true",
+                "-s",
+                "fast_failover=true");
+        cluster.await(
+                "synchronous standby",
+                FAILOVER_LIMIT,
+                () ->
+                        cluster.nodes.stream()
+                                .anyMatch(node -> cluster.status(node.rest() + "/sync") == 200));
+        say(
+                "fast_failover is on: if you kill the primary's node, the standbys don't wait for its lease");
     }
 
     private void switchOver() throws IOException {

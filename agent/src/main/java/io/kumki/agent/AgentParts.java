@@ -170,7 +170,10 @@ final class AgentParts {
         keepCrashes();
         keepLeases();
         loop.accompany(pooler);
+        loop.onCutOff(pooler);
+        citus.ifPresent(_ -> loop.refuseFastFailover());
         slices.ifPresent(loop::accompany);
+        slices.ifPresent(loop::onCutOff);
         citus.ifPresent(loop::accompany);
         loop.accompany(roles);
         loop.accompany(new NameWarnings());

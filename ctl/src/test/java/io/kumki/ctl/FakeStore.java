@@ -219,6 +219,11 @@ public final class FakeStore implements OperatorStore {
     }
 
     @Override
+    public Future<WriteOutcome> freeLeader(Leadership.Held held, ClusterView seen) {
+        throw notForClients();
+    }
+
+    @Override
     public Future<WriteOutcome> putMember(Member member, long leaseId) {
         throw notForClients();
     }

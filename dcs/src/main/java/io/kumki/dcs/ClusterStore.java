@@ -10,6 +10,7 @@ import io.kumki.dcs.cluster.MemberName;
 import io.kumki.dcs.cluster.SyncState;
 import io.kumki.dcs.cluster.TimelineHistory;
 import io.vertx.core.Future;
+import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.OptionalLong;
@@ -75,6 +76,22 @@ public interface ClusterStore {
      * a later term alone, and also a key that the next agent has taken over.
      */
     Future<WriteOutcome> releaseLeader(Leadership.Held held);
+
+    /**
+     * Deletes another member's leader key, unless it or one of {@link #BAR_FREEING} was written
+     * since that view. It also writes the key {@code sync} again, so that no vote from an earlier
+     * election can win this one.
+     */
+    Future<WriteOutcome> freeLeader(Leadership.Held held, ClusterView seen);
+
+    /** The keys whose change makes {@link #freeLeader} fail. */
+    List<String> BAR_FREEING = List.of("sync", "config", "failover", "procedure", "restore");
+
+    /**
+     * A machine may have died, and one of the store's servers with it. For a few seconds, reads and
+     * the watch leave a silent server sooner.
+     */
+    default void expectLostServer() {}
 
     /** Puts the member's key with the lease. Not repeated. */
     Future<WriteOutcome> putMember(Member member, long leaseId);

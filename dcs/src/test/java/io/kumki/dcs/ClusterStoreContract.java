@@ -189,6 +189,25 @@ public abstract class ClusterStoreContract {
 
     /** It was given up without an answer, and the lead was won again since. */
     @Test
+    void freeing_the_leader_key_needs_a_current_view_and_ends_earlier_elections() {
+        long lease = lease(store).leaseId();
+        Leadership.Held held = held(A, applied(store.acquireLeader(A, lease, ANY_REVISION)));
+        ClusterView outdated = read();
+        applied(
+                store.putSync(
+                        new SyncState(Optional.of(A), 0, List.of(B), 0), OptionalLong.empty()));
+        ClusterView current = read();
+
+        rejected(store.freeLeader(held, outdated));
+        applied(store.freeLeader(held, current));
+
+        assertThat(read().sync().standbys()).containsExactly(B);
+        rejected(store.acquireLeader(B, lease, current.revision()));
+        applied(store.acquireLeader(B, lease, read().revision()));
+        rejected(store.freeLeader(held, read()));
+    }
+
+    @Test
     void a_late_release_leaves_the_next_term_alone() {
         long first = leadsAgain();
 

@@ -64,6 +64,7 @@ public record NodeSnapshot(
      *     one
      * @param foreignTimeline why this standby's timeline doesn't belong to the cluster; empty if it
      *     does
+     * @param silentLeader with {@code fast_failover}, the leader whose machine doesn't answer
      */
     public record Condition(
             Volumes volumes,
@@ -72,7 +73,8 @@ public record NodeSnapshot(
             Optional<String> unable,
             Optional<String> trouble,
             List<String> primaries,
-            Optional<String> foreignTimeline) {
+            Optional<String> foreignTimeline,
+            Optional<String> silentLeader) {
 
         /** For a member that can lead and is on a timeline of the cluster. */
         public Condition(
@@ -88,6 +90,7 @@ public record NodeSnapshot(
                     Optional.empty(),
                     trouble,
                     primaries,
+                    Optional.empty(),
                     Optional.empty());
         }
 

@@ -1915,6 +1915,7 @@ components:
         unable: {type: string}
         trouble: {type: string}
         foreign_timeline: {type: string}
+        silent_leader: {type: string}
         citus: {$ref: '#/components/schemas/Citus'}
         backup: {$ref: '#/components/schemas/BackupStatus'}
         backup_verification:

@@ -122,6 +122,13 @@ record Takeover(Situation election, Optional<Leadership.Held> former, boolean le
             return "the cluster had no leader when the agent of " + election.me() + " started";
         }
         MemberName from = former.get().holder();
+        if (!leaseRanOut
+                && election.settings().fastFailover()
+                && election.machines().silent().contains(from)) {
+            return "the machine of "
+                    + from
+                    + " was silent, so the standbys freed its leader key (fast_failover)";
+        }
 
         return leaseRanOut
                 ? "the lease of "

@@ -12,6 +12,7 @@ import io.kumki.agent.ha.model.Memory;
 import io.kumki.agent.ha.model.Situation;
 import io.kumki.agent.ha.procedure.ReplayWait;
 import io.kumki.agent.ha.slots.IdleSlots;
+import io.kumki.agent.ha.standby.FastFailoverRules;
 import io.kumki.agent.ha.standby.StandbyWatch;
 import io.kumki.agent.ha.sync.SyncLeaveRules;
 import java.util.OptionalLong;
@@ -36,7 +37,8 @@ public final class MemoryUpdate {
                         .withElection(ElectionWatch.observe(s, history.storeTrust()))
                         .withStandby(
                                 StandbyWatch.observe(s)
-                                        .withAwaitedSinceNanos(ReplayWait.observe(s)))
+                                        .withAwaitedSinceNanos(ReplayWait.observe(s))
+                                        .withFastFailover(FastFailoverRules.observe(s)))
                         .withLifecycle(lifecycle(s));
         return memory.withLeader(LeaderWatch.observe(s, memory));
     }

@@ -21,6 +21,7 @@ import io.kumki.agent.ha.model.Rule;
 import io.kumki.agent.ha.model.Situation;
 import io.kumki.agent.ha.procedure.ProcedureRules;
 import io.kumki.agent.ha.standby.CopyAnnouncement;
+import io.kumki.agent.ha.standby.FastFailoverRules;
 import io.kumki.agent.ha.standby.FollowerRules;
 import java.util.List;
 
@@ -47,6 +48,8 @@ public final class Rules {
                     // etcd is unreachable, or has no cluster
                     StoreSilenceRules::decide,
                     IdentityRules::recordsMissingIdentifier,
+                    // before any rule gives a standby its upstream
+                    FastFailoverRules::readsAgainAfterVote,
                     // work under way
                     BootstrapRules::decide,
                     ForcedFailoverRules::decide,
@@ -64,6 +67,7 @@ public final class Rules {
                     StartingRules::decide,
                     // a server that is up
                     LeaderRules::decide,
+                    FastFailoverRules::decide,
                     FollowerRules::decide,
                     ElectionRules::decide,
                     IdentityRules::waitsForLease);

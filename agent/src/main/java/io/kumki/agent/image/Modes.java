@@ -55,6 +55,7 @@ final class Modes {
         if (standalone || enabled.isPresent()) {
             draft.setDefault("scope", DEFAULT_SCOPE);
         }
+        applyFastFailover();
         if (draft.isTrue(Variable.SLEEP_MODE)) {
             draft.ignore("it applies only to the container's own start", Variable.SLEEP_MODE);
         }
@@ -66,6 +67,19 @@ final class Modes {
                                 level.origin()));
         draft.number(Variable.TIMEOUT, 1)
                 .ifPresent(seconds -> draft.set("postgresql.pg_ctl_timeout", seconds, "TIMEOUT"));
+    }
+
+    private void applyFastFailover() {
+        if (!draft.isTrue(Variable.FAST_FAILOVER)) {
+            return;
+        }
+        if (standalone) {
+            draft.refuse(
+                    Variable.FAST_FAILOVER,
+                    "needs a cluster of three members; set KUMKI_ETCD3_HOSTS and KUMKI_SCOPE");
+        }
+        draft.set("bootstrap.dcs.fast_failover", true, "FAST_FAILOVER");
+        draft.setDefault("bootstrap.dcs.synchronous_mode", true);
     }
 
     void applyPooler() {

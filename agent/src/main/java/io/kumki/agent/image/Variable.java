@@ -87,6 +87,9 @@ enum Variable {
     PATRONI_ENABLE(
             Family.MODES,
             "`true`: a cluster member, with `postgres-cluster` as the default scope. `false`: one server without etcd"),
+    FAST_FAILOVER(
+            Family.MODES,
+            "`true`: a new cluster gets [fast failover](../options/fast-failover.md) and synchronous replication. For an existing one, use `kumkictl edit-config`"),
     SLEEP_MODE(Family.MODES, "`true`: the container idles and leaves the volume untouched"),
     LOG_LEVEL(Family.MODES, "the agent's log level"),
     TIMEOUT(Family.MODES, "seconds that PostgreSQL may take to start or stop (`pg_ctl_timeout`)"),

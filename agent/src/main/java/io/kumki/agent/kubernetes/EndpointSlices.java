@@ -164,6 +164,9 @@ public final class EndpointSlices implements Companion, RoleListener {
                     ? Role.UNCERTAIN
                     : s.endingAsked() ? Role.DOWN : Role.FOLLOWS;
         }
+        if (s.machines().cutOff()) {
+            return Role.UNCERTAIN; // the slices may be a successor's already
+        }
         boolean inRole = server.primary() || (s.followsRemote() && server.standby());
         if (inRole && s.ongoing().isEmpty() && !server.clientsHeldOff()) {
             return Role.SERVES;

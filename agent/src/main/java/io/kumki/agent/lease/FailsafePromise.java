@@ -1,5 +1,6 @@
 package io.kumki.agent.lease;
 
+import io.kumki.agent.ha.model.LocalServer;
 import io.kumki.agent.ha.model.Situation;
 import io.kumki.dcs.cluster.ClusterStatus;
 import io.kumki.dcs.cluster.ClusterView;
@@ -44,6 +45,9 @@ public final class FailsafePromise {
         if (successor.isPresent()) {
             return new FailsafeAnswer.Replaced(successor.get().value());
         }
+        if (mayBeFreed(call.name(), s)) {
+            return new FailsafeAnswer.Replaced("being replaced");
+        }
         Duration ttl = s.settings().timing().ttl();
         leader = Optional.of(call);
         untilNanos = s.nowNanos() + ttl.toNanos();
@@ -60,6 +64,23 @@ public final class FailsafePromise {
         return shownLeadership.heldBy(caller)
                 ? Optional.empty()
                 : s.cluster().sync().leader().filter(named -> !named.equals(caller));
+    }
+
+    /**
+     * A leader key that is gone before its member key was freed, and an election is under way. This
+     * member must not follow the caller again after its vote.
+     */
+    private boolean mayBeFreed(MemberName caller, Situation s) {
+        boolean keyGoneEarly =
+                !shownLeadership.heldBy(caller)
+                        && s.cluster()
+                                .member(caller)
+                                .filter(member -> member.leaseId() != 0)
+                                .isPresent();
+        boolean voted =
+                s.server().answer().orElse(null) instanceof LocalServer.Answer.Standby standby
+                        && !standby.confirms();
+        return s.settings().fastFailover() && (keyGoneEarly || voted);
     }
 
     /** The leader that this member has confirmed. */

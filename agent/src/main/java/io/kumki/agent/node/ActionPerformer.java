@@ -174,6 +174,7 @@ final class ActionPerformer {
             }
             case Action.AcquireLeadership(var claim) -> acquire(s, claim);
             case Action.ReleaseLeadership(var lsn) -> release(s, lsn.orElse(null));
+            case Action.FreeLeaderKey(var held) -> written(store.freeLeader(held, s.cluster()));
             case Action.BeginBootstrap() -> written(store.beginBootstrap());
             case Action.CancelBootstrap() -> written(store.cancelBootstrap());
             case Action.TakeLeadAfterBootstrap() -> written(lease.takeAfterBootstrap());

@@ -52,6 +52,8 @@ public final class HaLoop {
     private final LoopMeter meter;
     private final TurnPace pace;
     private final LeaseAlarm alarm;
+    private final MachineWatch machines;
+    private final List<Companion> cutOffListeners = new ArrayList<>();
     private final QuietView quiet = new QuietView();
     private final List<Companion> companions = new ArrayList<>();
 
@@ -100,6 +102,7 @@ public final class HaLoop {
                                 () -> wokenMeanwhile = true,
                                 this::tellGuards,
                                 this::setLeaseAlarm));
+        this.machines = new MachineWatch(parts, knowledge, this::wake, this::cutOffChanged);
         companions.add(this::reportEndOfLeadership);
         companions.add(this::saveConfiguration);
         companions.add(whileRunning(_ -> primaries.look()));
@@ -116,6 +119,27 @@ public final class HaLoop {
     public void takePartIn(ProcedureDriver driver) {
         knowledge.takesPartIn(driver);
         accompany(driver);
+    }
+
+    /**
+     * Before {@link #start}: also runs this companion as soon as the primary is cut off, because
+     * that turn waits for etcd.
+     */
+    public void onCutOff(Companion companion) {
+        cutOffListeners.add(whileRunning(companion));
+    }
+
+    /**
+     * Before {@link #start}: this member doesn't announce {@code fast_failover}, so its cluster
+     * makes none.
+     */
+    public void refuseFastFailover() {
+        machines.leaseOnly();
+    }
+
+    private void cutOffChanged() {
+        publisher.publish();
+        cutOffListeners.forEach(companion -> companion.afterTurn(knowledge.now()));
     }
 
     private Companion whileRunning(Companion companion) {
@@ -163,6 +187,7 @@ public final class HaLoop {
         running = false;
         cancelNextTurn();
         alarm.cancel();
+        machines.stop();
     }
 
     /** Like {@link #stop}, but completes when the running turn has written the member key. */
@@ -217,6 +242,9 @@ public final class HaLoop {
         long begun = pace.begins();
         turn.run()
                 .onComplete(result -> {
+                    if (running) {
+                        machines.afterTurn(knowledge.now());
+                    }
                     turning = false;
                     meter.turned(clock.nanos() - begun);
                     Decision.Next next =

@@ -4,6 +4,7 @@ import io.kumki.agent.ha.AfterOperation;
 import io.kumki.agent.ha.history.Following;
 import io.kumki.agent.ha.model.Crashes;
 import io.kumki.agent.ha.model.LocalServer;
+import io.kumki.agent.ha.model.Machines;
 import io.kumki.agent.ha.model.Memory;
 import io.kumki.agent.ha.model.Operation;
 import io.kumki.agent.ha.model.OperationOutcome;
@@ -51,6 +52,7 @@ final class Knowledge {
     private TargetCheck targetCheck = TargetCheck.UNCHECKED;
     private Memory memory = Memory.FRESH;
     private int checkpointedTimeline;
+    private Machines machines = Machines.ANSWERING;
 
     Knowledge(LoopParts parts, Commitments own) {
         this.parts = parts;
@@ -105,7 +107,8 @@ final class Knowledge {
                 peers,
                 known,
                 now,
-                clock.wall());
+                clock.wall(),
+                machines);
     }
 
     void takesPartIn(ProcedureDriver driver) {
@@ -202,6 +205,10 @@ final class Knowledge {
         positions.forEach(
                 (name, lsn) -> members.computeIfPresent(name, (_, member) -> member.at(lsn)));
         view = view.withMembers(members);
+    }
+
+    void machinesObserved(Machines observed) {
+        machines = observed;
     }
 
     void serverObserved(LocalServer observed) {

@@ -8,11 +8,13 @@ import io.kumki.agent.ha.leader.CrashRules;
 import io.kumki.agent.ha.lifecycle.Published;
 import io.kumki.agent.ha.model.LocalServer;
 import io.kumki.agent.ha.model.Situation;
+import io.kumki.agent.ha.standby.FastFailoverRules;
 import io.kumki.agent.ha.standby.StandstillCheck;
 import io.kumki.agent.ha.sync.FailedPromotions;
 import io.kumki.agent.postgres.rejoin.copy.CloneProgress;
 import io.kumki.dcs.cluster.ClusterView;
 import io.kumki.dcs.cluster.Lsn;
+import io.kumki.dcs.cluster.MemberName;
 import io.kumki.dcs.cluster.ScheduledRestart;
 import io.kumki.restapi.NodeSnapshot;
 import io.kumki.restapi.documents.WireTime;
@@ -77,7 +79,8 @@ final class NodeBoard {
                         FailedPromotions.unable(s).or(() -> EarlierCopy.why(s)),
                         CrashRules.trouble(s),
                         primaries,
-                        TimelineCheck.surelyForeign(s)));
+                        TimelineCheck.surelyForeign(s),
+                        FastFailoverRules.silentLeader(s).map(MemberName::value)));
     }
 
     /** The last answer of the store. */

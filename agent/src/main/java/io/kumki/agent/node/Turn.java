@@ -8,6 +8,7 @@ import io.kumki.agent.ha.model.Durations;
 import io.kumki.agent.ha.model.LocalServer;
 import io.kumki.agent.ha.model.Operation;
 import io.kumki.agent.ha.model.OperationOutcome;
+import io.kumki.agent.ha.model.PeerAnswer;
 import io.kumki.agent.ha.model.Situation;
 import io.kumki.agent.lease.GuardDuty;
 import io.kumki.agent.lease.LeaseKeeper;
@@ -17,8 +18,11 @@ import io.kumki.dcs.cluster.Member;
 import io.kumki.dcs.cluster.MemberName;
 import io.vertx.core.Future;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
+import java.util.SortedMap;
+import java.util.TreeMap;
 
 /**
  * One pass of the loop: look, decide, act, publish.
@@ -43,6 +47,9 @@ final class Turn {
 
     /** While there is a leader, a slow answer is better than none. */
     private static final Duration ASK_LIMIT = Duration.ofSeconds(2);
+
+    /** For a member whose machine is known to accept no connections. */
+    private static final Duration SILENT_ASK_LIMIT = Duration.ofMillis(50);
 
     /** The state that a turn shares with its loop. */
     record Shared(
@@ -176,8 +183,7 @@ final class Turn {
             return act(s, first);
         }
         knowledge.remember(first.memory());
-        return parts.peers()
-                .ask(questions, s.vacant() ? ELECTION_ASK_LIMIT : ASK_LIMIT)
+        return ask(s, questions)
                 .compose(answers -> lookBeforeHandOver(s).map(answers))
                 .compose(answers -> {
                     Situation asked = knowledge.with(answers);
@@ -307,5 +313,23 @@ final class Turn {
                         .onSuccess(outcome -> publisher.note(s, decision, outcome, ""));
             }
         }
+    }
+
+    private Future<SortedMap<MemberName, PeerAnswer>> ask(Situation s, List<Member> members) {
+        Duration usual = s.vacant() ? ELECTION_ASK_LIMIT : ASK_LIMIT;
+        SortedMap<Duration, List<Member>> byLimit = new TreeMap<>();
+        for (Member member : members) {
+            Duration limit =
+                    s.machines().silent().contains(member.name()) ? SILENT_ASK_LIMIT : usual;
+            byLimit.computeIfAbsent(limit, _ -> new ArrayList<>()).add(member);
+        }
+        SortedMap<MemberName, PeerAnswer> answers = new TreeMap<>();
+        List<Future<?>> asked = new ArrayList<>();
+        byLimit.forEach((limit, group) ->
+                asked.add(
+                        parts.peers()
+                                .ask(group, limit)
+                                .andThen(part -> answers.putAll(part.result()))));
+        return Future.all(asked).map(answers);
     }
 }

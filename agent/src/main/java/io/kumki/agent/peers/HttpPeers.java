@@ -30,6 +30,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.SortedMap;
 import java.util.TreeMap;
+import java.util.function.Consumer;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
@@ -83,6 +84,11 @@ public final class HttpPeers implements Peers {
                                 ? new PeerAnswer.Unreachable("its answer is too long")
                                 : PeerDocument.read(body.toString()))
                 .otherwise(failure -> new PeerAnswer.Unreachable(message(failure)));
+    }
+
+    @Override
+    public Runnable watchMachine(Member member, Consumer<Pulse> listener) {
+        return MachineProbe.start(member, pulse -> clock.execute(() -> listener.accept(pulse)));
     }
 
     @Override

@@ -79,7 +79,8 @@ final class PeerDocument {
                 Optional.ofNullable(document.getString("impaired")),
                 Optional.ofNullable(document.getString("foreign_timeline")),
                 Optional.ofNullable(document.getString("unable")),
-                wal.getBoolean("confirms_commits", false));
+                wal.getBoolean("confirms_commits", false),
+                Optional.ofNullable(document.getString("silent_leader")));
     }
 
     private static SortedSet<String> ready(JsonObject slots) {

@@ -11,6 +11,7 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
 import java.util.SortedMap;
+import java.util.function.Consumer;
 
 /** The other members' REST APIs. */
 public interface Peers {
@@ -37,6 +38,22 @@ public interface Peers {
      */
     Future<SortedMap<MemberName, FailsafeReply>> askFailsafe(
             SortedMap<MemberName, String> members, FailsafeCall call, Duration limit);
+
+    /**
+     * Watches a member's machine, and reports each change on the loop's context. A machine that
+     * never answered isn't reported, because its address may be wrong.
+     *
+     * @return ends the watch
+     */
+    Runnable watchMachine(Member member, Consumer<Pulse> listener);
+
+    /** Whether a machine accepts connections to its agent or its server. */
+    enum Pulse {
+        ANSWERS,
+        /** The first attempts have failed. */
+        LATE,
+        SILENT
+    }
 
     /** A member's reply. */
     sealed interface FailsafeReply {

@@ -68,7 +68,7 @@ final class Routes {
                                         .orElse("");
         return new Route(
                 target,
-                nowNanos - connectedNanos > CUT_OFF_AFTER.toNanos()
+                s.machines().cutOff() || nowNanos - connectedNanos > CUT_OFF_AFTER.toNanos()
                         ? Route.State.CUT_OFF
                         : serves ? Route.State.SERVES : Route.State.IN_DOUBT,
                 renewals + role);

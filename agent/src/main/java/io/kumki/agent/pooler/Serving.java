@@ -50,7 +50,10 @@ final class Serving {
     void observe(Situation s) {
         timeline = s.timeline();
         boolean serves =
-                s.leads() && admitsClients(s) && (s.server().primary() || s.followsRemote());
+                s.leads()
+                        && !s.machines().cutOff()
+                        && admitsClients(s)
+                        && (s.server().primary() || s.followsRemote());
         untilNanos = s.nowNanos() + (serves ? s.leaseLeft().toNanos() : 0);
         if (!waiting.isEmpty() && now()) {
             List.copyOf(waiting).forEach(question -> question.tryComplete(true));

@@ -4,6 +4,7 @@ import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
 import io.kumki.agent.chaos.Checker.Row;
 import io.kumki.agent.chaos.Checker.Table;
+import io.kumki.dcs.TimeLimit;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.sql.Connection;
@@ -38,7 +39,8 @@ final class ChaosCluster {
         this.options = options;
         Path home = options.home();
         hosts = new Hosts(options.slot());
-        ChaosEtcd.NAMES.forEach(name -> etcd.add(new ChaosEtcd(name, hosts, home)));
+        options.etcdHosts()
+                .forEach(name -> etcd.add(new ChaosEtcd(name, options.etcdHosts(), hosts, home)));
         for (String name : List.of("n1", "n2", "n3")) {
             nodes.add(new ChaosNode(name, hosts, options));
         }
@@ -52,7 +54,10 @@ final class ChaosCluster {
                 Duration.ofSeconds(30),
                 () -> etcd.stream().anyMatch(ChaosEtcd::leads));
         nodes.forEach(ChaosNode::start);
-        require("a leader and two streaming standbys", Duration.ofSeconds(90), this::healthy);
+        require(
+                "a leader and two streaming standbys",
+                TimeLimit.scaled(Duration.ofSeconds(90)),
+                this::healthy);
     }
 
     static void require(String what, Duration limit, BooleanSupplier condition) {
@@ -85,13 +90,13 @@ final class ChaosCluster {
     /** Whether another member must take over if this leader's server hangs. */
     boolean replacesWhenHung(ChaosNode leader) {
         // Patroni's votes don't count in a quorum
-        boolean lacksVotes = options.mode() == Mode.QUORUM && options.patroni().isPresent();
+        boolean lacksVotes = options.mode().isQuorum() && options.patroni().isPresent();
         return !leader.runsPatroni() && !lacksVotes;
     }
 
     /** Whether the leader has chosen a synchronous standby, if the mode needs one. */
     boolean hasSuccessor(ChaosNode leader) {
-        String path = options.mode() == Mode.QUORUM ? "/quorum" : "/sync";
+        String path = options.mode().isQuorum() ? "/quorum" : "/sync";
         return !options.mode().keepsAll()
                 || others(leader).stream().anyMatch(node -> node.status(path, PROBE) == 200);
     }
@@ -193,6 +198,36 @@ final class ChaosCluster {
         try (Connection connection = node.connect();
                 Statement statement = connection.createStatement()) {
             statement.execute(sql);
+        }
+    }
+
+    /** Waits until two standbys stream and one of them may take over; returns the leader. */
+    ChaosNode awaitComplete() {
+        require(
+                "a complete cluster",
+                TimeLimit.scaled(Duration.ofSeconds(120)),
+                () ->
+                        healthy()
+                                && leader().filter(this::hasSuccessor)
+                                        .filter(ChaosCluster::feedsBoth)
+                                        .isPresent());
+        return leader().orElseThrow(() -> new IllegalStateException("the leader is gone"));
+    }
+
+    /** The member keys may be older than the last fault. */
+    private static boolean feedsBoth(ChaosNode leader) {
+        return ChaosEtcd.parse(leader.body("/patroni?fresh=true"))
+                .path("replication")
+                .findValuesAsText("state")
+                .equals(List.of("streaming", "streaming"));
+    }
+
+    static void pause(Duration time) {
+        try {
+            Thread.sleep(time);
+        } catch (InterruptedException e) {
+            Thread.currentThread().interrupt();
+            throw new IllegalStateException("interrupted", e);
         }
     }
 }

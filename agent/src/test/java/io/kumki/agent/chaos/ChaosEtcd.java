@@ -1,5 +1,11 @@
 package io.kumki.agent.chaos;
 
+import com.fasterxml.jackson.databind.JsonNode;
+import com.fasterxml.jackson.databind.ObjectMapper;
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.net.URI;
+import java.net.http.HttpRequest;
 import java.net.http.HttpResponse;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -13,11 +19,13 @@ final class ChaosEtcd {
     static final List<String> NAMES = List.of("e1", "e2", "e3");
 
     final String name;
+    private final List<String> all;
     private final Hosts hosts;
     private final Path home;
     private @Nullable Process process;
 
-    ChaosEtcd(String name, Hosts hosts, Path home) {
+    ChaosEtcd(String name, List<String> all, Hosts hosts, Path home) {
+        this.all = all;
         this.name = name;
         this.hosts = hosts;
         this.home = home;
@@ -31,14 +39,14 @@ final class ChaosEtcd {
         String members =
                 String.join(
                         ",",
-                        NAMES.stream()
+                        all.stream()
                                 .map(e -> e + "=http://" + Hosts.address(e) + ":2380")
                                 .toList());
         process =
                 hosts.start(
                         name,
                         home,
-                        home.resolve("logs/" + name + ".log"),
+                        home.resolve("logs/" + name + "-etcd.log"),
                         List.of(
                                 "etcd",
                                 "--name=" + name,
@@ -49,6 +57,7 @@ final class ChaosEtcd {
                                 "--advertise-client-urls=" + address + ":2379",
                                 "--initial-cluster=" + members,
                                 "--initial-cluster-state=new",
+                                "--pre-vote=" + !all.equals(NAMES),
                                 "--logger=zap"));
     }
 
@@ -69,5 +78,37 @@ final class ChaosEtcd {
                         "http://" + Hosts.address(name) + ":2379/metrics", Duration.ofSeconds(1))
                 .map(HttpResponse::body)
                 .orElse("");
+    }
+
+    /** A call to etcd's JSON gateway; empty if it fails. */
+    Optional<JsonNode> call(String path, String json) {
+        return ChaosNode.send(
+                        HttpRequest.newBuilder(
+                                        URI.create(
+                                                "http://"
+                                                        + Hosts.address(name)
+                                                        + ":2379/v3/"
+                                                        + path))
+                                .timeout(Duration.ofSeconds(2))
+                                .POST(HttpRequest.BodyPublishers.ofString(json))
+                                .build())
+                .filter(answer -> answer.statusCode() == 200)
+                .map(answer -> parse(answer.body()));
+    }
+
+    static JsonNode parse(String json) {
+        try {
+            return new ObjectMapper().readTree(json);
+        } catch (IOException e) {
+            throw new UncheckedIOException(e);
+        }
+    }
+
+    /** Asks this leader of etcd to hand over. */
+    void handOverTo(ChaosEtcd next) {
+        next.call("maintenance/status", "{}")
+                .map(status -> status.path("header").path("member_id"))
+                .ifPresent(id ->
+                        call("maintenance/transfer-leadership", "{\"targetID\": " + id + "}"));
     }
 }

@@ -49,6 +49,7 @@ public final class ChaosMain {
     private int rounds;
     private int faults;
     private int agentsEnded;
+    private volatile boolean inRound;
 
     private ChaosMain(Options options) throws IOException {
         this.options = options;
@@ -76,6 +77,9 @@ public final class ChaosMain {
             System.exit(2);
             return;
         }
+        if (options.isTrial()) {
+            System.exit(trial(options));
+        }
         ChaosMain chaos = new ChaosMain(options);
         int code = 1;
         try {
@@ -85,6 +89,20 @@ public final class ChaosMain {
             chaos.say("ended: %s\n%s".formatted(broken, chaos.cluster.describe()));
         }
         System.exit(code);
+    }
+
+    private static int trial(Options options) {
+        try {
+            if (options.deaths() > 0) {
+                DeathBench.run(options);
+            } else {
+                new HarmlessFaults(options).run();
+            }
+            return 0;
+        } catch (IllegalStateException | SQLException | IOException broken) {
+            System.out.println("VIOLATION: " + broken);
+            return 1;
+        }
     }
 
     private void run() throws SQLException {
@@ -104,6 +122,11 @@ public final class ChaosMain {
         writers.start();
         data.start();
         serviceBack("at the start", begin);
+
+        if (options.mode().isFast()) {
+            new LeaderKey(cluster)
+                    .freeAtRandom(new Random(options.seed()), () -> inRound, this::say);
+        }
         faults();
         boolean whole = ChaosCluster.await(WHOLE, this::wholeWithAgents);
         say(whole ? "all healed, one leads and two stream" : "NOT WHOLE AGAIN");
@@ -135,7 +158,9 @@ public final class ChaosMain {
             List<Plan> plans = Plan.draw(random, options.mode());
             boolean waits = random.nextDouble() < 0.7;
             long gapMs = random.nextInt(3000);
+            inRound = true;
             round(injector, plans, deadline);
+            inRound = false;
             if (waits) {
                 ChaosCluster.await(PATIENCE, this::wholeWithAgents);
             }

@@ -67,12 +67,10 @@ final class ChaosNode {
           listen: %2$s:8008
           connect_address: %2$s:8008
         etcd3:
-          hosts: 10.77.0.11:2379,10.77.0.12:2379,10.77.0.13:2379
+          hosts: %10$s
         bootstrap:
           dcs:
-            ttl: %9$d
-            loop_wait: 1
-            retry_timeout: 3
+            %9$s
             primary_start_timeout: 30
         %3$s
             postgresql:
@@ -109,16 +107,35 @@ final class ChaosNode {
             log_rotation_age: 0
             log_line_prefix: '%%m [%%p] '
         """
-                .formatted(
-                        name,
-                        address(),
-                        mode.settings.indent(4).stripTrailing(),
-                        data,
-                        binDir(),
-                        directory,
-                        PASSWORD,
-                        serverLogs,
-                        options.patroni().isPresent() ? PATRONI_MINIMUM_TTL : TTL);
+                        .formatted(
+                                name,
+                                address(),
+                                mode.settings.indent(4).stripTrailing(),
+                                data,
+                                binDir(),
+                                directory,
+                                PASSWORD,
+                                serverLogs,
+                                timing().indent(4).strip(),
+                                String.join(
+                                        ",",
+                                        options.etcdHosts().stream()
+                                                .map(host -> Hosts.address(host) + ":2379")
+                                                .toList()))
+                + (options.deaths() > 0
+                        ? "pgbouncer: {enabled: true, listen: '0.0.0.0:6432'}\n"
+                        : "");
+    }
+
+    private String timing() {
+        if (options.harmless() > 0) {
+            // only a fast failover can cost the key then, even if an agent starts slowly
+            return "ttl: 120\ncrash_loop_limit: 0";
+        }
+        return options.isTrial()
+                ? "ttl: 30"
+                : "ttl: %d\nloop_wait: 1\nretry_timeout: 3"
+                        .formatted(options.patroni().isPresent() ? PATRONI_MINIMUM_TTL : TTL);
     }
 
     private static Path binDir() {
@@ -132,7 +149,7 @@ final class ChaosNode {
     }
 
     boolean runsPatroni() {
-        return options.patroni().isPresent() && name.equals("n3");
+        return options.patroni().isPresent() && (options.deaths() > 0 || name.equals("n3"));
     }
 
     private Path program() {
@@ -230,7 +247,7 @@ final class ChaosNode {
                 .orElse("no answer");
     }
 
-    private static Optional<HttpResponse<String>> send(HttpRequest request) {
+    static Optional<HttpResponse<String>> send(HttpRequest request) {
         try {
             return Optional.of(HTTP.send(request, HttpResponse.BodyHandlers.ofString()));
         } catch (IOException _) {

@@ -6,7 +6,9 @@ enum Mode {
     SYNC("synchronous_mode: on"),
     STRICT("synchronous_mode: on\nsynchronous_mode_strict: true"),
     QUORUM("synchronous_mode: quorum"),
-    FAILSAFE("synchronous_mode: on\nfailsafe_mode: true");
+    FAILSAFE("synchronous_mode: on\nfailsafe_mode: true"),
+    FAST("synchronous_mode: on\nfast_failover: true"),
+    FAST_QUORUM("synchronous_mode: quorum\nfast_failover: true");
 
     /** Lines of the dynamic configuration. */
     final String settings;
@@ -18,5 +20,13 @@ enum Mode {
     /** Whether a lost acknowledged row is a violation. */
     boolean keepsAll() {
         return this != ASYNC;
+    }
+
+    boolean isQuorum() {
+        return this == QUORUM || this == FAST_QUORUM;
+    }
+
+    boolean isFast() {
+        return this == FAST || this == FAST_QUORUM;
     }
 }

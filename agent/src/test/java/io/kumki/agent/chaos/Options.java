@@ -20,6 +20,8 @@ import java.util.Random;
  * @param distribution that is run
  * @param incidentEvery every round with a multiple of this number is an incident; 0 for none
  * @param patroni the installation of Patroni that one member runs
+ * @param deaths runs {@link DeathBench} instead, with that many deaths
+ * @param harmless runs {@link HarmlessFaults} instead, with that many rounds
  */
 record Options(
         Duration time,
@@ -29,7 +31,9 @@ record Options(
         Path home,
         Path distribution,
         int incidentEvery,
-        Optional<Path> patroni) {
+        Optional<Path> patroni,
+        int deaths,
+        int harmless) {
 
     private static final List<String> KNOWN =
             List.of(
@@ -38,6 +42,8 @@ record Options(
                     "--mode",
                     "--incident-every",
                     "--patroni",
+                    "--deaths",
+                    "--harmless",
                     "--slot",
                     "--home",
                     "--distribution");
@@ -50,7 +56,7 @@ record Options(
         for (int i = 0; i < args.length; i += 2) {
             if (!KNOWN.contains(args[i])) {
                 throw new IllegalArgumentException(
-                        "unknown option \"" + args[i] + "\"; known are " + KNOWN.subList(0, 5));
+                        "unknown option \"" + args[i] + "\"; known are " + KNOWN.subList(0, 7));
             }
             if (i + 1 == args.length) {
                 throw new IllegalArgumentException("\"" + args[i] + "\" needs a value");
@@ -96,7 +102,9 @@ record Options(
                 Path.of(values.getOrDefault("--home", "")),
                 Path.of(values.getOrDefault("--distribution", "")),
                 Integer.parseInt(every),
-                patroni);
+                patroni,
+                count(values, "--deaths"),
+                count(values, "--harmless"));
     }
 
     private static Mode mode(String name) {
@@ -109,5 +117,37 @@ record Options(
                                         + name
                                         + "\" is none of "
                                         + Arrays.toString(Mode.values()).toLowerCase(Locale.ROOT)));
+    }
+
+    private static int count(Map<String, String> values, String option) {
+        String text = values.getOrDefault(option, "0");
+        if (!text.matches("[0-9]{1,4}")) {
+            throw new IllegalArgumentException(
+                    option + " \"" + text + "\" isn't a number such as 10");
+        }
+        return Integer.parseInt(text);
+    }
+
+    boolean isTrial() {
+        return deaths > 0 || harmless > 0;
+    }
+
+    /** In a trial, each node's host has its own etcd member. */
+    List<String> etcdHosts() {
+        return isTrial() ? List.of("n1", "n2", "n3") : ChaosEtcd.NAMES;
+    }
+
+    Options with(Path otherHome, Optional<Path> otherPatroni) {
+        return new Options(
+                time,
+                seed,
+                mode,
+                slot,
+                otherHome,
+                distribution,
+                incidentEvery,
+                otherPatroni,
+                deaths,
+                harmless);
     }
 }

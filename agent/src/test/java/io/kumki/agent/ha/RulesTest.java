@@ -35,6 +35,7 @@ import io.kumki.agent.ha.model.OperatorCommand;
 import io.kumki.agent.ha.model.Rejoin;
 import io.kumki.agent.ha.model.StandbyTarget;
 import io.kumki.agent.ha.model.Upstream;
+import io.kumki.agent.ha.standby.FastFailoverRows;
 import io.kumki.agent.ha.standby.FollowerRows;
 import io.kumki.dcs.cluster.Lsn;
 import io.kumki.dcs.cluster.MemberName;
@@ -160,6 +161,7 @@ public class RulesTest {
                         EarlierCopyRows.all(),
                         LastingRows.all(),
                         FollowerRows.all(),
+                        FastFailoverRows.all(),
                         ElectionRows.all(),
                         VoteRows.all(),
                         PauseRows.all(),

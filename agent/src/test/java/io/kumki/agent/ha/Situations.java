@@ -16,6 +16,7 @@ import io.kumki.agent.ha.model.LocalServer.ClusterState;
 import io.kumki.agent.ha.model.LocalServer.ControlData;
 import io.kumki.agent.ha.model.LocalServer.DataDirectory;
 import io.kumki.agent.ha.model.LocalServer.Postmaster;
+import io.kumki.agent.ha.model.Machines;
 import io.kumki.agent.ha.model.Memory;
 import io.kumki.agent.ha.model.Operation;
 import io.kumki.agent.ha.model.OperatorCommand;
@@ -50,6 +51,7 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.OptionalLong;
+import java.util.Set;
 import java.util.SortedMap;
 import java.util.SortedSet;
 import java.util.TreeMap;
@@ -134,6 +136,7 @@ public final class Situations {
     private final TreeMap<String, Boolean> slotsReady = new TreeMap<>();
     private boolean clientsHeldOff;
     private boolean refuses;
+    private Machines machines = Machines.ANSWERING;
     private boolean promotionAsked;
     private Self.SlotPolicy slotPolicy =
             new Self.SlotPolicy(
@@ -381,6 +384,33 @@ public final class Situations {
     /** The store answered, and what it said leaves the lead in doubt. */
     public Situations inDoubt(String why) {
         leadership = new Leadership.Unknown(why, false);
+        return this;
+    }
+
+    /** The option is on, and all members announce it. */
+    public Situations fastFailover() {
+        members.replaceAll((name, old) ->
+                new Member(
+                        name,
+                        old.addresses(),
+                        new Member.Status(
+                                old.status().state(),
+                                old.status().role(),
+                                old.status().version(),
+                                false,
+                                false,
+                                new TreeMap<>(),
+                                Optional.empty(),
+                                false,
+                                true),
+                        old.wal(),
+                        old.tags(),
+                        7));
+        return set("fast_failover", true);
+    }
+
+    public Situations silentMachine(String name) {
+        machines = new Machines(Set.of(new MemberName(name)), false, false);
         return this;
     }
 
@@ -1032,6 +1062,7 @@ public final class Situations {
                 peers,
                 memory,
                 now,
-                wall);
+                wall,
+                machines);
     }
 }

@@ -326,4 +326,13 @@ class ImageConventionsTest {
         }
         assertThat(Files.readString(file)).contains(tables).isEqualTo(expected);
     }
+
+    @Test
+    void fastFailoverBringsSynchronousReplicationAndNeedsACluster() throws Exception {
+        assertThat(container.dryRun(MEMBER + "FAST_FAILOVER=true"))
+                .contains("fast_failover: true")
+                .containsPattern("synchronous_mode: .?(on|true)");
+        assertThatThrownBy(() -> container.node("FAST_FAILOVER=true"))
+                .hasMessageContaining("needs a cluster of three members");
+    }
 }

@@ -2,6 +2,7 @@ package io.kumki.agent.lease;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.kumki.agent.ha.Situations;
 import io.kumki.agent.ha.model.Situation;
 import io.kumki.agent.node.ActionPerformerTest;
 import io.kumki.agent.node.PlainSelf;
@@ -94,6 +95,17 @@ class FailsafePromiseTest {
                 none.history(),
                 none.failsafe(),
                 9);
+    }
+
+    @Test
+    void isRefusedToALeaderWhoseKeyWasFreedButNotToOneWhoseLeaseRanOut() {
+        Situations given = Situations.standby().fastFailover().set("failsafe_mode", true).vacant();
+
+        assertThat(promise.answer(CALL, given.get())).isInstanceOf(FailsafeAnswer.Replaced.class);
+        assertThat(promise.answer(CALL, given.without("n1").get()))
+                .isInstanceOf(FailsafeAnswer.Accepted.class);
+        assertThat(promise.answer(CALL, given.voted().get()))
+                .isInstanceOf(FailsafeAnswer.Replaced.class);
     }
 
     @Test

@@ -1,6 +1,7 @@
 package io.kumki.agent.node;
 
 import io.kumki.agent.ha.model.LocalServer;
+import io.kumki.agent.ha.model.Machines;
 import io.kumki.agent.ha.model.Memory;
 import io.kumki.agent.ha.model.Self;
 import io.kumki.agent.ha.model.Situation;
@@ -45,6 +46,7 @@ public final class PlainSituation {
                 Optional.empty(),
                 Memory.FRESH,
                 nowNanos,
-                wall);
+                wall,
+                Machines.ANSWERING);
     }
 }

@@ -233,19 +233,7 @@ final class BrokenRules {
 
     private static PeerAnswer blind(PeerAnswer answer) {
         return answer instanceof PeerAnswer.Reached reached
-                ? new PeerAnswer.Reached(
-                        reached.primary(),
-                        reached.state(),
-                        Lsn.ZERO,
-                        reached.timeline(),
-                        reached.tags(),
-                        reached.watchdogFailed(),
-                        reached.readySlots(),
-                        reached.complete(),
-                        reached.impaired(),
-                        reached.foreignTimeline(),
-                        reached.unable(),
-                        reached.confirmsCommits())
+                ? reached.withPosition(Lsn.ZERO)
                 : answer;
     }
 

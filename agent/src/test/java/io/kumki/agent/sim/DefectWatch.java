@@ -53,7 +53,10 @@ final class DefectWatch implements AutoCloseable {
         return entry.getLoggerName().endsWith(".DecisionLog")
                 || mode == Simulation.Mode.NAMESAKE
                         && message.contains("two nodes have the same name")
-                || (mode == Simulation.Mode.PAUSED || mode == Simulation.Mode.UNFENCED)
+                || (mode == Simulation.Mode.PAUSED
+                                || mode == Simulation.Mode.UNFENCED
+                                || mode == Simulation.Mode.FAST
+                                || mode == Simulation.Mode.FAST_QUORUM)
                         && message.contains("more than one primary takes writes");
     }
 

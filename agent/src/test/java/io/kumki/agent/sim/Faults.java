@@ -1,6 +1,8 @@
 package io.kumki.agent.sim;
 
 import io.kumki.agent.ha.model.OperatorCommand;
+import io.kumki.dcs.ClusterStore;
+import io.kumki.dcs.cluster.ClusterView;
 import io.kumki.dcs.cluster.DynamicConfig;
 import io.kumki.dcs.cluster.FailoverRequest;
 import io.kumki.dcs.cluster.MemberName;
@@ -86,7 +88,9 @@ final class Faults {
          */
         UPGRADE_CANCELLED,
         /** The same for rolling restarts. */
-        ROLLING_CANCELLED
+        ROLLING_CANCELLED,
+        /** The leader key is freed without a reason, often at the worst moment. */
+        KEY_FREED
     }
 
     private final Cluster cluster;
@@ -115,6 +119,18 @@ final class Faults {
     }
 
     void begin() {
+        if (cluster.scenario().has(Kind.KEY_FREED)) {
+            cluster.etcd()
+                    .watch(change -> {
+                        if (change == ClusterStore.Change.SYNC && chance.happens(0.15)) {
+                            cluster.leader()
+                                    .ifPresent(leader ->
+                                            world.after(
+                                                    chance.millis(0, 400),
+                                                    () -> freeKeyOf(leader)));
+                        }
+                    });
+        }
         endsAt = world.now() + cluster.scenario().faultPhase();
         if (cluster.scenario().upgrades() || cluster.scenario().rolls()) {
             new ProcedureOperator(cluster, chance.fork(), this).begin();
@@ -312,6 +328,7 @@ final class Faults {
             case STORE_RESTORED -> restoreStore(cluster.etcd().backup());
             case RESTORE_CANCELLED -> RestoreOperator.cancel(cluster.etcd());
             case UPGRADE_CANCELLED, ROLLING_CANCELLED -> ProcedureOperator.cancel(cluster);
+            case KEY_FREED -> cluster.leader().ifPresent(this::freeKeyOf);
             case STORE_EMPTIED -> emptyStore();
             case CLUSTER_STOPPED -> stops.stopAndStart(() -> {});
             case STORE_REVOKES_LEASES -> revoke();
@@ -624,5 +641,38 @@ final class Faults {
                                                 .filter(name -> name.value().hashCode() % 2 == 0)
                                                 .isPresent()),
                         0);
+    }
+
+    /**
+     * The leader may miss it, lose a standby that it then tries to do without, or restart its
+     * server.
+     */
+    private void freeKeyOf(SimNode leader) {
+        if (over || world.now() < quietUntil) {
+            return;
+        }
+        if (chance.happens(0.5)) {
+            cut(leader.name(), otherThan(leader), true);
+        }
+        if (chance.happens(0.25)) {
+            leader.server().gone();
+        }
+        world.after(
+                chance.millis(0, chance.happens(0.7) ? 50 : 8_000),
+                () -> {
+                    ClusterView view = cluster.etcd().view();
+                    if (over
+                            || cluster.etcd().down()
+                            || view.leader().isEmpty()
+                            || !view.sync().leader().equals(view.leader())
+                            || view.failover().present()) {
+                        return;
+                    }
+                    if (chance.happens(0.6)) {
+                        cut(leader.name(), SimNetwork.STORE, true);
+                    }
+                    world.trace(() -> "the leader key is freed");
+                    cluster.etcd().freeLeader();
+                });
     }
 }

@@ -116,7 +116,10 @@ final class Invariants {
         cluster.restores().committed(server);
         cluster.upgrades().committed(server);
         boolean leads = cluster.etcd().leader().filter(server.name()::equals).isPresent();
-        if (keyless.isSecondPrimary(server) || cluster.scenario().unfenced() && !leads) {
+        // such a primary still writes, but nothing that it acknowledges may be lost
+        boolean freed =
+                cluster.etcd().wasFreed(server.name()) && server.node().guard().withinDeadline();
+        if (freed || keyless.isSecondPrimary(server) || cluster.scenario().unfenced() && !leads) {
             return;
         }
         if (cluster.settings().synchronousMode() == SynchronousMode.OFF

@@ -70,6 +70,7 @@ record Scenario(
                                 Faults.Kind.RESTORE_CANCELLED,
                                 Faults.Kind.UPGRADE_CANCELLED,
                                 Faults.Kind.ROLLING_CANCELLED,
+                                Faults.Kind.KEY_FREED,
                                 Faults.Kind.COPY_PROMOTED))) {
             weights.put(kind, chance.happens(0.3) ? 0.0 : chance.between(0.1, 1.0));
         }
@@ -269,6 +270,25 @@ record Scenario(
                 faultPhase,
                 faultPause,
                 new TreeMap<>(Map.of(Faults.Kind.STANDBY_SILENT, 1.0)));
+    }
+
+    /** The same with {@code fast_failover}, and the leader key is also freed at random. */
+    Scenario withFastFailover(String synchronousMode, long seed) {
+        Scenario base = withSync(seed).withMore(Faults.Kind.KEY_FREED);
+        Map<String, Object> more = new LinkedHashMap<>(base.dynamic);
+        more.put("synchronous_mode", synchronousMode);
+        more.put("fast_failover", true);
+        return new Scenario(
+                nodes,
+                more,
+                tags,
+                canRewind,
+                cloneAfterFailedRewind,
+                cloneWhenDiverged,
+                supervisorPause,
+                faultPhase,
+                faultPause,
+                base.weights);
     }
 
     /** The same in failsafe mode. */

@@ -18,6 +18,7 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.TreeSet;
@@ -48,6 +49,7 @@ final class SimEtcd {
     private @Nullable String brokenPromiseTo;
     private long restoredAt;
     private long leaderLostAt;
+    private final Set<String> freed = new TreeSet<>();
 
     /** A key's value and where it comes from. */
     record Entry(Object value, long createRevision, long modRevision, long leaseId) {}
@@ -239,6 +241,7 @@ final class SimEtcd {
         if (key.equals(LEADER)) {
             if (before == null) {
                 brokenPromiseTo = null;
+                freed.remove(value.toString());
             }
             if (before == null || !before.value().equals(value)) {
                 world.trace(() -> "etcd leader key: " + value);
@@ -261,6 +264,18 @@ final class SimEtcd {
             tell(key, true);
         }
         return revision;
+    }
+
+    /** Deletes the leader key as a standby does; returns the revision. */
+    long freeLeader() {
+        leader().ifPresent(freed::add);
+        put("sync", sync(), 0);
+        return delete(LEADER);
+    }
+
+    /** Whether this member's key was freed, and it hasn't taken the key since. */
+    boolean wasFreed(String member) {
+        return freed.contains(member);
     }
 
     /** When the leader key was last deleted. */

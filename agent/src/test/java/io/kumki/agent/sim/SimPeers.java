@@ -87,6 +87,14 @@ final class SimPeers implements Peers {
                 });
     }
 
+    @Override
+    public Runnable watchMachine(Member member, Consumer<Pulse> listener) {
+        SimNode other = node.parts().cluster().node(member.name().value());
+        return other == null || !node.parts().scenario().has(Faults.Kind.KEY_FREED)
+                ? () -> {}
+                : new SimProbe(node, other, clock, listener).start();
+    }
+
     /** People look at pages, not at simulations. */
     @Override
     public Future<Optional<Lease>> askLease(Member leader, Duration limit) {
@@ -151,6 +159,7 @@ final class SimPeers implements Peers {
         NodeSnapshot.Condition condition = snapshot.condition();
         PeerAnswer.Reached reached = condition.impaired().map(told::impairedBy).orElse(told);
         reached = condition.foreignTimeline().map(reached::onForeignTimeline).orElse(reached);
+        reached = reached.withSilentLeader(condition.silentLeader());
         return condition.unable().map(reached::unableTo).orElse(reached);
     }
 

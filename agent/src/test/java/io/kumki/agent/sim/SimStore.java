@@ -169,7 +169,7 @@ final class SimStore implements ClusterStore {
                 () -> {
                     boolean extended = current.isPresent() && etcd.extend(current.getAsLong(), ttl);
                     long id = extended ? current.getAsLong() : etcd.grant(ttl);
-                    boolean leads = etcd.leaderHangsOn(node.name(), id) || ledBeforeRestore(id);
+                    boolean leads = etcd.leaderHangsOn(node.name(), id) || lostKeyUnseen(id);
                     return new Refreshed(new LeaseRenewal(id, sent, ttl, !extended), leads);
                 },
                 answer -> {
@@ -184,9 +184,10 @@ final class SimStore implements ClusterStore {
         clock.schedule(step, () -> refresh(current, promise, step, left - 1));
     }
 
-    /** Whether etcd took the leader key from this lease by a restore, after the last read. */
-    private boolean ledBeforeRestore(long leaseId) {
-        return etcd.brokenPromiseTo().filter(node.name()::equals).isPresent()
+    /** Whether a restore or a standby took the leader key from this lease, after the last read. */
+    private boolean lostKeyUnseen(long leaseId) {
+        return (etcd.wasFreed(node.name())
+                        || etcd.brokenPromiseTo().filter(node.name()::equals).isPresent())
                 && readLeadership instanceof Leadership.Held held
                 && held.holder().value().equals(node.name())
                 && held.leaseId() == leaseId;
@@ -287,6 +288,18 @@ final class SimStore implements ClusterStore {
                     node.parts().cluster().invariants().released(self.value());
                     return new WriteOutcome.Applied(etcd.delete(SimEtcd.LEADER));
                 });
+    }
+
+    @Override
+    public Future<WriteOutcome> freeLeader(Leadership.Held held, ClusterView seen) {
+        return guarded(
+                SimEtcd.LEADER,
+                () ->
+                        at(SimEtcd.LEADER, OptionalLong.of(held.modRevision()))
+                                && BAR_FREEING.stream()
+                                        .flatMap(key -> etcd.entry(key).stream())
+                                        .noneMatch(entry -> entry.modRevision() > seen.revision()),
+                etcd::freeLeader);
     }
 
     @Override

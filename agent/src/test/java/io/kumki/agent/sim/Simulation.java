@@ -87,11 +87,20 @@ final class Simulation {
          */
         UPGRADE,
         /** An operator requests and cancels rolling restarts. */
-        ROLLING;
+        ROLLING,
+        /**
+         * {@code fast_failover} with {@code synchronous_mode: on}, and keys that are freed at
+         * random.
+         */
+        FAST,
+        /** The same in quorum mode. */
+        FAST_QUORUM;
 
         private Scenario of(Scenario drawn, long seed) {
             return switch (this) {
                 case PLAIN -> drawn;
+                case FAST -> drawn.withFastFailover("on", seed);
+                case FAST_QUORUM -> drawn.withFastFailover("quorum", seed);
                 case PITR -> drawn.withProcedures(Faults.Kind.RESTORE_CANCELLED, seed);
                 case UPGRADE -> drawn.withProcedures(Faults.Kind.UPGRADE_CANCELLED, seed);
                 case ROLLING -> drawn.withProcedures(Faults.Kind.ROLLING_CANCELLED, seed);
@@ -177,6 +186,7 @@ final class Simulation {
                 awaitWhole(cluster, scenario.recoveryBound(), "after the faults", hopeless);
                 if (mode == Mode.PAUSED
                         || mode == Mode.UNFENCED
+                        || scenario.has(Faults.Kind.KEY_FREED)
                         || mode == Mode.PITR
                         || mode == Mode.UPGRADE
                         || mode == Mode.ROLLING

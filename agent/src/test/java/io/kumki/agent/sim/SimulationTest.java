@@ -41,6 +41,8 @@ class SimulationTest {
         "LASTING, 20",
         "PAUSED, 60",
         "UNFENCED, 60",
+        "FAST, 100",
+        "FAST_QUORUM, 100",
         "BULK, 10",
         "REINIT, 40",
         "NAMESAKE, 10",

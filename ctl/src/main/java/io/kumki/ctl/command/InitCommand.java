@@ -10,6 +10,7 @@ import io.kumki.ctl.setup.Machine;
 import io.kumki.ctl.setup.Revision;
 import io.kumki.ctl.setup.StorageOptions;
 import io.kumki.ctl.setup.Syntax;
+import io.kumki.dcs.cluster.FastFailover;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -96,6 +97,12 @@ final class InitCommand extends SetupCommand {
     private boolean restCertificates;
 
     @Option(
+            names = "--fast-failover",
+            description =
+                    "replace a dead primary within seconds; see docs/options/fast-failover.md for the price")
+    private boolean fastFailover;
+
+    @Option(
             names = "--etcd",
             paramLabel = "URL",
             split = ",",
@@ -125,6 +132,9 @@ final class InitCommand extends SetupCommand {
         if (noBackups == (backups != null) || (noBackups && storage != null)) {
             throw wrongUsage("Give either --backups PATH or --no-backups.");
         }
+        if (fastFailover && machines.size() < FastFailover.FEWEST_MEMBERS) {
+            throw wrongUsage("--fast-failover needs at least three machines.");
+        }
         Syntax.NAME.check("the cluster's name", name);
         Description cluster =
                 new Description(
@@ -136,7 +146,8 @@ final class InitCommand extends SetupCommand {
                                 clientNames,
                                 Objects.requireNonNullElse(database, name),
                                 role),
-                        new Description.Options(Optional.ofNullable(backups), restCertificates),
+                        new Description.Options(
+                                Optional.ofNullable(backups), restCertificates, fastFailover),
                         Revision.first());
         StorageOptions options =
                 storage == null

@@ -9,6 +9,7 @@ import io.kumki.ctl.output.Table;
 import io.kumki.ctl.session.ClusterAccess;
 import io.kumki.dcs.cluster.Amounts;
 import io.kumki.dcs.cluster.ClusterSettings;
+import io.kumki.dcs.cluster.FastFailover;
 import io.kumki.dcs.cluster.MemberName;
 import io.kumki.dcs.health.Rehearsal;
 import io.kumki.dcs.health.Report;
@@ -112,9 +113,11 @@ final class RehearseCommand extends ClusterCommand {
                         + " would take over"
                         + (leader.isEmpty()
                                 ? "."
-                                : " when its lease runs out (at most "
-                                        + settings.timing().ttl().toSeconds()
-                                        + " s)."));
+                                : FastFailover.applies(rehearsal.view(), settings)
+                                        ? " within seconds (fast_failover)."
+                                        : " when its lease runs out (at most "
+                                                + settings.timing().ttl().toSeconds()
+                                                + " s)."));
         long behind = rehearsal.behindBytes(winners.getFirst());
         if (settings.standbyCluster().isPresent()) {
             print("A standby cluster has no commits of its own to lose.");

@@ -73,7 +73,10 @@ record MachineFiles(Bundle bundle, LocalSoftware software, InstallRequest reques
                                                 .orElse(""))
                         : "  initdb: [{encoding: UTF8}, {locale: C.UTF-8}, data-checksums]\n  post_bootstrap: %s/psql -X -v ON_ERROR_STOP=1 -f %s -d"
                                 .formatted(software.binDir(), APPLICATION);
-        return new Template("bootstrap.yml").with("source", source).text();
+        return new Template("bootstrap.yml")
+                .with("fast_failover", bundle.cluster().options().fastFailover())
+                .with("source", source)
+                .text();
     }
 
     String application() {

@@ -16,7 +16,8 @@ public record Description(
      * @param backups the path of pgBackRest's repository; empty for no backups
      * @param restCertificates whether changes through the REST API need a client certificate
      */
-    public record Options(Optional<String> backups, boolean restCertificates) {
+    public record Options(
+            Optional<String> backups, boolean restCertificates, boolean fastFailover) {
         public Options {
             backups = backups.map(path -> Path.of(Syntax.PATH.check("backups", path)).toString());
         }

@@ -22,6 +22,7 @@ public final class DescriptionFile {
                     "role",
                     "backups",
                     "rest_certificates",
+                    "fast_failover",
                     "id",
                     "revision",
                     "ca_step");
@@ -47,7 +48,9 @@ public final class DescriptionFile {
                         fields.text("database"),
                         fields.text("role")),
                 new Description.Options(
-                        fields.textOrFalse("backups"), fields.flag("rest_certificates")),
+                        fields.textOrFalse("backups"),
+                        fields.flag("rest_certificates"),
+                        fields.flag("fast_failover")),
                 new Revision(fields.text("id"), fields.count("revision"), fields.count("ca_step")));
     }
 
@@ -78,6 +81,7 @@ public final class DescriptionFile {
                 .with("role", cluster.clients().role())
                 .with("backups", cluster.options().backups().orElse("false"))
                 .with("rest_certificates", cluster.options().restCertificates())
+                .with("fast_failover", cluster.options().fastFailover())
                 .with("id", cluster.revision().id())
                 .with("revision", cluster.revision().number())
                 .with("ca_step", cluster.revision().caStep())

@@ -218,6 +218,15 @@ class InstallationTest {
     }
 
     @Test
+    void fastFailoverReachesTheNewClustersSettings() {
+        place.succeed("init shop " + Workplace.MACHINES + " --no-backups --fast-failover");
+
+        place.install("pg-1");
+
+        assertThat(place.setting("bootstrap.dcs.fast_failover")).isEqualTo(true);
+    }
+
+    @Test
     void noBackupsIsWrittenAsAChoice() {
         place.succeed("init shop " + Workplace.MACHINES + " --no-backups --rest-certificates");
 

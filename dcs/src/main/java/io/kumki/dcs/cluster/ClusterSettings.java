@@ -29,6 +29,7 @@ public record ClusterSettings(
         Duration primaryStopTimeout,
         boolean checkTimeline,
         boolean failsafeMode,
+        boolean fastFailover,
         boolean pause,
         SynchronousMode synchronousMode,
         boolean synchronousModeStrict,

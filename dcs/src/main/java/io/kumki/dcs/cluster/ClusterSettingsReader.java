@@ -42,6 +42,7 @@ final class ClusterSettingsReader {
                 renamedSeconds(values, "primary_stop_timeout", "master_stop_timeout", 0),
                 bool(values, "check_timeline"),
                 bool(values, "failsafe_mode"),
+                bool(values, "fast_failover"),
                 bool(values, "pause"),
                 standbyCluster.isPresent()
                         ? SynchronousMode.OFF

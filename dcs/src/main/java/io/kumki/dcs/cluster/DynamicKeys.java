@@ -17,7 +17,7 @@ public final class DynamicKeys {
                     + " synchronous_mode_strict synchronous_node_count failsafe_mode"
                     + " check_timeline pause standby_cluster slots permanent_replication_slots"
                     + " permanent_slots ignore_slots member_slots_ttl postgresql"
-                    + " crash_loop_limit crash_loop_window"
+                    + " crash_loop_limit crash_loop_window fast_failover"
                     + " primary_race_backoff";
 
     /** The keys of the section {@code postgresql}, separated by blanks. */

@@ -63,6 +63,8 @@ public record Member(
      *     timeline, so pg_rewind can't use it
      * @param pendingRestart parameters that wait for a restart. Empty if none does
      * @param pause whether this member has entered maintenance mode
+     * @param fastFailover whether this member supports {@code fast_failover}, and has read that it
+     *     is on
      */
     public record Status(
             String state,
@@ -72,7 +74,30 @@ public record Member(
             boolean restartPending,
             SortedMap<String, ParameterChange> pendingRestart,
             Optional<ScheduledRestart> scheduledRestart,
-            boolean pause) {
+            boolean pause,
+            boolean fastFailover) {
+
+        /** Of a member that takes no part in fast failovers. */
+        public Status(
+                String state,
+                String role,
+                String version,
+                boolean checkpointAfterPromoteDue,
+                boolean restartPending,
+                SortedMap<String, ParameterChange> pendingRestart,
+                Optional<ScheduledRestart> scheduledRestart,
+                boolean pause) {
+            this(
+                    state,
+                    role,
+                    version,
+                    checkpointAfterPromoteDue,
+                    restartPending,
+                    pendingRestart,
+                    scheduledRestart,
+                    pause,
+                    false);
+        }
 
         public Status {
             pendingRestart = Collections.unmodifiableSortedMap(new TreeMap<>(pendingRestart));

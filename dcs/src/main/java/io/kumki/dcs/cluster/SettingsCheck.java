@@ -206,7 +206,12 @@ public final class SettingsCheck {
     private void switches() {
         String allowed = "true or false (on, off, yes, no, 1, 0)";
         for (String key :
-                List.of("pause", "failsafe_mode", "check_timeline", "synchronous_mode_strict")) {
+                List.of(
+                        "pause",
+                        "failsafe_mode",
+                        "fast_failover",
+                        "check_timeline",
+                        "synchronous_mode_strict")) {
             Object value = values.get(key);
             if (value != null && LenientValues.bool(value).isEmpty()) {
                 find(key, value, allowed, "members treat it as false");

@@ -12,6 +12,12 @@ final class CallTimes {
     /** No attempt starts with less time left. */
     static final Duration MINIMUM = Duration.ofMillis(20);
 
+    /** The timeout of a read just after a machine has died. */
+    static final Duration HURRIED_TRY = Duration.ofMillis(250);
+
+    /** Long enough for etcd's own election. Afterwards a slow etcd gets its time again. */
+    static final Duration HURRY = Duration.ofSeconds(3);
+
     private static final Duration LONGEST_FIRST_TRY = Duration.ofSeconds(1);
 
     /** The first call also connects and loads classes, which takes seconds on a busy machine. */

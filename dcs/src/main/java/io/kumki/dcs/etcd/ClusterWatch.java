@@ -125,6 +125,23 @@ final class ClusterWatch implements WatchStream.Receiver {
         }
     }
 
+    /** Replaces the watch unless its server answers at once. */
+    void checkNow() {
+        WatchStream checked = stream;
+        if (checked == null) {
+            return;
+        }
+        suspect(checked.endpoint());
+        vertx.setTimer(
+                CallTimes.HURRIED_TRY.toMillis(),
+                _ -> {
+                    if (stream == checked && asked) {
+                        endpoints.failed(checked.endpoint());
+                        giveUp("silent, like the leader's machine");
+                    }
+                });
+    }
+
     private void askRevision() {
         if (closed) {
             return;

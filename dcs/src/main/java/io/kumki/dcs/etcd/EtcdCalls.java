@@ -75,6 +75,7 @@ final class EtcdCalls {
     private final Terms terms = new Terms();
     private Timing timing = Timing.DEFAULT;
     private Runnable roundLost = () -> {};
+    private long hurryUntilNanos;
     private boolean outage;
     private boolean certificateLogged;
     private boolean closed;
@@ -96,6 +97,12 @@ final class EtcdCalls {
         this.tokens = tokens;
         this.nanoClock = nanoClock;
         this.suspicion = suspicion;
+        this.hurryUntilNanos = nanoClock.getAsLong();
+    }
+
+    /** Shortens the attempts of reads for a while. Writes then use the endpoint that answered. */
+    void hurry() {
+        hurryUntilNanos = nanoClock.getAsLong() + CallTimes.HURRY.toNanos();
     }
 
     void configure(Timing newTiming) {
@@ -198,7 +205,7 @@ final class EtcdCalls {
 
         /** No endpoint gave a usable answer. */
         private long loseRound() {
-            rounds++;
+            rounds = hurries() ? 1 : rounds + 1;
             endpoints.lookUpMissing();
             roundLost.run();
             return CallTimes.pauseBefore(rounds).toMillis()
@@ -244,7 +251,14 @@ final class EtcdCalls {
                     : trouble;
         }
 
+        private boolean hurries() {
+            return method.equals(EtcdApi.RANGE) && nanoClock.getAsLong() - hurryUntilNanos < 0;
+        }
+
         private Duration tryTime(Endpoint endpoint) {
+            if (hurries() && left().compareTo(CallTimes.HURRIED_TRY) > 0) {
+                return CallTimes.HURRIED_TRY;
+            }
             return endpoint.limit(
                     CallTimes.tryTime(
                             timing, rounds, endpoint.everAnswered(), round.size(), left()));

@@ -252,6 +252,14 @@ public final class EtcdClusterStore extends KeyValueStore {
     }
 
     @Override
+    public void expectLostServer() {
+        context.runOnContext(_ -> {
+            calls.hurry();
+            watch.checkNow();
+        });
+    }
+
+    @Override
     public String describe() {
         String error = calls.lastError();
         return "etcd at " + endpointInUse + (error.isEmpty() ? "" : ", last error: " + error);

@@ -117,6 +117,17 @@ abstract class KeyValueStore implements OperatorStore {
     }
 
     @Override
+    public Future<WriteOutcome> freeLeader(Leadership.Held held, ClusterView seen) {
+        Write free =
+                Write.deleteAsRead(path, "leader", held)
+                        .andPut(path.key("sync"), SyncJson.write(seen.sync()));
+        for (String key : BAR_FREEING) {
+            free = free.unlessNewer(path.key(key), seen.revision());
+        }
+        return perform(free);
+    }
+
+    @Override
     public Future<WriteOutcome> putMember(Member member, long leaseId) {
         return perform(
                 Write.put(path, "members/" + member.name(), MemberJson.write(member), leaseId));

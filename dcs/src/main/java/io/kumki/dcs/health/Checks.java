@@ -25,6 +25,7 @@ final class Checks {
         findings.addAll(BackupChecks.of(evidence));
         findings.addAll(SectionChecks.of(evidence.facts()));
         findings.addAll(ofMembersThemselves(evidence));
+        FastFailoverCheck.of(evidence.view()).ifPresent(findings::add);
         if (evidence.etcd().isEmpty()) {
             return findings.stream().filter(Checks::appliesToSingleServer).toList();
         }

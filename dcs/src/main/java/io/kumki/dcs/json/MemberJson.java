@@ -62,6 +62,9 @@ public final class MemberJson {
         if (status.pause()) {
             fields.put("pause", true);
         }
+        if (status.fastFailover()) {
+            fields.put("fast_failover", true);
+        }
         if (member.volumes().known()) {
             fields.put("volumes", volumesTree(member.volumes()));
         }
@@ -138,7 +141,8 @@ public final class MemberJson {
                         .orElseGet(TreeMap::new),
                 fields.map("scheduled_restart")
                         .flatMap(restart -> restart(new Fields(restart, fields.problems()))),
-                fields.isTrue("pause"));
+                fields.isTrue("pause"),
+                fields.isTrue("fast_failover"));
     }
 
     private static WalProgress progress(Fields fields) {

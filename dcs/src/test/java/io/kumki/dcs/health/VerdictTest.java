@@ -327,4 +327,17 @@ class VerdictTest {
                 .anyMatch(finding -> finding.problem().contains(problem));
         assertThat(scene.summary()).as("%s", scene.verdict().findings()).isEqualTo(summary);
     }
+
+    @Test
+    void saysWhyFastFailoverHasNoEffect() {
+        scene.config("'fast_failover': true");
+        assertThat(scene.summary()).isEqualTo("warning yes yes yes");
+        assertThat(scene.verdict().findings().toString())
+                .contains("isn't supported by postgresql0, postgresql1");
+        scene.vanish(2);
+        assertThat(scene.verdict().findings().toString()).contains("it needs three members");
+        scene.config("'fast_failover': true, 'synchronous_mode': false");
+        assertThat(scene.verdict().findings().toString())
+                .contains("because replication is asynchronous");
+    }
 }

@@ -184,6 +184,7 @@ public final class StatusDocument {
         condition.unable().ifPresent(why -> document.put("unable", why));
         condition.trouble().ifPresent(why -> document.put("trouble", why));
         condition.foreignTimeline().ifPresent(why -> document.put("foreign_timeline", why));
+        condition.silentLeader().ifPresent(name -> document.put("silent_leader", name));
         if (!condition.primaries().isEmpty()) {
             document.put("multiple_primaries", condition.primaries());
         }

@@ -162,6 +162,7 @@ public final class ResultingConfig {
         section.put("primary_stop_timeout", settings.primaryStopTimeout().toSeconds());
         section.put("check_timeline", settings.checkTimeline());
         section.put("failsafe_mode", settings.failsafeMode());
+        section.put("fast_failover", settings.fastFailover());
         section.put("synchronous_mode", lower(settings.synchronousMode()));
         section.put("synchronous_mode_strict", settings.synchronousModeStrict());
         section.put("synchronous_node_count", settings.synchronousNodeCount());

@@ -133,8 +133,9 @@ public final class FinalVotes {
         return switch (s.cluster().sync().leader().map(answers::get).orElse(null)) {
             case PeerAnswer.Reached former -> !former.primary();
             // a leader that is stopping gives up the key only after its last WAL record
-            case PeerAnswer.NoPosition(String state, String _) ->
+            case PeerAnswer.NoPosition(String state, String role) ->
                     staysDown(s)
+                            && !mayHaveMissedFreeing(s, role)
                             && (state.equals("stopped")
                                     || state.equals("stopping")
                                             && Requests.askedToStepDown(s).isPresent());
@@ -155,5 +156,15 @@ public final class FinalVotes {
                         .filter(former -> !former.status().pause())
                         .isPresent();
         return supervised || s.paused() && Requests.askedToStepDown(s).isPresent();
+    }
+
+    /**
+     * A leader whose key was freed still has its lease, and restarts its primary until it learns
+     * that. No key is freed during a switchover.
+     */
+    private static boolean mayHaveMissedFreeing(Situation s, String role) {
+        return s.settings().fastFailover()
+                && !s.paused()
+                && (Requests.askedToStepDown(s).isEmpty() || role.equals("primary"));
     }
 }

@@ -224,7 +224,15 @@ final class RaceRules {
                                             + " ms")
                             .after(SOON));
         }
-        if (!grew && vacant.compareTo(LOOK_FOR_FLOWING_WAL) < 0) {
+        // a fast failover has watched the stream already
+        boolean watched =
+                s.memory()
+                        .standby()
+                        .fastFailover()
+                        .silence()
+                        .filter(silence -> !s.since(silence.quietAtNanos()).isNegative())
+                        .isPresent();
+        if (!grew && !watched && vacant.compareTo(LOOK_FOR_FLOWING_WAL) < 0) {
             return Optional.of(
                     no(
                                     s,

@@ -37,7 +37,9 @@ public final class Published {
                 s.ongoing()
                         .filter(ongoing -> ongoing.operation() instanceof Operation.RecoverBackup)
                         .isPresent();
-        return keyIsOurs && !stepsDown && !recovers ? s.lease().endNanos() : OptionalLong.empty();
+        return keyIsOurs && !stepsDown && !recovers && !s.machines().cutOff()
+                ? s.lease().endNanos()
+                : OptionalLong.empty();
     }
 
     /** One of the contract's state texts. */
@@ -150,7 +152,8 @@ public final class Published {
                         !s.server().pendingRestart().isEmpty(),
                         s.server().pendingRestart(),
                         scheduledRestart,
-                        s.paused());
+                        s.paused(),
+                        s.settings().fastFailover() && !s.machines().leaseOnly());
         return new Member(
                 s.me(),
                 s.self().addresses(),

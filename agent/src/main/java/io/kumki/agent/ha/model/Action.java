@@ -1,6 +1,7 @@
 package io.kumki.agent.ha.model;
 
 import io.kumki.dcs.cluster.ClusterStatus;
+import io.kumki.dcs.cluster.Leadership;
 import io.kumki.dcs.cluster.Lsn;
 import io.kumki.dcs.cluster.Member;
 import io.kumki.dcs.cluster.MemberName;
@@ -46,6 +47,9 @@ public sealed interface Action {
 
     /** Give the leader key away, with the last position if it is known. */
     record ReleaseLeadership(Optional<Lsn> finalLsn) implements Action {}
+
+    /** Deletes the leader key of a member whose machine is silent. */
+    record FreeLeaderKey(Leadership.Held held) implements Action {}
 
     record BeginBootstrap() implements Action {}
 

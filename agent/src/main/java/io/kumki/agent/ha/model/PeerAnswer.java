@@ -26,6 +26,7 @@ public sealed interface PeerAnswer {
      * @param foreignTimeline why its WAL isn't the cluster's, see {@link Timelines}
      * @param unable why other members shouldn't defer to it, even if it has more WAL
      * @param confirmsCommits its vote isn't final; see {@code FinalVotes}
+     * @param silentLeader the leader's name, if this member finds its machine silent
      */
     @RecordBuilder
     record Reached(
@@ -40,7 +41,8 @@ public sealed interface PeerAnswer {
             Optional<String> impaired,
             Optional<String> foreignTimeline,
             Optional<String> unable,
-            boolean confirmsCommits)
+            boolean confirmsCommits,
+            Optional<String> silentLeader)
             implements PeerAnswer, PeerAnswerReachedBuilder.With {
         public Reached {
             readySlots = Collections.unmodifiableSortedSet(new TreeSet<>(readySlots));
@@ -69,7 +71,8 @@ public sealed interface PeerAnswer {
                     impaired,
                     Optional.empty(),
                     Optional.empty(),
-                    false);
+                    false,
+                    Optional.empty());
         }
 
         /** Without logical slots, all of its WAL replayed, and not impaired. */

@@ -43,7 +43,8 @@ public record Situation(
         Optional<SortedMap<MemberName, PeerAnswer>> peers,
         Memory memory,
         long nowNanos,
-        Instant wallClock)
+        Instant wallClock,
+        Machines machines)
         implements SituationBuilder.With {
 
     /**

@@ -20,7 +20,8 @@ public record StandbyMemory(
         Optional<Avoided> avoided,
         Optional<Standstill> standstill,
         OptionalLong announcedSinceNanos,
-        OptionalLong awaitedSinceNanos)
+        OptionalLong awaitedSinceNanos,
+        FastFailoverMemory fastFailover)
         implements StandbyMemoryBuilder.With {
 
     static final StandbyMemory FRESH =
@@ -29,7 +30,8 @@ public record StandbyMemory(
                     Optional.empty(),
                     Optional.empty(),
                     OptionalLong.empty(),
-                    OptionalLong.empty());
+                    OptionalLong.empty(),
+                    FastFailoverMemory.FRESH);
 
     /** Until then this standby streams from the leader instead of its {@code replicatefrom}. */
     public record Avoided(MemberName member, long untilNanos) {}

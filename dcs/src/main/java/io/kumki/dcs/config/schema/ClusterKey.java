@@ -49,6 +49,11 @@ public enum ClusterKey implements Key {
                             "the primary [continues without etcd](../options/failsafe.md) while all"
                                     + " members answer")
                     .byDefault(false)),
+    FAST_FAILOVER(
+            key("fast_failover", Form.unchecked("true or false"))
+                    .means(
+                            "in a synchronous mode, the standbys [replace a dead machine](../options/fast-failover.md) without waiting for its lease")
+                    .byDefault(false)),
     PAUSE(
             key("pause", Form.unchecked("true or false"))
                     .means("[maintenance mode](../tasks/operate.md#maintenance-mode)")

@@ -1,0 +1,20 @@
+package io.kumki.agent.ha.model;
+
+import io.kumki.dcs.cluster.MemberName;
+import java.util.Set;
+
+/**
+ * What this member knows about the other members' machines.
+ *
+ * @param silent the members on which neither the agent's nor the server's port accepts connections
+ * @param cutOff this primary has lost its standbys and etcd, so it may have a successor already
+ * @param leaseOnly this member takes no part in fast failovers, whatever the settings say
+ */
+public record Machines(Set<MemberName> silent, boolean cutOff, boolean leaseOnly) {
+
+    public static final Machines ANSWERING = new Machines(Set.of(), false, false);
+
+    public Machines {
+        silent = Set.copyOf(silent);
+    }
+}

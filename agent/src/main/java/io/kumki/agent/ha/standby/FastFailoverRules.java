@@ -1,0 +1,196 @@
+package io.kumki.agent.ha.standby;
+
+import io.kumki.agent.ha.fencing.FailsafeRules;
+import io.kumki.agent.ha.keys.EtcdRollback;
+import io.kumki.agent.ha.keys.OtherMembers;
+import io.kumki.agent.ha.keys.Requests;
+import io.kumki.agent.ha.keys.SyncKey;
+import io.kumki.agent.ha.model.Action;
+import io.kumki.agent.ha.model.Decision;
+import io.kumki.agent.ha.model.FastFailoverMemory;
+import io.kumki.agent.ha.model.FastFailoverMemory.Freed;
+import io.kumki.agent.ha.model.FastFailoverMemory.Silence;
+import io.kumki.agent.ha.model.LocalServer;
+import io.kumki.agent.ha.model.PeerAnswer;
+import io.kumki.agent.ha.model.Situation;
+import io.kumki.dcs.cluster.FastFailover;
+import io.kumki.dcs.cluster.Leadership;
+import io.kumki.dcs.cluster.Member;
+import io.kumki.dcs.cluster.MemberName;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+
+/**
+ * {@code fast_failover}: the standbys agree that the leader's machine is silent, and free the
+ * leader key (ADR 23). A wrong suspicion costs a failover, but no synchronous commit.
+ */
+public final class FastFailoverRules {
+
+    private static final Duration AGAIN = Duration.ofMillis(50);
+
+    /**
+     * The other standbys notice a dead machine within this time. After it, they are asked less
+     * often.
+     */
+    private static final Duration NOTICED_WITHIN = Duration.ofSeconds(3);
+
+    private static final Duration LATER = Duration.ofSeconds(1);
+
+    /** WAL from a silent machine shows that only new connections fail. */
+    private static final Duration QUIET_AFTER_WAL = Duration.ofSeconds(5);
+
+    private FastFailoverRules() {}
+
+    /** What this turn shows. */
+    public static FastFailoverMemory observe(Situation s) {
+        FastFailoverMemory known = s.memory().standby().fastFailover();
+        return new FastFailoverMemory(
+                silence(s, known.silence()),
+                known.freed(),
+                known.mayHaveVoted() || !s.otherLeads());
+    }
+
+    private static Optional<Silence> silence(Situation s, Optional<Silence> known) {
+        if (silentLeader(s).isEmpty()
+                || !(s.server().answer().orElse(null)
+                        instanceof LocalServer.Answer.Standby standby)) {
+            return Optional.empty();
+        }
+        Duration wait = known.isEmpty() ? AGAIN : QUIET_AFTER_WAL;
+        return known.filter(before -> before.received().equals(standby.receivedLsn()))
+                .or(() ->
+                        Optional.of(
+                                new Silence(standby.receivedLsn(), s.nowNanos() + wait.toNanos())));
+    }
+
+    /**
+     * The primary that this member would agree to replace. A promise in failsafe mode rules that
+     * out.
+     */
+    public static Optional<MemberName> silentLeader(Situation s) {
+        return s.cluster()
+                .sync()
+                .leader()
+                .filter(leader ->
+                        s.settings().fastFailover()
+                                && s.machines().silent().contains(leader)
+                                && s.yieldIsOver()
+                                && !EtcdRollback.commitsInDoubt(s));
+    }
+
+    /**
+     * A delayed answer of etcd may show a leader whose key was freed since. A voter that followed
+     * it would confirm commits after its final vote. While it sees a leader, it gives no such vote,
+     * so the next read is newer than all its votes.
+     */
+    public static Optional<Decision> readsAgainAfterVote(Situation s) {
+        FastFailoverMemory known = s.memory().standby().fastFailover();
+        if (!s.settings().fastFailover()
+                || !known.mayHaveVoted()
+                || !s.otherLeads()
+                || !SyncKey.votesCount(s)) {
+            return Optional.empty();
+        }
+        return Optional.of(
+                Decision.of(
+                                "follower.checks-leader-key",
+                                "this member may have voted, so it reads the leader key again before it confirms commits",
+                                s.memory()
+                                        .inStandby(it ->
+                                                it.withFastFailover(known.withMayHaveVoted(false))))
+                        .atOnce());
+    }
+
+    public static Optional<Decision> decide(Situation s) {
+        Optional<Silence> silence = s.memory().standby().fastFailover().silence();
+        if (silence.isEmpty()
+                || !(s.cluster().leadership() instanceof Leadership.Held held)
+                || !mayFree(s, held)) {
+            return Optional.empty();
+        }
+        Duration quiet = s.since(silence.get().quietAtNanos());
+        if (quiet.isNegative()) {
+            return Optional.of(waits(s, held, "its WAL may still arrive").after(quiet.negated()));
+        }
+        if (s.peers().isEmpty()) {
+            List<Member> standbys =
+                    OtherMembers.toAsk(s, Optional.empty()).stream()
+                            .filter(member -> !member.name().equals(held.holder()))
+                            .toList();
+            return Optional.of(
+                    Decision.of(
+                            "follower.asks-about-leader",
+                            isSilent(held),
+                            s.memory(),
+                            new Action.AskMembers(standbys)));
+        }
+        Duration again = quiet.compareTo(NOTICED_WITHIN) < 0 ? AGAIN : LATER;
+        return Optional.of(
+                objection(s, held.holder())
+                        .map(why -> waits(s, held, why).after(again))
+                        .orElseGet(() -> frees(s, held)));
+    }
+
+    private static boolean mayFree(Situation s, Leadership.Held held) {
+        return FastFailover.applies(s.cluster(), s.settings())
+                && !held.isByFailsafeCall()
+                && s.cluster().sync().leader().equals(Optional.of(held.holder()))
+                && s.cluster().sync().namesStandby(s.me())
+                && !s.self().tags().nofailover()
+                && s.self().unfit().isEmpty()
+                && Requests.dueRequest(s).isEmpty()
+                && !freedInVain(s);
+    }
+
+    /** A primary that took its key back is left alone for one ttl. */
+    private static boolean freedInVain(Situation s) {
+        return s.memory()
+                .standby()
+                .fastFailover()
+                .freed()
+                .filter(last ->
+                        last.timeline() == s.timeline()
+                                && s.since(last.nanos()).compareTo(s.settings().timing().ttl()) < 0)
+                .isPresent();
+    }
+
+    private static Optional<String> objection(Situation s, MemberName leader) {
+        List<MemberName> witnesses = new ArrayList<>();
+        for (Map.Entry<MemberName, PeerAnswer> answer : OtherMembers.answers(s).entrySet()) {
+            if (answer.getValue() instanceof PeerAnswer.Reached other) {
+                if (!other.silentLeader().equals(Optional.of(leader.value()))) {
+                    return Optional.of(answer.getKey() + " doesn't confirm that");
+                }
+                witnesses.add(answer.getKey());
+            }
+        }
+        long voters = witnesses.stream().filter(s.cluster().sync()::namesStandby).count();
+        return witnesses.isEmpty() || voters < s.cluster().sync().syncQuorum()
+                ? Optional.of("too few other standbys answer")
+                : FailsafeRules.barsLeadership(s).map(Decision::reason);
+    }
+
+    private static Decision waits(Situation s, Leadership.Held held, String why) {
+        return Decision.of("follower.leader-may-live", isSilent(held) + ", but " + why, s.memory());
+    }
+
+    private static Decision frees(Situation s, Leadership.Held held) {
+        Optional<Freed> freed = Optional.of(new Freed(s.timeline(), s.nowNanos()));
+        return Decision.of(
+                        "follower.frees-leader-key",
+                        isSilent(held) + ", and the other standbys confirm that",
+                        s.memory()
+                                .inStandby(it ->
+                                        it.withFastFailover(it.fastFailover().withFreed(freed))),
+                        new Action.FreeLeaderKey(held))
+                .atOnce()
+                .asWarning();
+    }
+
+    private static String isSilent(Leadership.Held held) {
+        return "the machine of " + held.holder() + " is silent";
+    }
+}

@@ -1,0 +1,102 @@
+package io.kumki.agent.ha.standby;
+
+import static io.kumki.agent.ha.RulesTest.row;
+import static io.kumki.agent.ha.Situations.NOW;
+import static io.kumki.agent.ha.Situations.peer;
+import static io.kumki.agent.ha.Situations.standby;
+
+import io.kumki.agent.ha.Situations;
+import io.kumki.agent.ha.model.FastFailoverMemory;
+import io.kumki.agent.ha.model.FastFailoverMemory.Freed;
+import io.kumki.agent.ha.model.FastFailoverMemory.Silence;
+import io.kumki.agent.ha.model.PeerAnswer;
+import io.kumki.dcs.cluster.Lsn;
+import io.kumki.dcs.cluster.Tags;
+import java.util.Optional;
+import java.util.stream.Stream;
+import org.junit.jupiter.params.provider.Arguments;
+
+/** When a standby frees the leader key, and which votes count afterwards. */
+public final class FastFailoverRows {
+
+    private static final String FREES = "follower.frees-leader-key";
+    private static final String WAITS = "follower.leader-may-live";
+    private static final String STREAMS = "follower.streams";
+
+    private FastFailoverRows() {}
+
+    public static Stream<Arguments> all() {
+        return Stream.concat(freeing(), votes());
+    }
+
+    private static Stream<Arguments> freeing() {
+        return Stream.of(
+                row("a silent leader", suspects(Optional.empty()), "follower.asks-about-leader"),
+                row("a witness agrees", agreed(), FREES),
+                row("one broken link", agreed().heard("n3", peer(1000)), WAITS),
+                row("one of two witnesses objects", agreed().heard("n4", peer(1000)), WAITS),
+                row("no witness", agreed().heard("n3", new PeerAnswer.Unreachable("")), WAITS),
+                row("WAL arrives", agreed().answers(Situations.standbyAnswer(1001, true)), WAITS),
+                row("too few voters", agreed().sync(1, "n1", "n2", "n4"), WAITS),
+                row("the option is off", agreed().set("fast_failover", false), STREAMS),
+                row("asynchronous", agreed().set("synchronous_mode", false), STREAMS),
+                row("maintenance mode", agreed().paused(), STREAMS),
+                row("a switchover", agreed().request("n1", "n2", ""), STREAMS),
+                row("another synchronous standby", agreed().sync(0, "n1", "n3"), STREAMS),
+                row("an older leader", agreed().member("n1", "primary", Tags.NONE), STREAMS),
+                row(
+                        "a promise in failsafe mode",
+                        agreed().memory(m -> m.inElection(it -> it.leavingLeadUntil(NOW + 1))),
+                        STREAMS),
+                row(
+                        "the primary took its key back",
+                        suspects(Optional.of(new Freed(2, NOW))),
+                        STREAMS),
+                row(
+                        "its successor is silent too",
+                        suspects(Optional.of(new Freed(1, NOW))),
+                        "follower.asks-about-leader"));
+    }
+
+    private static Stream<Arguments> votes() {
+        return Stream.of(
+                row(
+                        "a leader key after a vote",
+                        voter().voted().followsAnother(),
+                        "follower.checks-leader-key"),
+                row(
+                        "a stopped primary may restart under its lease",
+                        afterStop(),
+                        "election.stops-confirming"),
+                row(
+                        "without the option it stays down",
+                        afterStop().set("fast_failover", false),
+                        "election.wins"));
+    }
+
+    private static Situations voter() {
+        return standby().fastFailover().sync(1, "n1", "n2", "n3").set("synchronous_mode", "quorum");
+    }
+
+    private static Situations afterStop() {
+        return voter().vacant()
+                .heard("n1", new PeerAnswer.NoPosition("stopped", "primary"))
+                .heard("n3", peer(1000).withConfirmsCommits(true));
+    }
+
+    private static Situations suspects(Optional<Freed> freed) {
+        FastFailoverMemory known =
+                new FastFailoverMemory(Optional.of(new Silence(new Lsn(1000), NOW)), freed, false);
+        return standby()
+                .fastFailover()
+                .sync(0, "n1", "n2")
+                .set("synchronous_mode", true)
+                .silentMachine("n1")
+                .memory(m -> m.inStandby(it -> it.withFastFailover(known)));
+    }
+
+    private static Situations agreed() {
+        return suspects(Optional.empty())
+                .heard("n3", peer(1000).withSilentLeader(Optional.of("n1")));
+    }
+}
