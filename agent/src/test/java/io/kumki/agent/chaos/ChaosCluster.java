@@ -210,6 +210,7 @@ final class ChaosCluster {
                         healthy()
                                 && leader().filter(this::hasSuccessor)
                                         .filter(ChaosCluster::feedsBoth)
+                                        .filter(this::hasAllVoters)
                                         .isPresent());
         return leader().orElseThrow(() -> new IllegalStateException("the leader is gone"));
     }
@@ -229,5 +230,11 @@ final class ChaosCluster {
             Thread.currentThread().interrupt();
             throw new IllegalStateException("interrupted", e);
         }
+    }
+
+    private boolean hasAllVoters(ChaosNode leader) {
+        return !options.mode().isQuorum()
+                || ChaosEtcd.parse(leader.body("/cluster")).findValuesAsText("role").stream()
+                        .noneMatch("replica"::equals);
     }
 }
