@@ -2,8 +2,10 @@ package io.kumki.agent.lease;
 
 import io.kumki.agent.ha.model.LocalServer;
 import io.kumki.agent.ha.model.Situation;
+import io.kumki.dcs.cluster.ClusterSettings;
 import io.kumki.dcs.cluster.ClusterStatus;
 import io.kumki.dcs.cluster.ClusterView;
+import io.kumki.dcs.cluster.FastFailover;
 import io.kumki.dcs.cluster.Leadership;
 import io.kumki.dcs.cluster.Lsn;
 import io.kumki.dcs.cluster.Member;
@@ -79,8 +81,10 @@ public final class FailsafePromise {
                                 .isPresent();
         boolean voted =
                 s.server().answer().orElse(null) instanceof LocalServer.Answer.Standby standby
-                        && !standby.confirms();
-        return s.settings().fastFailover() && (keyGoneEarly || voted);
+                        && !standby.confirms()
+                        && s.synchronousMode() == ClusterSettings.SynchronousMode.QUORUM
+                        && s.cluster().sync().namesStandby(s.me());
+        return FastFailover.keyMayBeFreed(s.cluster(), s.settings()) && (keyGoneEarly || voted);
     }
 
     /** The leader that this member has confirmed. */

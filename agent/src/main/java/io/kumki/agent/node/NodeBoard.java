@@ -80,7 +80,7 @@ final class NodeBoard {
                         CrashRules.trouble(s),
                         primaries,
                         TimelineCheck.surelyForeign(s),
-                        FastFailoverRules.silentLeader(s).map(MemberName::value)));
+                        FastFailoverRules.confirmedSilent(s).map(MemberName::value)));
     }
 
     /** The last answer of the store. */

@@ -317,10 +317,12 @@ final class Turn {
 
     private Future<SortedMap<MemberName, PeerAnswer>> ask(Situation s, List<Member> members) {
         Duration usual = s.vacant() ? ELECTION_ASK_LIMIT : ASK_LIMIT;
+        // without the option, the lease has taken far longer already
+        Duration ofSilent =
+                s.settings().fastFailover() ? SILENT_ASK_LIMIT : ELECTION_ASK_LIMIT.dividedBy(4);
         SortedMap<Duration, List<Member>> byLimit = new TreeMap<>();
         for (Member member : members) {
-            Duration limit =
-                    s.machines().silent().contains(member.name()) ? SILENT_ASK_LIMIT : usual;
+            Duration limit = s.machines().silent().contains(member.name()) ? ofSilent : usual;
             byLimit.computeIfAbsent(limit, _ -> new ArrayList<>()).add(member);
         }
         SortedMap<MemberName, PeerAnswer> answers = new TreeMap<>();

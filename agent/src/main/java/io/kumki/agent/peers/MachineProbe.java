@@ -47,8 +47,9 @@ final class MachineProbe {
     private static final Duration PAUSE = Duration.ofMillis(500);
 
     private final Consumer<Pulse> listener;
-    private InetSocketAddress agent;
-    private InetSocketAddress server;
+    private volatile InetSocketAddress agent;
+    private volatile InetSocketAddress server;
+    private @Nullable Thread lookup;
     private @Nullable Pulse last;
 
     private MachineProbe(
@@ -101,9 +102,7 @@ final class MachineProbe {
     private boolean watch(int attempts) {
         try (SocketChannel channel = connect(attempts)) {
             report(channel == null ? Pulse.SILENT : Pulse.ANSWERS);
-            // not between a break and its verdict, because the name server may have died too
-            agent = resolved(agent);
-            server = resolved(server);
+            lookUpAgain();
             return channel != null && agent.equals(channel.getRemoteAddress()) && breaks(channel);
         } catch (IOException e) {
             LOG.atDebug().addKeyValue("error", e.toString()).log("can't check a member's machine");
@@ -111,6 +110,22 @@ final class MachineProbe {
                 report(Pulse.ANSWERS); // a local fault must not accuse another machine
             }
             return false;
+        }
+    }
+
+    /**
+     * On another thread, because the name server may have died too, and no verdict may wait for it.
+     */
+    private void lookUpAgain() {
+        if (lookup == null || !lookup.isAlive()) {
+            lookup =
+                    Thread.ofPlatform()
+                            .name("machine-names")
+                            .daemon()
+                            .start(() -> {
+                                agent = resolved(agent);
+                                server = resolved(server);
+                            });
         }
     }
 

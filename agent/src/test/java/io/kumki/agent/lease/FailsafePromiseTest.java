@@ -105,6 +105,14 @@ class FailsafePromiseTest {
         assertThat(promise.answer(CALL, given.without("n1").get()))
                 .isInstanceOf(FailsafeAnswer.Accepted.class);
         assertThat(promise.answer(CALL, given.voted().get()))
+                .as("it follows no server, but isn't a voter")
+                .isInstanceOf(FailsafeAnswer.Accepted.class);
+        assertThat(
+                        promise.answer(
+                                CALL,
+                                given.set("synchronous_mode", "quorum")
+                                        .sync(1, "n1", "n2", "n3")
+                                        .get()))
                 .isInstanceOf(FailsafeAnswer.Replaced.class);
     }
 

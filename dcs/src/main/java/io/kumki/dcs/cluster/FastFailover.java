@@ -22,6 +22,16 @@ public final class FastFailover {
                 && obstacle(cluster, settings).isEmpty();
     }
 
+    /**
+     * Whether a leader may have lost its key but not its lease. Its member key shows that even
+     * after the option was switched off.
+     */
+    public static boolean keyMayBeFreed(ClusterView cluster, ClusterSettings settings) {
+        return settings.fastFailover()
+                || cluster.members().values().stream()
+                        .anyMatch(member -> member.status().fastFailover());
+    }
+
     /** Empty if the cluster's settings and members allow a fast failover. */
     public static Optional<Obstacle> obstacle(ClusterView cluster, ClusterSettings settings) {
         if (settings.standbyCluster().isPresent()) {

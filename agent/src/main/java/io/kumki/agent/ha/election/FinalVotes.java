@@ -11,6 +11,7 @@ import io.kumki.agent.ha.model.PeerAnswer;
 import io.kumki.agent.ha.model.Situation;
 import io.kumki.agent.ha.model.StandbyTarget;
 import io.kumki.dcs.cluster.ClusterSettings;
+import io.kumki.dcs.cluster.FastFailover;
 import io.kumki.dcs.cluster.MemberName;
 import java.time.Duration;
 import java.util.Map;
@@ -163,7 +164,7 @@ public final class FinalVotes {
      * that. No key is freed during a switchover.
      */
     private static boolean mayHaveMissedFreeing(Situation s, String role) {
-        return s.settings().fastFailover()
+        return FastFailover.keyMayBeFreed(s.cluster(), s.settings())
                 && !s.paused()
                 && (Requests.askedToStepDown(s).isEmpty() || role.equals("primary"));
     }

@@ -67,10 +67,19 @@ public final class FastFailoverRules {
     }
 
     /**
-     * The primary that this member would agree to replace. A promise in failsafe mode rules that
-     * out.
+     * The primary that this member would agree to replace. WAL that arrived during the silence
+     * rules that out.
      */
-    public static Optional<MemberName> silentLeader(Situation s) {
+    public static Optional<MemberName> confirmedSilent(Situation s) {
+        boolean walArrived =
+                silence(s, s.memory().standby().fastFailover().silence())
+                        .filter(known -> known.quietAtNanos() - s.nowNanos() > AGAIN.toNanos())
+                        .isPresent();
+        return silentLeader(s).filter(_ -> !walArrived);
+    }
+
+    /** A promise in failsafe mode rules it out. */
+    private static Optional<MemberName> silentLeader(Situation s) {
         return s.cluster()
                 .sync()
                 .leader()
@@ -88,7 +97,7 @@ public final class FastFailoverRules {
      */
     public static Optional<Decision> readsAgainAfterVote(Situation s) {
         FastFailoverMemory known = s.memory().standby().fastFailover();
-        if (!s.settings().fastFailover()
+        if (!FastFailover.keyMayBeFreed(s.cluster(), s.settings())
                 || !known.mayHaveVoted()
                 || !s.otherLeads()
                 || !SyncKey.votesCount(s)) {

@@ -69,8 +69,15 @@ public final class FastFailoverRows {
                         afterStop(),
                         "election.stops-confirming"),
                 row(
-                        "without the option it stays down",
+                        "the option was switched off after the key was freed",
                         afterStop().set("fast_failover", false),
+                        "election.stops-confirming"),
+                row(
+                        "without the option it stays down",
+                        afterStop(
+                                standby()
+                                        .sync(1, "n1", "n2", "n3")
+                                        .set("synchronous_mode", "quorum")),
                         "election.wins"));
     }
 
@@ -79,7 +86,11 @@ public final class FastFailoverRows {
     }
 
     private static Situations afterStop() {
-        return voter().vacant()
+        return afterStop(voter());
+    }
+
+    private static Situations afterStop(Situations voter) {
+        return voter.vacant()
                 .heard("n1", new PeerAnswer.NoPosition("stopped", "primary"))
                 .heard("n3", peer(1000).withConfirmsCommits(true));
     }
