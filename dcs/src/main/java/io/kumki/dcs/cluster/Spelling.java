@@ -12,13 +12,18 @@ public final class Spelling {
 
     private Spelling() {}
 
-    /** The nearest known word, if it starts with {@code word} or differs only by a typo. */
+    /**
+     * The nearest known word, if it starts with {@code word} or differs only by a typo. The first
+     * letter decides a tie.
+     */
     public static Optional<String> meant(String word, Collection<String> known) {
         return known.stream()
                 .filter(other ->
                         changes(word, other) <= Math.min(MOST_CHANGES, word.length() / 2)
                                 || word.length() > MOST_CHANGES && other.startsWith(word))
-                .min(Comparator.comparingInt(other -> changes(word, other)));
+                .min(
+                        Comparator.<String>comparingInt(other -> changes(word, other))
+                                .thenComparing(other -> !other.regionMatches(0, word, 0, 1)));
     }
 
     /** Letters to insert, remove or replace (Levenshtein). */
