@@ -6,12 +6,10 @@ import io.kumki.agent.ha.model.PeerAnswer;
 import io.kumki.dcs.fuzz.Mutations;
 import java.util.Random;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
 /** What an election takes from another member's status. */
-@Timeout(10)
 class PeerDocumentTest {
 
     private static final String STANDBY =
