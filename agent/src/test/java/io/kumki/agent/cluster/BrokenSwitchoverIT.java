@@ -14,7 +14,8 @@ class BrokenSwitchoverIT {
 
     @Test
     void theSwitchoverIsCancelledAndNoMemberIsPromoted() throws Exception {
-        try (TestCluster cluster = TestCluster.start(2, TestCluster.Settings.USUAL)) {
+        // the lease must outlast the restart of the agent
+        try (TestCluster cluster = TestCluster.start(2, TestCluster.Settings.USUAL.withTtl(120))) {
             TestNode leader = cluster.leader().orElseThrow();
             TestNode candidate = cluster.others(leader).getFirst();
             new InProcessCtl(candidate).exits(0, "pause --wait");
