@@ -276,7 +276,7 @@ public final class Agent {
         });
     }
 
-    /** Reads only the TLS files again, because somebody may be editing the configuration. */
+    /** Reads only the TLS files again, because the configuration may be half edited. */
     private void renewCertificates() {
         if (rest != null && !ending) {
             Future.join(rest.renewCertificates(), parts.renewPeerTls())
