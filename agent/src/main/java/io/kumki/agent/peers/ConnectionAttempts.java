@@ -1,5 +1,6 @@
 package io.kumki.agent.peers;
 
+import io.kumki.agent.time.Deadline;
 import java.io.IOException;
 import java.io.InterruptedIOException;
 import java.net.InetSocketAddress;
@@ -46,9 +47,9 @@ final class ConnectionAttempts implements AutoCloseable {
 
     /** A connection that the caller must close; null if none is accepted within one step. */
     @Nullable SocketChannel awaitStep() throws IOException {
-        long endNanos = System.nanoTime() + STEP.toNanos();
+        Deadline end = Deadline.in(STEP);
         while (!Thread.currentThread().isInterrupted()) {
-            long leftMillis = Duration.ofNanos(endNanos - System.nanoTime()).toMillis();
+            long leftMillis = end.left().toMillis();
             for (int i = 0; i < channels.size(); i++) {
                 if (isAccepted(channels.get(i))) {
                     return channels.remove(i);

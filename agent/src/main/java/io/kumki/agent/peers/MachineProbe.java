@@ -1,6 +1,7 @@
 package io.kumki.agent.peers;
 
 import io.kumki.agent.peers.Peers.Pulse;
+import io.kumki.agent.time.Deadline;
 import io.kumki.dcs.cluster.Member;
 import io.kumki.dcs.cluster.UrlPlace;
 import java.io.IOException;
@@ -89,9 +90,9 @@ final class MachineProbe {
         boolean broken = false;
         try {
             while (!Thread.currentThread().isInterrupted()) {
-                long begunNanos = System.nanoTime();
+                Deadline next = Deadline.in(PAUSE);
                 broken = watch(broken ? ATTEMPTS_AFTER_BREAK : ATTEMPTS);
-                Thread.sleep(PAUSE.minusNanos(System.nanoTime() - begunNanos));
+                next.pause(PAUSE);
             }
         } catch (InterruptedException _) {
             Thread.currentThread().interrupt();
