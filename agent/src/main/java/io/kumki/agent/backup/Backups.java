@@ -44,7 +44,6 @@ public final class Backups implements BackupControl {
     private final BackupRequests requests;
     private final VerificationControl verifications;
     private final Semaphore queries = new Semaphore(MAX_QUERIES);
-    private final Warnings warnings = new Warnings();
     private volatile Optional<BackupStatus> published = Optional.empty();
 
     // the loop's context only
@@ -276,7 +275,7 @@ public final class Backups implements BackupControl {
     }
 
     private PgBackRest tool(BackupSettings present) {
-        return new PgBackRest(present, postgres.get(), new Cancellation(), warnings);
+        return new PgBackRest(present, postgres.get(), new Cancellation());
     }
 
     private <T> Future<T> offLoop(Callable<T> work) {

@@ -34,10 +34,7 @@ import java.util.stream.Stream;
 
 /** Calls pgBackRest for the local server. Calls block; a failure has pgBackRest's own message. */
 public record PgBackRest(
-        BackupSettings settings,
-        PostgresConfig postgres,
-        Cancellation cancellation,
-        Warnings warnings) {
+        BackupSettings settings, PostgresConfig postgres, Cancellation cancellation) {
 
     private static final Duration QUERY_LIMIT = Duration.ofMinutes(5);
     private static final Duration BACKUP_LIMIT = Duration.ofDays(3);
@@ -117,7 +114,7 @@ public record PgBackRest(
         if (!start.find()) {
             throw new IOException("pgbackrest info printed no JSON: " + output.strip());
         }
-        warnings.logFrom(output.substring(0, start.start()));
+        Warnings.logFrom(output.substring(0, start.start()));
         return new ObjectMapper().readTree(output.substring(start.start())).path(0);
     }
 
@@ -210,8 +207,7 @@ public record PgBackRest(
         // a cancellation keeps every call's hook, and this call is repeated for hours
         Matcher found =
                 PERCENT.matcher(
-                        new PgBackRest(settings, postgres, new Cancellation(), warnings)
-                                .info("text"));
+                        new PgBackRest(settings, postgres, new Cancellation()).info("text"));
         return found.find()
                 ? OptionalInt.of(Integer.parseInt(found.group(1)))
                 : OptionalInt.empty();
@@ -393,7 +389,7 @@ public record PgBackRest(
 
     private String run(String command, ProgramCall call) throws IOException {
         ProgramRun run = Programs.run(call.cancelledBy(cancellation));
-        warnings.logFrom(run.output());
+        Warnings.logFrom(run.output());
         if (!run.succeeded()) {
             String message = "pgbackrest " + command + " failed: " + run.summary();
             if (run.output().contains("unable to find primary cluster")

@@ -8,22 +8,25 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /** Logs each warning of pgBackRest once, because every call repeats it. Thread-safe. */
-public final class Warnings {
+final class Warnings {
     private static final Logger LOG = LoggerFactory.getLogger(Warnings.class);
     private static final Pattern LINE = Pattern.compile("(?m)^(?:[-\\d :.]*P\\d+ +)?WARN: (.*)");
 
     /** Some warnings name a file or a backup, so new ones keep coming. */
     private static final int MOST_REMEMBERED = 1000;
 
-    private final Set<String> logged = ConcurrentHashMap.newKeySet();
+    /** Like the log, it is one for the whole process. */
+    private static final Set<String> LOGGED = ConcurrentHashMap.newKeySet();
+
+    private Warnings() {}
 
     /** Logs the new warnings in a program's output. */
-    public void logFrom(String output) {
-        if (logged.size() > MOST_REMEMBERED) {
-            logged.clear();
+    static void logFrom(String output) {
+        if (LOGGED.size() > MOST_REMEMBERED) {
+            LOGGED.clear();
         }
         for (Matcher line = LINE.matcher(output); line.find(); ) {
-            if (logged.add(line.group(1))) {
+            if (LOGGED.add(line.group(1))) {
                 LOG.atWarn()
                         .addKeyValue("reason", line.group(1))
                         .log("pgBackRest reports a warning");

@@ -1,7 +1,6 @@
 package io.kumki.agent.recover;
 
 import io.kumki.agent.backup.PgBackRest;
-import io.kumki.agent.backup.Warnings;
 import io.kumki.agent.config.BackupSettings;
 import io.kumki.agent.config.FromBackup;
 import io.kumki.agent.config.NodeConfig;
@@ -62,8 +61,7 @@ public record MemberRepository(
         if (from.isClone()) {
             requireOwnArchive(member.backup(), cancellation);
         }
-        PgBackRest tool =
-                new PgBackRest(from.source(), postgres.get(), cancellation, new Warnings());
+        PgBackRest tool = new PgBackRest(from.source(), postgres.get(), cancellation);
         RecoveryPlan plan = RecoveryPlan.of(from, tool);
         RestoredFiles files = new RestoredFiles(data);
         Optional<Path> wal = RestoredFiles.emptyWalDirectory(member.bootstrap());

@@ -2,7 +2,6 @@ package io.kumki.agent.recover;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import io.kumki.agent.backup.PgBackRest;
-import io.kumki.agent.backup.Warnings;
 import io.kumki.agent.config.BackupSettings;
 import io.kumki.agent.config.PostgresConfig;
 import io.kumki.agent.postgres.programs.Cancellation;
@@ -74,7 +73,7 @@ record OwnStanza(BackupSettings settings, PostgresConfig postgres, Duration limi
         cancellation.onCancel(limited::cancel);
         CompletableFuture.delayedExecutor(limit.toMillis(), TimeUnit.MILLISECONDS)
                 .execute(limited::cancel);
-        PgBackRest tool = new PgBackRest(settings, postgres, limited, new Warnings());
+        PgBackRest tool = new PgBackRest(settings, postgres, limited);
         LOG.atInfo()
                 .addKeyValue("stanza", settings.stanza())
                 .log(

@@ -1,7 +1,6 @@
 package io.kumki.agent.restore;
 
 import io.kumki.agent.backup.PgBackRest;
-import io.kumki.agent.backup.Warnings;
 import io.kumki.agent.citus.RestorePoints;
 import io.kumki.agent.config.BackupSettings;
 import io.kumki.agent.config.CitusSettings;
@@ -90,10 +89,7 @@ record RestoreWork(
     private RestoreCheck check(DataShelf shelf) throws IOException {
 
         return new RestoreCheck(
-                s,
-                postgres,
-                shelf,
-                new PgBackRest(settings(), postgres, cancellation, new Warnings()));
+                s, postgres, shelf, new PgBackRest(settings(), postgres, cancellation));
     }
 
     private String checkRestore(DataShelf shelf)
@@ -123,7 +119,7 @@ record RestoreWork(
         progress.accept("copying backup " + backup.label());
         discard(shelf);
         DataShelf.create(data);
-        new PgBackRest(settings(), postgres, cancellation, new Warnings())
+        new PgBackRest(settings(), postgres, cancellation)
                 .restore(backup.label(), backup.repository(), data, Map.of());
         DataShelf.mustHaveNoTablespace(data);
         DataShelf.withWal(shelf.live(), wal -> wal.provideFor(data));

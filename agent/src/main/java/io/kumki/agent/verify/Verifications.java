@@ -1,7 +1,6 @@
 package io.kumki.agent.verify;
 
 import io.kumki.agent.backup.BackupRequests;
-import io.kumki.agent.backup.Warnings;
 import io.kumki.agent.config.BackupSettings;
 import io.kumki.agent.config.PostgresConfig;
 import io.kumki.agent.ha.model.Situation;
@@ -44,7 +43,6 @@ public final class Verifications implements VerificationControl {
     private final LoopClock clock;
     private final BackupRequests requests;
     private final Results results = new Results();
-    private final Warnings warnings = new Warnings();
     private volatile Optional<Duration> interval = Optional.empty();
     private volatile Optional<VerifyRun> running = Optional.empty();
 
@@ -124,7 +122,7 @@ public final class Verifications implements VerificationControl {
 
     private void begin(Situation s, BackupSettings wanted, VerifyRun.Cause cause) {
         PostgresConfig config = postgres.get();
-        VerifyRun run = new VerifyRun(s, wanted, config, clock::wall, warnings);
+        VerifyRun run = new VerifyRun(s, wanted, config, clock::wall);
         running = Optional.of(run);
         id = Optional.of(UUID.randomUUID().toString());
         offLoop(() ->

@@ -1,7 +1,6 @@
 package io.kumki.agent.verify;
 
 import io.kumki.agent.backup.PgBackRest;
-import io.kumki.agent.backup.Warnings;
 import io.kumki.agent.config.BackupSettings;
 import io.kumki.agent.config.PostgresConfig;
 import io.kumki.agent.ha.model.Situation;
@@ -58,14 +57,9 @@ final class VerifyRun {
     private Optional<Duration> restoreTime = Optional.empty();
     private Optional<Instant> reached = Optional.empty();
 
-    VerifyRun(
-            Situation s,
-            BackupSettings settings,
-            PostgresConfig postgres,
-            InstantSource clock,
-            Warnings warnings) {
+    VerifyRun(Situation s, BackupSettings settings, PostgresConfig postgres, InstantSource clock) {
         this.s = s;
-        this.tool = new PgBackRest(settings, postgres, cancellation, warnings);
+        this.tool = new PgBackRest(settings, postgres, cancellation);
         this.clock = clock;
     }
 

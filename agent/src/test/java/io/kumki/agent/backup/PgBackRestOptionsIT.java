@@ -128,7 +128,6 @@ class PgBackRestOptionsIT {
         return new PgBackRest(
                 new BackupSettings("shop", Optional.of(file), 1, daily, daily, Optional.empty()),
                 pg.config,
-                new Cancellation(),
-                new Warnings());
+                new Cancellation());
     }
 }
