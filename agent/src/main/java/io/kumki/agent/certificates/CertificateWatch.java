@@ -50,7 +50,7 @@ public final class CertificateWatch implements Companion {
     private final Runnable renewServer;
     private final CertificateSurvey survey = new CertificateSurvey();
     private final CertificateWarnings warnings = new CertificateWarnings();
-    private volatile CertificateReport report = CertificateReport.NONE;
+    private volatile CertificateReport report = CertificateReport.NONE.outdated();
 
     /**
      * While it is set, the fields below belong to the watch's thread, and otherwise to the loop.
@@ -107,6 +107,8 @@ public final class CertificateWatch implements Companion {
                     try {
                         check(inputs, s.wallClock());
                     } catch (RuntimeException e) {
+                        report = report.outdated();
+                        nextLook = Deadline.in(Duration.ZERO);
                         nextCheck = Deadline.in(LOOK_INTERVAL_IN_TROUBLE);
                         LOG.atError().setCause(e).log("can't check the certificates");
                     } finally {

@@ -7,8 +7,8 @@ import io.kumki.dcs.tls.CertificateInUse;
 import io.kumki.dcs.tls.CertificateReport;
 import java.time.Duration;
 import java.time.Instant;
+import java.util.ArrayList;
 import java.util.List;
-import java.util.stream.Stream;
 
 /** Checks when certificates expire, and whether their renewals were accepted. */
 public final class CertificateChecks {
@@ -19,14 +19,20 @@ public final class CertificateChecks {
     private CertificateChecks() {}
 
     public static List<Finding> of(CertificateReport report, Instant now) {
-        return Stream.concat(
-                        report.certificates().stream()
-                                .filter(one -> one.due(now))
-                                .map(one -> expiry(one, now)),
-                        report.problems().stream()
-                                .filter(problem -> !seenBefore(report, problem))
-                                .map(CertificateChecks::problem))
-                .toList();
+        List<Finding> findings = new ArrayList<>();
+        report.certificates().stream()
+                .filter(one -> one.due(now))
+                .forEach(one -> findings.add(expiry(one, now)));
+        report.problems().stream()
+                .filter(problem -> !seenBefore(report, problem))
+                .forEach(problem -> findings.add(problem(problem)));
+        if (!report.current()) {
+            findings.add(
+                    Check.certificates.unknown(
+                            "its certificates weren't checked",
+                            "If its agent hasn't just started, read its log."));
+        }
+        return findings;
     }
 
     /** Other checks report a program that is down, and its last certificate still counts. */

@@ -2,15 +2,28 @@ package io.kumki.dcs.tls;
 
 import java.util.List;
 
-/** The certificates that a member uses, and what went wrong while it looked at them. */
-public record CertificateReport(List<CertificateInUse> certificates, List<Problem> problems) {
+/**
+ * The certificates that a member uses, and what went wrong while it looked at them.
+ *
+ * @param current false before the first look, and after one that failed
+ */
+public record CertificateReport(
+        List<CertificateInUse> certificates, List<Problem> problems, boolean current) {
 
-    /** Without TLS, and before the first look. */
+    /** Without TLS. */
     public static final CertificateReport NONE = new CertificateReport(List.of(), List.of());
 
     public CertificateReport {
         certificates = List.copyOf(certificates);
         problems = List.copyOf(problems);
+    }
+
+    public CertificateReport(List<CertificateInUse> certificates, List<Problem> problems) {
+        this(certificates, problems, true);
+    }
+
+    public CertificateReport outdated() {
+        return new CertificateReport(certificates, problems, false);
     }
 
     /** Why a certificate is missing from the report, or isn't the one in its file. */

@@ -285,6 +285,15 @@ class VerdictTest {
     }
 
     @Test
+    void uncheckedCertificatesAreNotHealthy() {
+        Verdict verdict =
+                scene.verdict()
+                        .with(CertificateChecks.of(CertificateReport.NONE.outdated(), Scene.NOW));
+
+        assertThat(verdict.status()).hasToString("unknown");
+    }
+
+    @Test
     void aFailedVerificationOutlastsItsMember() {
         scene.verified =
                 Optional.of(

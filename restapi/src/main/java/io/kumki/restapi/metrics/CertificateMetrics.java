@@ -21,7 +21,7 @@ final class CertificateMetrics {
         CertificateReport report = view.certificates();
         meters.replaceAll(() -> {
             report.certificates().forEach(this::dates);
-            if (!report.equals(CertificateReport.NONE)) {
+            if (!report.certificates().isEmpty() || !report.problems().isEmpty()) {
                 meters.gauge(
                         "kumki_certificate_files_refused",
                         "Certificate files that can't be read or used",
