@@ -23,18 +23,31 @@ public interface OperatorStore extends ClusterStore, GroupStore, LeaderChangeSto
      */
     record ServerHealth(String endpoint, Optional<Duration> latency, List<String> problems) {}
 
-    /** The number of etcd's voting members, and the state of each known server. */
+    /**
+     * The number of etcd's voting members, and the state of each known server.
+     *
+     * @param unprotected the URLs that etcd offers without TLS, although this client is set up for
+     *     it
+     */
     record StoreHealth(
-            int voters, List<ServerHealth> servers, boolean behindProxy, Optional<String> failure) {
+            int voters,
+            List<ServerHealth> servers,
+            boolean behindProxy,
+            List<String> unprotected,
+            Optional<String> failure) {
 
         public StoreHealth(int voters, List<ServerHealth> servers) {
-            this(voters, servers, false, Optional.empty());
+            this(voters, servers, false, List.of(), Optional.empty());
         }
 
         /** Of an etcd that doesn't list its members. */
         public static StoreHealth unlisted(Throwable failure) {
             return new StoreHealth(
-                    0, List.of(), false, Optional.of(String.valueOf(failure.getMessage())));
+                    0,
+                    List.of(),
+                    false,
+                    List.of(),
+                    Optional.of(String.valueOf(failure.getMessage())));
         }
     }
 

@@ -103,6 +103,21 @@ final class Endpoints {
         use(Stream.concat(usable, configured.stream()).distinct().toList());
     }
 
+    /** The advertised URLs that other machines can use without TLS, if this client has TLS. */
+    List<String> withoutTls(Collection<String> advertised) {
+        return advertised.stream()
+                .flatMap(text -> MemberUrls.parse(text).stream())
+                .filter(uri -> dropsTls(uri) && !MemberUrls.isLoopback(uri))
+                .map(URI::toString)
+                .sorted()
+                .toList();
+    }
+
+    private boolean dropsTls(URI advertised) {
+        return !"https".equals(advertised.getScheme())
+                && configured.stream().allMatch(uri -> "https".equals(uri.getScheme()));
+    }
+
     private void use(List<URI> uris) {
         hosts.want(uris.stream().map(uri -> place(uri).host()).collect(Collectors.toSet()));
         wanted = uris;

@@ -74,9 +74,10 @@ record Inspection(
                         Repeat.FREELY,
                         calls.deadlineNanos())
                 .compose(answer -> {
+                    List<String> urls = Discovery.clientUrls(answer.message().getMembersList());
+                    List<String> unprotected = endpoints.withoutTls(urls);
                     if (discovers) {
-                        endpoints.discovered(
-                                Discovery.clientUrls(answer.message().getMembersList()));
+                        endpoints.discovered(urls);
                     }
                     int voters =
                             (int)
@@ -86,7 +87,11 @@ record Inspection(
                     return Future.all(endpoints.inOrder().stream().map(this::check).toList())
                             .map(all ->
                                     new StoreHealth(
-                                            voters, all.list(), !discovers, Optional.empty()));
+                                            voters,
+                                            all.list(),
+                                            !discovers,
+                                            unprotected,
+                                            Optional.empty()));
                 });
     }
 

@@ -60,6 +60,15 @@ final class EtcdChecks {
                                     "Keep three etcd members running, on three machines.")
                             .answers(Answer.no, Question.failover));
         }
+        if (!health.unprotected().isEmpty()) {
+            findings.add(
+                    Check.security
+                            .warning(
+                                    "etcd also admits clients without TLS, at "
+                                            + String.join(", ", health.unprotected()),
+                                    "Remove these URLs from etcd's settings. In the chart, set etcd.closeOldPorts=true.")
+                            .openly("a setting of etcd needs attention"));
+        }
         if (health.voters() < SAFE_VOTERS) {
             findings.add(
                     Check.etcd.warning(

@@ -55,6 +55,16 @@ class EndpointsTest {
     }
 
     @Test
+    void a_client_with_tls_reports_plain_addresses() {
+        Endpoints endpoints = started("https://10.0.0.1:2389");
+        List<String> advertised =
+                List.of("http://10.0.0.1:2379", "http://localhost:2379", "https://10.0.0.2:2389");
+
+        assertThat(endpoints.withoutTls(advertised)).containsExactly("http://10.0.0.1:2379");
+        assertThat(started("http://10.0.0.1:2379").withoutTls(advertised)).isEmpty();
+    }
+
+    @Test
     void a_name_with_two_addresses_stands_for_two_servers() {
         dns.put("etcd", List.of("10.0.0.1", "10.0.0.2"));
 
