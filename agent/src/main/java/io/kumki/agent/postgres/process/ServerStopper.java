@@ -53,6 +53,9 @@ public final class ServerStopper {
 
     private static final Duration STEP = Duration.ofMillis(5);
 
+    /** After a longer one, a second checkpoint is worth its time. */
+    private static final Duration QUICK_CHECKPOINT = Duration.ofMillis(250);
+
     /** A script that runs longer than this before a stop delays every failover. */
     private static final Duration SCRIPT_LIMIT = Duration.ofMinutes(5);
 
@@ -256,7 +259,13 @@ public final class ServerStopper {
                                 PgConnections.Target.local(installation.config(), "checkpoint"),
                                 limit);
                 Statement statement = connection.createStatement()) {
+            Deadline quick = Deadline.in(QUICK_CHECKPOINT);
             statement.execute("CHECKPOINT");
+            // clients would wait while the shutdown writes what they have changed meanwhile
+            if (quick.passed()
+                    && (limit.isZero() || quick.elapsed().compareTo(limit.dividedBy(2)) < 0)) {
+                statement.execute("CHECKPOINT");
+            }
         } catch (SQLException e) {
             LOG.atWarn()
                     .addKeyValue("error", e.getMessage())
