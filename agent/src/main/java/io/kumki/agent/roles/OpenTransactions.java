@@ -30,7 +30,7 @@ public final class OpenTransactions implements Transactions {
     private static final Logger LOG = LoggerFactory.getLogger(OpenTransactions.class);
 
     private static final String OLDEST =
-            "SELECT pid, coalesce(usename, ''), datname, application_name, coalesce(host(client_addr), 'a unix socket'), floor(extract(epoch FROM now() - xact_start))::bigint "
+            "SELECT pid, coalesce(usename, ''), datname, application_name, coalesce(host(client_addr), 'a unix socket'), floor(extract(epoch FROM clock_timestamp() - xact_start))::bigint "
                     + MonitoringQuery.OPEN_TRANSACTIONS
                     + " ORDER BY xact_start LIMIT 20";
 
