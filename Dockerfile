@@ -112,7 +112,7 @@ RUN set -eux; \
     echo 'create_main_cluster = false' >/etc/postgresql-common/createcluster.conf; \
     apt-get update; \
     DEBIAN_FRONTEND=noninteractive apt-get install -y --no-install-recommends "postgresql-$PG_MAJOR" \
-        tini locales libnss-wrapper openssl ca-certificates zstd pgbackrest pgbouncer $CITUS_PACKAGE \
+        tini locales libnss-wrapper openssl ca-certificates zstd pgbackrest pgbouncer prometheus-postgres-exporter $CITUS_PACKAGE \
         $(for name in $EXTENSIONS; do echo "postgresql-$PG_MAJOR-$name"; done); \
     for name in $LOCALES; do localedef -i "$name" -c -f UTF-8 "$name.UTF-8"; done; \
     apt-get clean; \

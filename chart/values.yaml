@@ -27,10 +27,14 @@ database:
   user: app
   userPassword: ""
   # Your own Secret instead, with the keys postgres-password, user-password, agent-password, replication-password and
-  # rest-password. PostgREST also needs postgrest-password.
+  # rest-password. PostgREST also needs postgrest-password. A standby cluster and its source need the same exporter-password.
   existingSecret: ""
-  # Creates the Secret RELEASE-app with host, port, dbname, username, password and uri. With existingSecret, it has no password.
-  applicationSecret: false
+  # Change this text, for example to today's date, to give the agents new passwords. With existingSecret, change them there first.
+  passwordRotation: ""
+  # More roles by name, such as reports: {memberOf: [pg_read_all_data]}. docs/start/kubernetes.md lists their settings.
+  roles: {}
+  # More databases by name, such as billing: {owner: reports, extensions: [hstore]}. The chart never drops a role or a database.
+  databases: {}
   # The major version; default: the image's. Existing data is upgraded only with autoUpgrade, and the image needs both versions.
   version: ""
   autoUpgrade: false
@@ -62,6 +66,21 @@ resources:
 persistence:
   size: 10Gi
   storageClass: ""
+# With a size, each member keeps its WAL on a second volume.
+walPersistence:
+  size: ""
+  storageClass: ""
+
+# For the clients of PostgreSQL and the pooler. By default, the chart issues a certificate that names the Services.
+tls:
+  # Refuses clients without TLS.
+  required: false
+  # A Secret with tls.crt and tls.key, such as cert-manager's. The members notice its renewal.
+  existingSecret: ""
+  # More DNS names or IP addresses for the chart's certificate.
+  extraNames: []
+  # Change this text to get a new key and certificate from the same CA.
+  renewal: ""
 
 service:
   type: ClusterIP
@@ -77,7 +96,9 @@ service:
 etcd:
   # An existing etcd, as a list of HOST:PORT. Its login and TLS go into configuration.etcd3 or env.
   hosts: []
-  # The rest describes the chart's own etcd. The image needs bash, etcd and etcdctl.
+  # The rest describes the chart's own etcd. Set this after the upgrade from a chart before 0.4, whose ports admit every client.
+  closeOldPorts: false
+  # The image needs bash, etcd and etcdctl.
   image:
     repository: kumki-tools
     tag: latest
@@ -159,6 +180,14 @@ fromBackup:
   path: ""
 
 monitoring:
+  # PostgreSQL's own metrics, from prometheus-postgres-exporter on port 9187 of each member.
+  exporter:
+    enabled: false
+    # Such as --collector.stat_statements. It gets extraVolumeMounts too.
+    args: []
+    resources:
+      requests: {cpu: 10m, memory: 32Mi}
+      limits: {memory: 256Mi}
   # These two need the Prometheus Operator.
   podMonitor: false
   # --set-file monitoring.rules=docs/monitoring/alerts.yml

@@ -1,5 +1,6 @@
 # Runs after Helm has changed the objects, and applies what etcd and the database store. setup.sh and finish.sh follow it.
 check_image
+briefly await "the Secret of tls.existingSecret exists, and has a tls.crt" test -s "$JOB_CERTIFICATE"
 for pod in "${pods[@]}"; do
     await "$pod runs with the new pod template" shows "$pod" /patroni "\"$JOB_TEMPLATE\""
 done
@@ -42,13 +43,14 @@ if has_etcd; then
     await_health
     await "the removed members are forgotten" forget_surplus
     # A restart would put the default in place of a wrong value. Before a major upgrade, a parameter may be meant for the next version.
-    [ "$JOB_UPGRADE" = true ] || check_parameters
+    if [ "$JOB_UPGRADE" != true ] || shows "${pods[0]}" /patroni "\"server_version\": $JOB_MAJOR"; then check_parameters; fi
     restart_pending
-    # A standby cluster gets its roles from its source.
-    if follows_source; then
-        check_parameters
-        exit 0
-    fi
+fi
+rotate_passwords
+# A standby cluster gets its roles from its source.
+if follows_source; then
+    check_effects
+    exit 0
 fi
 PGPASSWORD=$(<"$KUMKI_SUPERUSER_PASSWORD_FILE")
 export PGPASSWORD

@@ -14,12 +14,16 @@ check_parameters() {
 
 # Unlike "kumkictl backup check", it needs no complete backup. One is due after each change of leader, and may take hours.
 backups_work() {
-    local pod login answer wanted
-    login=$(printf %s "$KUMKI_RESTAPI_USERNAME:$(<"$KUMKI_RESTAPI_PASSWORD_FILE")" | base64 -w0)
+    local pod answer wanted
     for pod in "${pods[@]}"; do
         wanted="WAL reaches the repository"
         if shows "$pod" /patroni '"role": "replica"'; then wanted="the repository can be read"; fi
-        answer=$(request "$pod" 120 'POST /checkbackup HTTP/1.0' "Authorization: Basic $login" 'Content-Length: 0') || answer="no answer"
+        answer=$(post "$pod" /checkbackup) || answer="no answer"
+        # A REST allowlist may shut the Jobs out. The open route tells less.
+        if [[ $answer == HTTP/1.?" 403"* ]]; then
+            ! findings "$pod" | grep -E '^(critical|warning) (archiver: |backups: the backups on)' || return 1
+            continue
+        fi
         if [[ $answer != *"\"$wanted\""* ]]; then
             echo "Check the values of walg. $pod reports: ${answer#*$'\r\n\r\n'}"
             return 1
@@ -27,14 +31,71 @@ backups_work() {
     done
 }
 
-# The wait is short, so that the cause appears before Helm's own time-out.
 check_backups() {
     if [ "$JOB_BACKUPS" = false ] || follows_source; then return 0; fi
-    JOB_TIMEOUT=$((JOB_TIMEOUT < 90 ? JOB_TIMEOUT : 90)) await "WAL reaches the backup repository" backups_work
+    briefly await "WAL reaches the backup repository" backups_work
 }
 
 through_slice() { # SERVICE COMMAND...
     "${@:2}" && return
-    ! has_etcd || echo "Check that the EndpointSlice $KUMKI_SCOPE-$1 exists. Argo CD's resource.exclusions may leave it out."
+    ! has_etcd || echo "Check that the EndpointSlice $KUMKI_SCOPE-$1 exists. The Job $KUMKI_SCOPE-keys-$JOB_CHECKSUM creates it."
     return 1
+}
+
+serves_certificate() { # POD PORT
+    timeout 5 openssl s_client -starttls postgres -connect "$1.$KUMKI_SCOPE-members:$2" </dev/null 2>/dev/null | openssl x509 |
+        cmp -s - <(openssl x509 -in "$JOB_CERTIFICATE") && return
+    echo "It shows another one. Settings for TLS or pg_hba in env, configuration, cluster or database.config may override the values of tls."
+    return 1
+}
+
+# Without any value in "tls", the user's own settings may choose another certificate.
+check_certificate() { # POD
+    [[ $JOB_TLS_NAMES$JOB_TLS_RENEWAL || $JOB_CERTIFICATE != "$keys/server.crt" ]] || return 0
+    JOB_TIMEOUT=200 await "$1 shows the current certificate" serves_certificate "$1" 5432
+    [ "$JOB_POOLER" = false ] || briefly await "its pooler does too" serves_certificate "$1" 6432
+}
+
+exports_metrics() { [[ $(http "$1.$KUMKI_SCOPE-members/9187" 20 'GET /metrics HTTP/1.0') == *$'\npg_up 1\n'* ]]; } # POD
+
+check_wal_volume() { # POD
+    local used
+    used=$(PGPASSWORD=$(<"$KUMKI_SUPERUSER_PASSWORD_FILE") psql -XwAt -h "$1.$KUMKI_SCOPE-members" -U "$KUMKI_SUPERUSER_USERNAME" -d postgres \
+        -c "SELECT count(*) FROM pg_ls_dir('/wal') name WHERE name <> 'lost+found'")
+    [ "$used" != 0 ] || refuse "walPersistence: the data of $1 is older than its WAL volume, and doesn't use it; run \"kumkictl reinit\" while it is a standby"
+}
+
+old_ports_closed() {
+    if has_old_ports; then
+        echo "A server closes them only if the other two run at its start; run \"kubectl rollout restart statefulset/$KUMKI_SCOPE-etcd\"."
+        return 1
+    fi
+    etcd_listens 0 2389 && etcd_listens 1 2389 && etcd_listens 2 2389 && ! has_old_ports
+}
+
+# One line for each finding of the verdict. An agent before 0.4 has none.
+findings() { # POD
+    request "$1" 30 'GET /verdict HTTP/1.0' |
+        perl -0777 -CO -MJSON::PP -ne 'print "$_->{severity} $_->{check}: $_->{problem}. $_->{remedy}\n" for @{decode_json(s/.*?\r\n\r\n//sr)->{findings}}'
+}
+
+# Only findings that say that a value doesn't work. Others, such as a full disk, must not undo an upgrade that may be their repair.
+verdict_agrees() {
+    local found
+    found=$(findings "${pods[0]}") || return
+    ! grep -E '^(critical (members|archiver)|(critical|warning) (settings|restarts|pooler)):' <<<"$found"
+}
+
+check_effects() {
+    local pod
+    check_parameters
+    for pod in "${pods[@]}"; do
+        check_certificate "$pod"
+        [ "$JOB_WAL_VOLUME" = false ] || check_wal_volume "$pod"
+        [ "$JOB_EXPORTER" = false ] || briefly await "the exporter of $pod can log in" exports_metrics "$pod"
+    done
+    check_backups
+    [[ $JOB_OWN_ETCD == false || $JOB_CLOSE_OLD_PORTS == false ]] || JOB_TIMEOUT=240 await "etcd's old ports are closed" old_ports_closed
+    briefly await "the members' verdict has no objection" verdict_agrees
+    findings "${pods[0]}"
 }

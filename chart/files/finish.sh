@@ -1,3 +1,2 @@
 # Follows setup.sh, so that a broken repository doesn't hold up new passwords.
-check_parameters
-check_backups
+check_effects

@@ -4,6 +4,7 @@ set -euo pipefail
 export PGHOST=$KUMKI_SCOPE-primary PGUSER=$KUMKI_SUPERUSER_USERNAME PGCONNECT_TIMEOUT=3
 export PATRONICTL_CONFIG_FILE=/tmp/kumkictl.yml
 printf '%s\n' "$JOB_CONFIGURATION" >"$PATRONICTL_CONFIG_FILE"
+passwords=/etc/passwords keys=/etc/kumki-keys
 mapfile -t pods < <(seq -f "$KUMKI_SCOPE-%g" 0 $((JOB_REPLICAS - 1)))
 
 # With this code, Kubernetes doesn't repeat the Job.
@@ -21,15 +22,23 @@ await() { # WHAT COMMAND...
     done
 }
 
-rest_socket() { echo "/dev/tcp/$1.$KUMKI_SCOPE-members/8008"; } # POD
+# A short wait, so that the cause appears before Helm's own time-out.
+briefly() { JOB_TIMEOUT=$((JOB_TIMEOUT < 120 ? JOB_TIMEOUT : 120)) "$@"; }
+holds() { [[ -e $1 && $(<"$1") == "$2" ]]; } # FILE TEXT
 
-# Prints the whole answer of the REST API. The image has no curl.
-request() { # POD SECONDS LINE...
-    printf '%s\r\n' "${@:3}" '' | timeout "$2" bash -c 'exec 3<>"$0" && cat >&3 && cat <&3' "$(rest_socket "$1")"
+# Prints the whole answer of an HTTP server. The image has no curl.
+http() { # HOST/PORT SECONDS LINE...
+    printf '%s\r\n' "${@:3}" '' | timeout "$2" bash -c 'exec 3<>"$0" && cat >&3 && cat <&3' "/dev/tcp/$1"
 }
+request() { http "$1.$KUMKI_SCOPE-members/8008" "${@:2}"; } # POD SECONDS LINE...
 get() { request "$1" 3 "GET $2 HTTP/1.0"; } # POD PATH
 shows() { [[ $(get "$1" "$2") == *"$3"* ]]; } # POD PATH TEXT
 passes() { [[ $(get "$1" "$2") == HTTP/1.?" 200"* ]]; } # POD PATH
+post() { # POD PATH
+    local login
+    login=$(printf %s "$KUMKI_RESTAPI_USERNAME:$(<"$KUMKI_RESTAPI_PASSWORD_FILE")" | base64 -w0)
+    request "$1" 120 "POST $2 HTTP/1.0" "Authorization: Basic $login" 'Content-Length: 0'
+}
 
 setting() { # POD NAME DEFAULT: a number in the dynamic configuration
     local config
@@ -38,6 +47,9 @@ setting() { # POD NAME DEFAULT: a number in the dynamic configuration
 }
 
 has_etcd() { [ -n "${KUMKI_ETCD3_HOSTS:-}" ]; }
+etcd_listens() { timeout 3 bash -c ': <"$0"' "/dev/tcp/$KUMKI_SCOPE-etcd-$1/$2" 2>/dev/null; } # NUMBER PORT
+etcd_is_open() { [[ $(http "$KUMKI_SCOPE-etcd-$1/2379" 3 'GET /version HTTP/1.0' 2>/dev/null) == *etcdserver* ]]; } # NUMBER
+has_old_ports() { [ "$JOB_OWN_ETCD" = true ] && { etcd_is_open 0 || etcd_is_open 1 || etcd_is_open 2; }; }
 follows_source() { [[ ${SETUP_DYNAMIC:-} == *'"standby_cluster":{'* ]]; }
 await_health() { kumkictl wait --members "$JOB_REPLICAS" --timeout "$JOB_TIMEOUT" || refuse 'the cluster is unhealthy; see "kumkictl why"'; }
 
@@ -47,10 +59,22 @@ check_image() {
     local major extension
     major=$(wanted_major)
     [ -x "/usr/lib/postgresql/$major/bin/postgres" ] || refuse "database.version = $major: the image lacks this version; see docs/reference/container-variables.md"
-    for extension in $SETUP_EXTENSIONS; do
+    for extension in $JOB_EXTENSIONS; do
         [ -e "/usr/share/postgresql/$major/extension/$extension.control" ] ||
-            refuse "extensions.enabled: the image lacks $extension; remove it, or build the image with the argument EXTENSIONS"
+            refuse "extensions.enabled or database.databases: the image lacks $extension; remove it, or build the image with the argument EXTENSIONS"
     done
+    [ "$JOB_EXPORTER" = false ] || command -v prometheus-postgres-exporter >/dev/null ||
+        refuse "monitoring.exporter.enabled = true: the image lacks the exporter; use the image of this chart's version"
+    check_configuration
+}
+
+# The agent only warns of an unknown key.
+check_configuration() {
+    local said
+    [ "$JOB_MEMBER_CONFIGURATION" != '{}' ] || return 0
+    # A Job lacks a member's volumes, so other complaints mean nothing.
+    said=$(KUMKI_CONFIGURATION=$JOB_MEMBER_CONFIGURATION KUMKI_REPLICATION_PASSWORD=unused kumki --dry-run /etc/kumki/kumki.yml 2>&1) || true
+    if said=$(grep -o 'unknown keys are ignored.*' <<<"$said"); then refuse "correct the values configuration or cluster: $said"; fi
 }
 
 # A server that doesn't answer passes, because the new image may be its repair.

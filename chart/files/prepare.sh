@@ -1,4 +1,12 @@
 # Runs before Helm changes any object. A broken cluster passes unless it would lose members, because the upgrade may be its repair.
+# The release may still be that of a chart before 0.4.
+[ -e "$keys/rest-password" ] || export KUMKI_SUPERUSER_PASSWORD_FILE=$passwords/agent-password KUMKI_RESTAPI_PASSWORD_FILE=$passwords/rest-password
+if has_old_ports && ! etcd_listens 0 2389; then
+    export KUMKI_ETCD3_HOSTS=${KUMKI_ETCD3_HOSTS//:2389/:2379}
+    unset KUMKI_ETCD3_{PROTOCOL,CACERT,CERT,KEY}
+    [[ $JOB_CLOSE_OLD_PORTS == false || -e $keys/etcd.crt ]] ||
+        refuse "etcd.closeOldPorts = true: the members still use the old ports; upgrade once without this value"
+fi
 check_image
 for pod in "${pods[@]}"; do
     check_data "$pod"

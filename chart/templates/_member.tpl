@@ -6,6 +6,7 @@
 {{/* The members' pod template. Every change of it replaces all pods. */}}
 {{- define "kumki.member" -}}
 {{- $member := list . "member" }}
+{{- $certificate := include "kumki.certificate" . | fromYaml }}
 {{- $backups := .Values.walg.enabled | ternary .Values.walg dict -}}
 metadata:
   labels: {{ include "kumki.podLabels" $member }}
@@ -41,9 +42,26 @@ spec:
         {{- end }}
       env:
         - {name: KUMKI_NAME, valueFrom: {fieldRef: {fieldPath: metadata.name}}}
+        - name: STORE_IS_UNCHANGED
+          valueFrom:
+            configMapKeyRef: {name: {{ include "kumki.name" . }}-fixed-store, key: {{ include "kumki.store" . | replace " " "-" }}}
         - {name: POD_IP, valueFrom: {fieldRef: {fieldPath: status.podIP}}}
         {{- include "kumki.access" . | nindent 8 }}
-        - {name: KUMKI_REPLICATION_PASSWORD_FILE, value: /etc/passwords/replication-password}
+        - {name: KUMKI_REPLICATION_PASSWORD_FILE, value: /etc/kumki-keys/replication-password}
+        {{- if not .Values.standalone }}
+        - {name: KUMKI_REPLICATION_NEXT_PASSWORD_FILE, value: /etc/kumki-keys/replication-next-password}
+        - {name: KUMKI_SUPERUSER_NEXT_PASSWORD_FILE, value: /etc/kumki-keys/agent-next-password}
+        {{- end }}
+        {{- if (.Values.tls).existingSecret }}
+        - {name: SSL_CERT_FILE, value: /etc/kumki-tls/tls.crt}
+        - {name: SSL_KEY_FILE, value: /etc/kumki-tls/tls.key}
+        {{- end }}
+        {{- if (.Values.tls).required }}
+        - {name: FORCE_SSL, value: "true"}
+        {{- end }}
+        {{- if (.Values.walPersistence).size }}
+        - {name: POSTGRES_INITDB_WALDIR, value: /wal/pg_wal}
+        {{- end }}
         {{- $own := toJson .Values.configuration | replace "$" "$$" | fromJson }}
         - name: KUMKI_CONFIGURATION
           value: {{ mergeOverwrite (include "kumki.configuration" . | fromYaml) $own | toJson | replace `"@DYNAMIC@"` "$(SETUP_DYNAMIC)" | quote }}
@@ -96,6 +114,13 @@ spec:
         - {name: backup-log, mountPath: /var/log/pgbackrest}
         - {name: backup-spool, mountPath: /var/spool/pgbackrest}
         - {name: passwords, mountPath: /etc/passwords, readOnly: true}
+        - {name: kumki-keys, mountPath: /etc/kumki-keys, readOnly: true}
+        {{- with $certificate.path }}
+        - {name: kumki-tls, mountPath: {{ . }}, readOnly: true}
+        {{- end }}
+        {{- if (.Values.walPersistence).size }}
+        - {name: wal, mountPath: /wal}
+        {{- end }}
         - {name: scripts, mountPath: /docker-entrypoint-initdb.d, readOnly: true}
         {{- if $backups.caSecret }}
         - {name: backup-ca, mountPath: /etc/backup-ca, readOnly: true}
@@ -103,6 +128,9 @@ spec:
         {{- range .Values.extraVolumeMounts }}
         - {{ toJson . }}
         {{- end }}
+    {{- if (.Values.monitoring.exporter).enabled }}
+    - {{- include "kumki.exporter" . | nindent 6 }}
+    {{- end }}
     {{- range .Values.extraContainers }}
     - {{ toJson . }}
     {{- end }}
@@ -112,7 +140,19 @@ spec:
     - {name: tmp, emptyDir: {}}
     - {name: backup-log, emptyDir: {}}
     - {name: backup-spool, emptyDir: {}}
-    - {name: passwords, secret: {secretName: {{ include "kumki.secret" . | quote }}}}
+    {{- with .Values.database.existingSecret }}
+    - {name: passwords, secret: {secretName: {{ quote . }}}}
+    {{- else }}
+    - name: passwords
+      secret: {{ include "kumki.someKeys" (list (include "kumki.secret" .)
+        "postgres-password" "user-password" "agent-password" "replication-password" "rest-password" "postgrest-password") }}
+    {{- end }}
+    - name: kumki-keys
+      secret: {{ include "kumki.someKeys" (list (include "kumki.keys" .) "etcd-ca.crt" "etcd.crt" "etcd.key"
+        "agent-password" "agent-next-password" "replication-password" "replication-next-password" "rest-password") }}
+    {{- with $certificate.secret }}
+    - {name: kumki-tls, secret: {{ toJson . }}}
+    {{- end }}
     - {name: scripts, configMap: {name: {{ include "kumki.name" . }}-scripts}}
     {{- with $backups.caSecret }}
     - {name: backup-ca, secret: {secretName: {{ quote . }}}}
@@ -120,4 +160,40 @@ spec:
     {{- range .Values.extraVolumes }}
     - {{ toJson . }}
     {{- end }}
+{{- end }}
+
+{{/*
+The volume with the server's certificate, and its path. The image uses /ssl_certificates unless the user has set up TLS.
+PostgreSQL accepts root's key only with the mode 0640, so the pod must have an fsGroup, or get one as on OpenShift.
+*/}}
+{{- define "kumki.certificate" -}}
+{{- $context := .Values.podSecurityContext | default dict }}
+{{- $readable := or (hasKey $context "fsGroup") (not $context.runAsUser) }}
+{{- if (.Values.tls).existingSecret }}
+path: /etc/kumki-tls
+secret: {secretName: {{ quote .Values.tls.existingSecret }}, defaultMode: 0640}
+{{- else if and $readable (not (toJson .Values.extraVolumeMounts | contains `"/ssl_certificates`)) }}
+path: /ssl_certificates
+secret:
+  secretName: {{ include "kumki.keys" . }}
+  defaultMode: 0640
+  items: [{key: server.crt, path: fullchain.pem}, {key: server.key, path: privkey.pem}]
+{{- end }}
+{{- end }}
+
+{{/* It has no probe, so that a server that is down doesn't restart it. */}}
+{{- define "kumki.exporter" -}}
+{{- $exporter := .Values.monitoring.exporter -}}
+name: exporter
+{{ include "kumki.container" .Values.image }}
+args: {{ prepend (default list $exporter.args) "prometheus-postgres-exporter" | toJson }}
+resources: {{ default dict $exporter.resources | toJson }}
+ports: [{name: exporter, containerPort: 9187}]
+env:
+  - {name: DATA_SOURCE_URI, value: "127.0.0.1:5432/{{ .Values.database.name }}?sslmode=disable"}
+  - {name: DATA_SOURCE_USER, value: kumki_exporter}
+  - {name: DATA_SOURCE_PASS, valueFrom: {secretKeyRef: {name: {{ include "kumki.keys" . }}, key: role.kumki_exporter}}}
+{{- with .Values.extraVolumeMounts }}
+volumeMounts: {{ toJson . }}
+{{- end }}
 {{- end }}

@@ -54,7 +54,7 @@ securityContext:
 {{- $own := eq (last .) "etcd" | ternary $all.etcd $all }}
 {{- $restricted := dict "runAsNonRoot" true "fsGroupChangePolicy" "OnRootMismatch" "seccompProfile" (dict "type" "RuntimeDefault") -}}
 enableServiceLinks: false
-automountServiceAccountToken: {{ and (eq (last .) "member") (not $all.standalone) }}
+automountServiceAccountToken: {{ or (eq (last .) "writer") (and (eq (last .) "member") (not $all.standalone)) }}
 securityContext: {{ mergeOverwrite $restricted (default dict $own.podSecurityContext) | toJson }}
 {{- range $key, $value := merge (pick $own "nodeSelector" "tolerations" "priorityClassName") (pick $all "imagePullSecrets") }}
 {{- if $value }}
@@ -90,12 +90,14 @@ topologySpreadConstraints:
 {{- end }}
 {{- end }}
 
-{{/* Takes the values of "persistence". */}}
-{{- define "kumki.claim" -}}
+{{/* Takes the values of "persistence" for each volume's name. One without a size is left out. */}}
+{{- define "kumki.claims" -}}
 volumeClaimTemplates:
+  {{- range $name, $claim := . }}
+  {{- if ($claim).size }}
   - apiVersion: v1
     kind: PersistentVolumeClaim
-    metadata: {name: data}
+    metadata: {name: {{ $name }}}
     spec:
       accessModes: [ReadWriteOnce]
       resources:
@@ -103,6 +105,8 @@ volumeClaimTemplates:
       {{- with .storageClass }}
       storageClassName: {{ quote . }}
       {{- end }}
+  {{- end }}
+  {{- end }}
 {{- end }}
 
 {{- define "kumki.budget" -}}
@@ -113,4 +117,27 @@ spec:
   maxUnavailable: 1
   selector:
     matchLabels: {{ include "kumki.selector" . }}
+{{- end }}
+
+{{/* Takes a Secret's name and some of its keys. The pod gets only those, and waits until they exist. */}}
+{{- define "kumki.someKeys" -}}
+{{- $items := list }}
+{{- range rest . }}{{ $items = append $items (dict "key" . "path" .) }}{{ end }}
+{{- dict "secretName" (first .) "items" $items | toJson }}
+{{- end }}
+
+{{/* Takes the root and a Service's name. */}}
+{{- define "kumki.slice" -}}
+# The field "endpoints" belongs to the agents.
+apiVersion: discovery.k8s.io/v1
+kind: EndpointSlice
+metadata:
+  name: {{ last . | quote }}
+  namespace: {{ quote (first .).Release.Namespace }}
+  labels:
+    kubernetes.io/service-name: {{ last . | quote }}
+    endpointslice.kubernetes.io/managed-by: kumki
+addressType: {{ (first .).Values.service.ipFamily }}
+ports:
+  - {name: postgresql, port: 5432, protocol: TCP}
 {{- end }}

@@ -12,10 +12,33 @@
 {{ .Values.database.existingSecret | default (print (include "kumki.name" .) "-passwords") }}
 {{- end }}
 
-{{/* Their names in SQL, separated by spaces. */}}
-{{- define "kumki.extensions" -}}
+{{/* The Secret that files/keys.sh makes. */}}
+{{- define "kumki.keys" -}}
+{{ include "kumki.name" . }}-generated-keys
+{{- end }}
+
+{{/* Empty under "helm template". A real cluster answers with a list, even before the namespace exists. */}}
+{{- define "kumki.byHelm" -}}
+{{ if lookup "apps/v1" "StatefulSet" .Release.Namespace "" }}true{{ end }}
+{{- end }}
+
+{{/* Not empty if the release's etcd is from a chart before 0.4, and still admits every client. */}}
+{{- define "kumki.hasOldPorts" -}}
+{{- with lookup "apps/v1" "StatefulSet" .Release.Namespace (print (include "kumki.name" .) "-etcd") }}
+{{- if not (or $.Values.etcd.closeOldPorts $.Values.etcd.hosts (eq "closed" (dig "metadata" "annotations" "kumki.io/old-ports" "" .))) }}true{{ end }}
+{{- end }}
+{{- end }}
+
+{{/* Those of all databases. */}}
+{{- define "kumki.allExtensions" -}}
+{{ include "kumki.extensionNames" .Values.extensions.enabled }}
+{{- range .Values.database.databases }} {{ include "kumki.extensionNames" .extensions }}{{ end }}
+{{- end }}
+
+{{/* Takes a list or a text, and gives the names in SQL, separated by spaces. */}}
+{{- define "kumki.extensionNames" -}}
 {{- $names := list }}
-{{- range join "," .Values.extensions.enabled | replace " " "," | splitList "," | compact }}
+{{- range join "," . | replace " " "," | splitList "," | compact }}
 {{- $names = append $names (eq . "pgvector" | ternary "vector" .) }}
 {{- end }}
 {{- join " " $names }}
@@ -26,7 +49,7 @@
 {{- range $name, $value := .Values.database.config }}
 {{- if not (kindIs "invalid" $value) }}{{ $_ := set $parameters $name $value }}{{ end }}
 {{- end }}
-{{- $extensions := include "kumki.extensions" . | splitList " " }}
+{{- $extensions := include "kumki.allExtensions" . | splitList " " }}
 {{- $libraries := list }}
 {{- range list "citus" "timescaledb" "pg_stat_statements" "pg_stat_monitor" "pgaudit" "pg_cron" "pgsodium" }}
 {{- if has . $extensions }}{{ $libraries = append $libraries . }}{{ end }}
@@ -45,7 +68,10 @@
 {{- define "kumki.contents" -}}
 POSTGRES_DB: {{ quote .Values.database.name }}
 PGDATABASE: {{ quote .Values.database.name }}
-SETUP_EXTENSIONS: {{ include "kumki.extensions" . | quote }}
+SETUP_EXTENSIONS: {{ include "kumki.extensionNames" .Values.extensions.enabled | quote }}
+{{- range list "roles" "memberships" "databases" }}
+SETUP_{{ upper . }}: {{ include (print "kumki." .) $ | trim | quote }}
+{{- end }}
 SETUP_OWNER: {{ quote .Values.database.user }}
 SETUP_OWNER_PASSWORD_FILE: /etc/passwords/user-password
 SETUP_POSTGRES_PASSWORD_FILE: /etc/passwords/postgres-password
@@ -65,13 +91,21 @@ SETUP_DYNAMIC: {{ mergeOverwrite (deepCopy .Values.cluster) $parameters | toJson
 - {name: PATRONI_ENABLE, value: "false"}
 {{- else }}
 - {name: KUMKI_NAMESPACE, value: /kumki/{{ .Release.Namespace }}/}
+{{- with .Values.etcd.hosts }}
+- {name: KUMKI_ETCD3_HOSTS, value: {{ join "," . | quote }}}
+{{- else }}
 - name: KUMKI_ETCD3_HOSTS
-  value: {{ join "," .Values.etcd.hosts | default (printf "%[1]s-etcd-0:2379,%[1]s-etcd-1:2379,%[1]s-etcd-2:2379" (include "kumki.name" .)) | quote }}
+  value: {{ printf "%[1]s-etcd-0.%[2]s,%[1]s-etcd-1.%[2]s,%[1]s-etcd-2.%[2]s" (include "kumki.name" .) (print .Release.Namespace ".svc:2389") | quote }}
+- {name: KUMKI_ETCD3_PROTOCOL, value: https}
+- {name: KUMKI_ETCD3_CACERT, value: /etc/kumki-keys/etcd-ca.crt}
+- {name: KUMKI_ETCD3_CERT, value: /etc/kumki-keys/etcd.crt}
+- {name: KUMKI_ETCD3_KEY, value: /etc/kumki-keys/etcd.key}
+{{- end }}
 {{- end }}
 - {name: KUMKI_SUPERUSER_USERNAME, value: kumki}
-- {name: KUMKI_SUPERUSER_PASSWORD_FILE, value: /etc/passwords/agent-password}
+- {name: KUMKI_SUPERUSER_PASSWORD_FILE, value: /etc/kumki-keys/agent-password}
 - {name: KUMKI_RESTAPI_USERNAME, value: admin}
-- {name: KUMKI_RESTAPI_PASSWORD_FILE, value: /etc/passwords/rest-password}
+- {name: KUMKI_RESTAPI_PASSWORD_FILE, value: /etc/kumki-keys/rest-password}
 {{- end }}
 
 {{/* Takes the root and the name of a variable with an IP address. */}}

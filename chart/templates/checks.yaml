@@ -10,7 +10,33 @@
 {{- if and .Values.standalone .Values.etcd.hosts }}
 {{- fail "standalone = true: a single server uses no etcd; remove it or etcd.hosts" }}
 {{- end }}
-{{- if has $database.user (list "postgres" "kumki" "kumki_pooler" "replicator" "authenticator" "anon") }}
+{{- $reserved := list "postgres" "kumki" "kumki_pooler" "kumki_exporter" "replicator" "authenticator" "anon" }}
+{{- range $role, $settings := $database.roles }}
+{{- if or (has $role $reserved) (eq $role $database.user) (hasPrefix "pg_" $role) }}
+{{- fail (printf "database.roles.%s: the chart or PostgreSQL manages this role itself; choose another name" $role) }}
+{{- end }}
+{{- if and $.Values.cluster.standby_cluster (dig "login" true $settings) (not $settings.existingSecret) }}
+{{- fail (printf "database.roles.%s: a standby cluster has the passwords of its source; set this role's existingSecret" $role) }}
+{{- end }}
+{{- if and (not (dig "login" true $settings)) (or $settings.existingSecret $settings.database) }}
+{{- fail (printf "database.roles.%s: login = false, so it has no use for existingSecret and database; remove them" $role) }}
+{{- end }}
+{{- end }}
+{{- range $other, $settings := $database.databases }}
+{{- if has $other (list "postgres" "template0" "template1" $database.name) }}
+{{- fail (printf "database.databases.%s: the chart or PostgreSQL manages this database itself; choose another name" $other) }}
+{{- end }}
+{{- if not (default dict $database.roles | keys | concat (list $database.user) | has ($settings.owner | default $database.user)) }}
+{{- fail (printf "database.databases.%s.owner = %s: there is no such role; add it to database.roles" $other $settings.owner) }}
+{{- end }}
+{{- end }}
+{{- if and (.Values.tls).existingSecret (or (.Values.tls).extraNames (.Values.tls).renewal) }}
+{{- fail (printf "tls.existingSecret = %s: the chart doesn't issue this certificate; remove tls.extraNames and tls.renewal" .Values.tls.existingSecret) }}
+{{- end }}
+{{- if and .Values.cluster.standby_cluster $database.passwordRotation (not $database.existingSecret) }}
+{{- fail "database.passwordRotation: a standby cluster has the passwords of its source; remove it" }}
+{{- end }}
+{{- if has $database.user $reserved }}
 {{- fail (printf "database.user = %s: the chart uses this role itself; choose another name for the application's role" $database.user) }}
 {{- end }}
 {{- if has $database.name (list "postgres" "template0" "template1") }}
@@ -68,7 +94,10 @@
 {{- end }}
 {{- end }}
 {{- end }}
+{{- if and $members (ne (len $members.spec.volumeClaimTemplates) (empty (.Values.walPersistence).size | ternary 1 2)) }}
+{{- fail "walPersistence.size: Kubernetes can't add a volume to a release, or remove one; restore the value, or see \"Add a WAL volume\" in docs/tasks/kubernetes.md" }}
+{{- end }}
 {{- $before := $members | dig "metadata" "annotations" "kumki.io/store" $store }}
 {{- if ne $before $store }}
-{{- fail (printf "this release uses %s, and new pods with %s would start a second primary; restore standalone and etcd.hosts, or see \"Change the store\" in docs/start/kubernetes.md" $before $store) }}
+{{- fail (printf "this release uses %s, and new pods with %s would start a second primary; restore standalone and etcd.hosts, or see \"Change the store\" in docs/tasks/kubernetes.md" $before $store) }}
 {{- end }}

@@ -5,6 +5,8 @@
 apiVersion: apps/v1
 kind: StatefulSet
 metadata: {{- $metadata }}
+  annotations:
+    kumki.io/old-ports: {{ include "kumki.hasOldPorts" . | empty | ternary "closed" "open" }}
 spec:
   serviceName: {{ include "kumki.name" . }}-etcd
   replicas: 3
@@ -12,7 +14,7 @@ spec:
   minReadySeconds: 5
   selector:
     matchLabels: {{ $selector }}
-  {{- include "kumki.claim" .Values.etcd.persistence | nindent 2 }}
+  {{- include "kumki.claims" (dict "data" .Values.etcd.persistence) | nindent 2 }}
   template:
     metadata:
       labels: {{ include "kumki.podLabels" $etcd }}
@@ -29,15 +31,22 @@ spec:
           env:
             - {name: POD, valueFrom: {fieldRef: {fieldPath: metadata.name}}}
             - {name: NAMESPACE, value: {{ quote .Release.Namespace }}}
+            - {name: CLOSE_OLD_PORTS, value: {{ not (empty .Values.etcd.closeOldPorts) | quote }}}
           ports:
             - {name: client, containerPort: 2379}
             - {name: peer, containerPort: 2380}
+            - {name: metrics, containerPort: 2381}
+            - {name: tls-client, containerPort: 2389}
+            - {name: tls-peer, containerPort: 2390}
           readinessProbe:
-            httpGet: {path: /health, port: client}
+            httpGet: {path: /health, port: metrics}
             periodSeconds: 3
             timeoutSeconds: 3
           volumeMounts:
             - {name: data, mountPath: /var/lib/etcd}
+            - {name: keys, mountPath: /etc/kumki-keys, readOnly: true}
+      volumes:
+        - {name: keys, secret: {{ include "kumki.someKeys" (list (include "kumki.keys" .) "etcd-ca.crt" "etcd.crt" "etcd.key") }}}
 ---
 {{ include "kumki.budget" (append $etcd "-etcd") }}
 {{- range until 3 }}
@@ -53,9 +62,11 @@ spec:
   ports:
     - {name: client, port: 2379}
     - {name: peer, port: 2380}
+    - {name: tls-client, port: 2389}
+    - {name: tls-peer, port: 2390}
 {{- end }}
 ---
-# A client that can write to etcd can run commands in the members' pods.
+# A client that can write to etcd can run commands in the members' pods, so this is a second barrier.
 apiVersion: networking.k8s.io/v1
 kind: NetworkPolicy
 metadata: {{- $metadata }}
@@ -67,7 +78,7 @@ spec:
     - from:
         - podSelector:
             matchLabels: {{ $selector }}
-    - ports: [{port: 2379, protocol: TCP}]
+    - ports: [{port: 2379, protocol: TCP}, {port: 2389, protocol: TCP}]
       from:
         {{- range list "member" "job" }}
         - podSelector:

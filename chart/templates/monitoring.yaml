@@ -10,6 +10,9 @@ spec:
     matchLabels: {{ include "kumki.selector" (list . "member") }}
   podMetricsEndpoints:
     - {port: rest, path: /metrics}
+    {{- if (.Values.monitoring.exporter).enabled }}
+    - {port: exporter, path: /metrics}
+    {{- end }}
 {{- end }}
 {{- with .Values.monitoring.rules }}
 ---

@@ -42,18 +42,7 @@ spec:
   selector: {{ $members }}
 {{- else }}
 ---
-# The field "endpoints" belongs to the agents.
-apiVersion: discovery.k8s.io/v1
-kind: EndpointSlice
-metadata:
-  name: {{ include "kumki.name" $ }}-{{ $name }}
-  namespace: {{ quote $.Release.Namespace }}
-  labels:
-    kubernetes.io/service-name: {{ include "kumki.name" $ }}-{{ $name }}
-    endpointslice.kubernetes.io/managed-by: kumki
-addressType: {{ $.Values.service.ipFamily }}
-ports:
-  - {name: postgresql, port: 5432, protocol: TCP}
+{{ include "kumki.slice" (list $ (print (include "kumki.name" $) "-" $name)) }}
 {{- end }}
 {{- end }}
 {{- end }}

@@ -21,8 +21,8 @@ stop_background() {
 }
 
 field() { kubectl get "$1" -o "jsonpath={$2}"; } # OBJECT PATH
-sql() { kubectl exec "$1" -- psql -XqAt -c "$2"; } # POD SQL
-ctl() { kubectl exec shop-0 -- kumkictl "$@"; }
+sql() { kubectl exec "$1" -c kumki -- psql -XqAt -c "$2"; } # POD SQL
+ctl() { kubectl exec shop-0 -c kumki -- kumkictl "$@"; }
 
 # The pod that the primary's Service leads to.
 leader() {
@@ -48,12 +48,24 @@ check_new_leader() { # OLD_LEADER
     await 90 "the slice has an address" awk 'END { exit NF < 2 }' "$work/slice"
     await 90 "another member leads" leader_is_not "$1"
     pod=$(leader)
-    promoted=$(kubectl logs "$pod" | grep 'database system is ready to accept connections' | tail -n 1)
+    promoted=$(kubectl logs "$pod" -c kumki | grep 'database system is ready to accept connections' | tail -n 1)
     promoted=$(date -d "${promoted%% \[*}" +%s.%3N)
     delay=$(awk -v promoted="$promoted" -v address="$(field "pod/$pod" .status.podIP)" \
         '$2 == address && last != address { at = $1 } { last = $2 } END { if (at) printf "%d", (at - promoted) * 1000 }' "$work/slice")
     say "  the slice named $pod ${delay:-?} ms after its promotion"
     [[ -n $delay && ${delay#-} -le 1000 ]] || fail "the slice must follow within a second; see $work/slice"
+}
+
+# Asks each port from a pod without credentials, with and without TLS.
+open_etcd_ports() {
+    kubectl exec -i daemonset/writer -- bash <<'END' | xargs
+ask() { printf 'GET /version HTTP/1.0\r\n\r\n' | timeout 5 "$@" 2>/dev/null | grep -aq etcdserver; }
+for place in {0,1,2}:{2379,2380,2389,2390}; do
+    if ask bash -c 'exec 3<>"$0" && cat >&3 && cat <&3' "/dev/tcp/shop-etcd-${place/://}" || ask openssl s_client -quiet "shop-etcd-$place"; then
+        echo "$place"
+    fi
+done
+END
 }
 
 acknowledged() {
@@ -114,6 +126,6 @@ save_logs() {
     local pod
     kubectl get pods -o wide
     kubectl get events >"$work/events.log"
-    for pod in $(kubectl get pods -o name); do kubectl logs --request-timeout 5s "$pod" >"$work/${pod#*/}.log" 2>&1; done
+    for pod in $(kubectl get pods -o name); do kubectl logs --all-containers --request-timeout 5s "$pod" >"$work/${pod#*/}.log" 2>&1; done
     say "the logs are in $work"
 }

@@ -1,16 +1,25 @@
-# The steps of tools/test/run-kubernetes. All need "install". "drain" and "upgrade" also need "options", and three members.
-all_steps=(install delete power-off options drain upgrade refusals lost-volumes scale reinstall other-stores)
+# The steps of tools/test/run-kubernetes. All need "install". "own-certificate", "drain" and "upgrade" also need "options", and three members.
+all_steps=(install delete power-off options own-certificate drain upgrade refusals lost-volumes scale reinstall other-stores)
 
 image_values() { echo "$1.repository=${2%:*},$1.tag=${2##*:}"; } # KEY IMAGE
 upgrade() { helm upgrade shop ./chart --reset-then-reuse-values "$@"; }
 logs_in() { kubectl exec daemonset/writer -- env "PGPASSWORD=$2" psql -XAt -U "$1" -d app -c 'SELECT current_user'; }
 
 step_install() {
+    new_namespace
     helm install shop ./chart "${images[@]}"
     helm test shop
+    create_tables
+    start_writers
+    expect "the list of etcd's ports that answer a stranger" "$(open_etcd_ports)" ""
+}
+create_tables() {
     sql "$(leader)" 'SET ROLE app; CREATE TABLE running ();
         CREATE TABLE written (id uuid DEFAULT gen_random_uuid(), at timestamptz DEFAULT now(), pooler text, checked bool DEFAULT false)'
+}
+start_writers() {
     sed "s|IMAGE|$IMAGE|" tools/test/kubernetes/writers.yml | kubectl apply -f - >/dev/null
+    kubectl rollout status daemonset/writer --timeout 2m >/dev/null
 }
 
 step_delete() {
@@ -32,10 +41,32 @@ step_power_off() {
 }
 
 step_options() {
-    upgrade --set 'pgbouncer.enabled=true,extensions.enabled=pgvector\,pgaudit\,pg_cron,database.config.statement_timeout=1h'
+    local place
+    new_certificate
+    upgrade --set 'pgbouncer.enabled=true,extensions.enabled=pgvector\,pgaudit\,pg_cron,database.config.statement_timeout=1h' \
+        --set 'monitoring.exporter.enabled=true,tls.required=true,tls.existingSecret=own-tls' \
+        --set 'database.roles.daily_report.memberOf={pg_read_all_data},database.databases.reports.owner=daily_report'
     helm test shop
     expect "the list of extensions" "$(sql "$(leader)" "SELECT string_agg(extname, ' ' ORDER BY extname) FROM pg_extension")" \
         "pg_cron pgaudit plpgsql vector"
+    expect "the second login" "$(verified shop-daily-report-login shop-primary:5432 'SELECT current_user, current_database()' <"$work/own.crt")" \
+        "daily_report|reports"
+    for place in 'host=shop-primary' 'host=shop-pooler port=6432'; do
+        ! kubectl exec daemonset/writer -- psql "$place sslmode=disable" -c '' 2>"$work/refusal" || fail "$place admits a client without TLS"
+    done
+}
+
+# As cert-manager does, it changes only the Secret.
+new_certificate() {
+    openssl req -x509 -newkey rsa:2048 -nodes -days 90 -subj /CN=shop -addext subjectAltName=DNS:shop-primary,DNS:shop-pooler \
+        -keyout "$work/own.key" -out "$work/own.crt" 2>/dev/null
+    kubectl create secret tls own-tls --cert "$work/own.crt" --key "$work/own.key" --dry-run=client -o yaml | kubectl apply -f - >/dev/null
+}
+shows_own_certificate() { verified shop-app-login "$1" '' <"$work/own.crt"; } # HOST:PORT
+step_own_certificate() {
+    new_certificate
+    await 180 "the primary has the new certificate" shows_own_certificate shop-primary:5432
+    await 180 "a pooler has it" shows_own_certificate shop-pooler:6432
 }
 
 step_drain() { with_pooled_clients drain_leader; }
@@ -68,6 +99,11 @@ refused() { # MESSAGE VALUES
 step_refusals() {
     refused "second primary" standalone=true
     refused "the image lacks missing" extensions.enabled=missing
+    refused "unknown keys are ignored: log.levl" configuration.log.levl=DEBUG
+    refused loop_wiat cluster.loop_wiat=5
+    refused "can't add a volume" walPersistence.size=1Gi
+    refused max_conections database.config.max_conections=200
+    upgrade --set database.config.max_conections=null
     ctl pause --wait >/dev/null
     refused "maintenance mode" podAnnotations.changed=now
     ctl resume --wait >/dev/null
@@ -115,13 +151,16 @@ step_reinstall() {
 step_other_stores() {
     helm install solo ./chart "${images[@]}" --set 'standalone=true,pgbouncer.enabled=true,extensions.enabled=pg_cron' \
         --set 'database.initScripts.table\.sql=SET ROLE app; CREATE TABLE made ()'
-    helm upgrade solo ./chart --reuse-values --set database.config.max_connections=60,database.userPassword=12345678
+    helm upgrade solo ./chart --reuse-values --set database.config.max_connections=60,database.userPassword=12345678,database.passwordRotation=1
     helm test solo
     expect "max_connections of the single server" "$(sql solo-0 'TABLE made; SHOW max_connections')" 60
     helm uninstall solo
 
     kubectl delete networkpolicy shop-etcd >/dev/null
-    helm install guest ./chart "${images[@]}" --set 'replicas=1,etcd.hosts={shop-etcd-0:2379},extensions.enabled=pg_cron'
+    helm install guest ./chart "${images[@]}" --set 'replicas=1,etcd.hosts={shop-etcd-0:2389},extensions.enabled=pg_cron' \
+        --set-json 'configuration.etcd3={"protocol": "https", "cacert": "/shop/etcd-ca.crt", "cert": "/shop/etcd.crt", "key": "/shop/etcd.key"}' \
+        --set-json 'extraVolumes=[{"name": "shop", "secret": {"secretName": "shop-generated-keys"}}]' \
+        --set-json 'extraVolumeMounts=[{"name": "shop", "mountPath": "/shop"}]'
     helm test guest
     helm uninstall guest
 }

@@ -151,7 +151,7 @@ final class Tls {
                     new Sourced(key.toString(), origin),
                     "PostgreSQL refuses a key that other users can read; run chown "
                             + container.id("uid")
-                            + " and chmod 600 on it");
+                            + " and chmod 600 on it, or mount its Secret with defaultMode: 0640");
         }
     }
 

@@ -105,7 +105,7 @@ final class SliceApi {
 
     private static String refusal(String name, Reply reply) {
         if (reply.status() == NOT_FOUND) {
-            return "the EndpointSlice %s doesn't exist, so its Service refuses all clients; apply the chart again. With Argo CD, first remove EndpointSlice from resource.exclusions in argocd-cm"
+            return "the EndpointSlice %s doesn't exist, so its Service refuses all clients; the chart's Job \"keys\" creates it, so delete that Job and apply the chart again"
                     .formatted(name);
         }
         String text = reply.body().getString(0, Math.min(400, reply.body().length()));

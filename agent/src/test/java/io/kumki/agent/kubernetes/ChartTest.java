@@ -3,7 +3,6 @@ package io.kumki.agent.kubernetes;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.fasterxml.jackson.databind.JsonNode;
-import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Base64;
@@ -26,7 +25,7 @@ class ChartTest {
     private static final String MEMBERS = "/StatefulSet/shop/spec/template";
     private static final String ETCD = "/StatefulSet/shop-etcd/spec/template";
     private static final String OPTIONS =
-            "pgbouncer.enabled=true,postgrest.enabled=true,monitoring.podMonitor=true,database.version=17,"
+            "pgbouncer.enabled=true,postgrest.enabled=true,monitoring.podMonitor=true,monitoring.exporter.enabled=true,database.version=17,"
                     + "walg.enabled=true,walg.s3.bucket=safe,walg.s3.endpoint=s3.invalid,walg.existingSecret=keys,walg.caSecret=ca,walg.options.repo1-bundle=true";
 
     @Test
@@ -61,7 +60,8 @@ class ChartTest {
         }
         assertThat(text(all, "/ConfigMap/shop-contents/data/SETUP_DYNAMIC"))
                 .contains("\"synchronous_mode\":true");
-        assertThat(all.at("/Secret/shop-passwords/data")).hasSize(6).doesNotHaveDuplicates();
+        assertThat(all.at("/Secret/shop-passwords/data")).isEmpty();
+        assertThat(Helm.render("")).isEqualTo(all);
         assertThat(
                         text(
                                 all,
@@ -72,7 +72,7 @@ class ChartTest {
     @Test
     void everyPodIsRestrictedAndKeepsItsEntryPoint() throws Exception {
         assertThat(Helm.render(OPTIONS).findParents("containers"))
-                .hasSize(6)
+                .hasSize(7)
                 .allSatisfy(pod -> {
                     assertThat(text(pod, "/securityContext/runAsNonRoot")).isEqualTo("true");
                     assertThat(text(pod, "/securityContext/fsGroup")).isEqualTo("999");
@@ -127,7 +127,7 @@ class ChartTest {
     void parametersPasswordsAndTheNumberOfMembersReplaceNoPod() throws Exception {
         JsonNode all =
                 Helm.render(
-                        "replicas=5,database.password=123456789,database.config.max_connections=200,"
+                        "tls.renewal=1,database.passwordRotation=1,database.roles.a.createdb=true,replicas=5,database.password=123456789,database.config.max_connections=200,"
                                 + "database.config.shared_preload_libraries=auto_explain,extensions.enabled=pgvector\\, pg_cron");
 
         assertThat(all.requiredAt(MEMBERS)).isEqualTo(Helm.render("").at(MEMBERS));
@@ -150,18 +150,21 @@ class ChartTest {
         JsonNode all = Helm.render("etcd.hosts={a:2379,b:2379},database.existingSecret=mine");
 
         assertThat(all.toString()).doesNotContain("shop-etcd", "shop-passwords");
-        assertThat(all.has("Secret")).isFalse();
+        assertThat(all.required("Secret").fieldNames())
+                .toIterable()
+                .containsExactly("shop-app-login");
         assertThat(variables(all, MEMBERS)).containsEntry("KUMKI_ETCD3_HOSTS", "a:2379,b:2379");
     }
 
     @Test
-    void aSingleServerNeedsNeitherEtcdNorTheApiServer() throws Exception {
+    void aSingleServerNeedsNeitherEtcdNorSlices() throws Exception {
         JsonNode all =
                 Helm.render(
                         "standalone=true,database.config.work_mem=8MB,database.version=18,database.autoUpgrade=true");
 
-        assertThat(all.toString())
-                .doesNotContain("shop-etcd", "discovery.k8s.io", "endpoint_slices", "RoleBinding");
+        assertThat(all.toString()).doesNotContain("shop-etcd", "endpoint_slices");
+        assertThat(all.has("EndpointSlice")).isFalse();
+        assertThat(all.required("RoleBinding").has("shop-member")).isFalse();
         assertThat(text(all, "/StatefulSet/shop/spec/replicas")).isEqualTo("1");
         assertThat(all.requiredAt("/Service/shop-primary/spec/selector"))
                 .isEqualTo(all.at(MEMBERS + "/metadata/labels"));
@@ -190,13 +193,14 @@ class ChartTest {
         JsonNode after = Helm.render("database.config.work_mem=8MB").required("Job");
 
         assertThat(Helm.render("").required("Job")).isEqualTo(before);
-        for (String job : List.of("/shop-prepare", "/shop-apply", "/shop-test")) {
+        for (String job : List.of("/shop-prepare", "/shop-keys", "/shop-apply", "/shop-test")) {
             assertThat(text(after, job + "/metadata/name"))
                     .isNotEqualTo(text(before, job + "/metadata/name"));
         }
         assertThat(text(after, "/shop-apply/spec/template/spec/containers/0/args/2"))
                 .containsSubsequence("check_backups()", "forget_surplus()", "CREATE EXTENSION")
-                .endsWith("check_backups\n");
+                .endsWith("check_effects\n");
+        assertThat(Helm.render("database.userPassword=new").required("Job")).isNotEqualTo(before);
     }
 
     @Test
@@ -241,17 +245,63 @@ class ChartTest {
     }
 
     @Test
-    void theApplicationsSecretHasOnlyItsOwnLogin() throws Exception {
-        String on = "database.applicationSecret=true,";
-        JsonNode secrets = Helm.render(on).required("Secret");
+    void eachLoginHasASecretAndTheJobsReachNoOtherOnes() throws Exception {
+        JsonNode all =
+                Helm.render(
+                        "database.existingSecret=mine,database.roles.Day_shift.existingSecret=day,database.roles.staff.login=false,database.databases.plans.owner=Day_shift");
 
-        assertThat(secrets.at("/shop-app/data")).hasSize(6);
-        assertThat(text(secrets, "/shop-app/data/password"))
-                .isEqualTo(text(secrets, "/shop-passwords/data/user-password"));
-        assertThat(uri(on + "database.userPassword=a b+@/"))
-                .isEqualTo(
-                        "postgresql://app:a%20b%2B%40%2F@shop-primary.default.svc:5432/app?connect_timeout=3");
-        assertThat(uri(on + "database.existingSecret=mine")).startsWith("postgresql://app@shop-");
+        assertThat(
+                        Base64.getDecoder()
+                                .decode(text(all, "/Secret/shop-day-shift-login/data/dbname")))
+                .asString()
+                .isEqualTo("plans");
+        assertThat(all.requiredAt("/Role/shop-keys/rules"))
+                .filteredOn(rule -> text(rule, "/resources/0").equals("secrets"))
+                .map(rule ->
+                        (rule.path("verbs") + " " + rule.path("resourceNames")).replace("\"", ""))
+                .containsExactly(
+                        "[get] [mine,day]",
+                        "[get,patch] [shop-app-login,shop-day-shift-login]",
+                        "[get,patch,create] [shop-generated-keys]");
+    }
+
+    @Test
+    void noServerGetsTheKeyOfAnAuthority() throws Exception {
+        JsonNode all = Helm.render("");
+
+        assertThat(all.at(ETCD + "/spec/volumes").findValuesAsText("key"))
+                .containsExactly("etcd-ca.crt", "etcd.crt", "etcd.key");
+        assertThat(all.at(MEMBERS + "/spec/volumes").findValues("secret"))
+                .hasSize(3)
+                .allSatisfy(secret ->
+                        assertThat(secret.findValuesAsText("key"))
+                                .isNotEmpty()
+                                .doesNotContain("ca.key"));
+        assertThat(variables(all, MEMBERS)).containsEntry("KUMKI_ETCD3_PROTOCOL", "https");
+    }
+
+    @Test
+    void theUsersCertificateReplacesTheCharts() throws Exception {
+        JsonNode all = Helm.render("tls.existingSecret=mine,tls.required=true");
+
+        assertThat(variables(all, MEMBERS))
+                .containsKeys("SSL_CERT_FILE", "SSL_KEY_FILE", "FORCE_SSL");
+        assertThat(all.at(MEMBERS).findValue("defaultMode").asInt()).isEqualTo(0640);
+        assertThat(
+                        Helm.render("extraVolumeMounts[0].mountPath=/ssl_certificates")
+                                .requiredAt(MEMBERS)
+                                .toString())
+                .doesNotContain("kumki-tls");
+    }
+
+    /** With {@code --reuse-values}, Helm leaves out the defaults of newer values. */
+    @Test
+    void newerValuesMayBeMissing() throws Exception {
+        JsonNode all =
+                Helm.render(
+                        "tls=null,walPersistence=null,monitoring.exporter=null,database.roles=null,database.databases=null,database.passwordRotation=null,etcd.closeOldPorts=null");
+
+        assertThat(all).isEqualTo(Helm.render(""));
     }
 
     @Test
@@ -296,6 +346,10 @@ class ChartTest {
                     podLabels.app\\.kubernetes\\.io/name=a        | finds its pods
                     replicas=0                                    | replicas
                     database.user=postgres                        | database.user = postgres
+                    database.roles.kumki.login=false              | manages this role itself
+                    database.roles.App.login=true                 | would share the Secret
+                    database.databases.a.owner=nobody             | add it to database.roles
+                    tls.existingSecret=a,tls.renewal=1            | doesn't issue this certificate
                     database.resetPassword=true                   | set database.password
                     database.autoUpgrade=true                     | set database.version
                     database.existingSecret=a,database.password=b | remove database.password
@@ -310,12 +364,6 @@ class ChartTest {
 
         assertThat(result.code()).isEqualTo(1);
         assertThat(result.output()).contains(message);
-    }
-
-    private static String uri(String values) throws Exception {
-        return new String(
-                Base64.getDecoder().decode(text(Helm.render(values), "/Secret/shop-app/data/uri")),
-                StandardCharsets.UTF_8);
     }
 
     private static String text(JsonNode node, String pointer) {

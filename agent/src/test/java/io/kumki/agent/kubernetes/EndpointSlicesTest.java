@@ -179,7 +179,7 @@ class EndpointSlicesTest {
         assertThatThrownBy(() ->
                         onLoop(() ->
                                 new SliceApi(vertx, settings, clock).read("dropped").mapEmpty()))
-                .hasMessageContainingAll("dropped doesn't exist", "resource.exclusions");
+                .hasMessageContainingAll("dropped doesn't exist", "apply the chart again");
     }
 
     @Test

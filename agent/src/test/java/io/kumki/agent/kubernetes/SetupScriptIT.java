@@ -12,6 +12,8 @@ import java.sql.Connection;
 import java.sql.DriverManager;
 import java.sql.SQLException;
 import java.sql.Statement;
+import java.util.HashMap;
+import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
@@ -57,11 +59,51 @@ class SetupScriptIT {
         }
     }
 
+    @Test
+    void moreRolesFollowTheirValues(@TempDir Path base) throws Exception {
+        assumeTrue(TestServer.binDir().isPresent(), "PostgreSQL isn't installed");
+        try (TestServer server = TestServer.at(base, "data").create()) {
+            for (String file : List.of("owner", "postgrest", "role.Day-shift")) {
+                Files.writeString(base.resolve(file), PASSWORD);
+            }
+            Map<String, String> values =
+                    new HashMap<>(
+                            Map.of(
+                                    "SETUP_PASSWORDS",
+                                    base.toString(),
+                                    "SETUP_ROLES",
+                                    "Day-shift LOGIN\nstaff NOLOGIN",
+                                    "SETUP_MEMBERSHIPS",
+                                    "Day-shift staff pg_monitor",
+                                    "SETUP_DATABASES",
+                                    "plans staff hstore"));
+            setUp(server, base, values);
+            run(server, "Day-shift", PASSWORD, "COMMENT ON DATABASE plans IS 'ours'");
+
+            values.put("SETUP_MEMBERSHIPS", "Day-shift");
+            setUp(server, base, values);
+
+            assertThatThrownBy(() ->
+                            run(
+                                    server,
+                                    "Day-shift",
+                                    PASSWORD,
+                                    "COMMENT ON DATABASE plans IS 'ours'"))
+                    .hasMessageContaining("must be owner");
+        }
+    }
+
     private static void setUp(TestServer server, Path base) throws Exception {
+        setUp(server, base, Map.of());
+    }
+
+    private static void setUp(TestServer server, Path base, Map<String, String> more)
+            throws Exception {
         ProcessBuilder call =
                 new ProcessBuilder("bash", Helm.CHART + "/files/setup.sh")
                         .redirectErrorStream(true);
         call.environment().clear();
+        call.environment().putAll(more);
         call.environment().put("PATH", TestServer.binDir().orElseThrow() + ":/usr/bin:/bin");
         call.environment()
                 .putAll(

@@ -1,0 +1,155 @@
+# The steps that take one release through its life, with backups to a real S3 server. They run in this order, on the test's own cluster.
+life_steps=(last-release new-chart rollback new-chart close-etcd lost-etcd certificate passwords major clone recover apply)
+
+start_s3() {
+    local home=$CLUSTER_DIR/s3
+    [ ! -d "$home" ] || return 0
+    tools/deps/fetch-s3-server
+    mkdir -p "$home"/{certs,data/backups}
+    cp "$CLUSTER_DIR/crt" "$home/certs/public.crt"
+    cp "$CLUSTER_DIR/key" "$home/certs/private.key"
+    openssl rand -hex 16 >"$home/password"
+    MINIO_ROOT_USER=kumki MINIO_ROOT_PASSWORD=$(<"$home/password") MINIO_UPDATE=off MINIO_BROWSER=off HOME=$home \
+        "${inside[@]}" setsid -f /var/tmp/kumki-s3/bin/minio server --certs-dir "$home/certs" "$home/data" </dev/null &>"$home/log"
+}
+
+namespace_with_bucket() {
+    new_namespace
+    kubectl create secret generic s3-ca "--from-file=ca.crt=$CLUSTER_DIR/crt" >/dev/null
+    kubectl create secret generic s3-keys --from-literal=PGBACKREST_REPO1_S3_KEY=kumki \
+        "--from-literal=PGBACKREST_REPO1_S3_KEY_SECRET=$(<"$CLUSTER_DIR/s3/password")" >/dev/null
+}
+with_backups=(-f tools/test/kubernetes/backups.yml)
+
+secret() { field "secret/$1" ".data.${2//./\\.}" | base64 -d; } # NAME KEY
+doctor_says() { [[ $(ctl doctor) == *"$1"* ]]; }
+processes() { kubectl get pods -l app.kubernetes.io/component=member -o 'jsonpath={..containerID}'; }
+
+step_last_release() {
+    start_s3
+    namespace_with_bucket
+    git archive da39bce4 chart | tar -x -C "$work"
+    helm install shop "$work/chart" "${with_backups[@]}" --set image.tag=last-release,database.version=15,pgbouncer.enabled=true
+    create_tables
+    start_writers
+    ctl edit-config --force -s retry_timeout=9 >/dev/null
+}
+
+step_new_chart() {
+    helm upgrade shop ./chart --reuse-values --set image.tag=latest
+    grep -q "WARNING: etcd's old ports" "$work/helm.log" || fail "Helm doesn't warn of the open etcd"
+    doctor_says closeOldPorts || fail "doctor doesn't warn of the open etcd"
+    expect "the list of etcd's ports that answer a stranger" "$(open_etcd_ports)" "0:2379 0:2380 1:2379 1:2380 2:2379 2:2380"
+}
+
+step_rollback() { helm rollback shop 1; }
+
+step_close_etcd() {
+    upgrade --set etcd.closeOldPorts=true
+    kubectl rollout status statefulset/shop-etcd --timeout 2m >/dev/null
+    expect "the list of etcd's ports that answer a stranger" "$(open_etcd_ports)" ""
+    ! doctor_says closeOldPorts || fail "doctor still warns of an open etcd"
+    expect "a setting that only etcd has" "$(ctl show-config | grep retry_timeout)" "retry_timeout: 9"
+}
+
+# Two of etcd's volumes, and the way out that the manual gives.
+step_lost_etcd() {
+    kubectl delete pvc data-shop-etcd-{1,2} --wait=false >/dev/null
+    kubectl delete pod shop-etcd-{1,2} >/dev/null
+    await 120 "etcd names the way out" etcd_is_stuck
+    kubectl scale statefulset/shop-etcd --replicas 0 >/dev/null
+    kubectl delete pvc data-shop-etcd-{0,1,2} >/dev/null
+    kubectl scale statefulset/shop-etcd --replicas 3 >/dev/null
+}
+etcd_is_stuck() { [[ $(kubectl logs shop-etcd-1) == *"Two volumes of etcd are lost"* ]]; }
+
+# Logs in as an application would, and verifies the server with the CA on the standard input.
+verified() { # LOGIN-SECRET HOST:PORT SQL
+    local uri
+    uri=$(secret "$1" uri)
+    kubectl exec -i daemonset/writer -- bash -c 'cat >/rows/ca.crt && psql -XAt "$0" -c "$1"' \
+        "${uri/@*:5432/@$2}&sslmode=verify-full&sslrootcert=/rows/ca.crt" "$3"
+}
+serial() { kubectl exec daemonset/writer -- openssl s_client -starttls postgres -connect shop-primary:5432 2>/dev/null | openssl x509 -noout -serial; }
+
+step_certificate() {
+    local before running place
+    before=$(serial) running=$(processes)
+    secret shop-app-login ca.crt >"$work/ca.crt"
+    upgrade --set "tls.renewal=r$SRANDOM"
+    [ "$(serial)" != "$before" ] || fail "the certificate wasn't renewed"
+    for place in "shop-primary.$namespace.svc.cluster.local:5432" "shop-standbys.$namespace:5432" shop-pooler:6432; do
+        expect "the role at $place" "$(verified shop-app-login "$place" 'SELECT current_user' <"$work/ca.crt")" app
+    done
+    expect "the list of the members' containers" "$(processes)" "$running"
+}
+
+step_passwords() {
+    local agent replication rest running
+    agent=$(secret shop-passwords agent-password) replication=$(secret shop-passwords replication-password)
+    rest=$(secret shop-passwords rest-password) running=$(processes)
+    with_pooled_clients upgrade --set "database.passwordRotation=r$SRANDOM"
+    if logs_in kumki "$agent" || logs_in replicator "$replication"; then fail "an old password still works"; fi 2>"$work/refusal"
+    expect "the role with the new password" "$(logs_in kumki "$(secret shop-passwords agent-password)")" kumki
+    [ "$(kubectl exec shop-0 -- cat /etc/kumki-keys/rest-password)" != "$rest" ] || fail "the REST password is unchanged"
+    expect "the number of members that accept it" "$(ctl reload --force | grep -c 'request received')" 3
+    expect "the list of the members' containers" "$(processes)" "$running"
+    sql "$(leader)" 'SELECT pg_terminate_backend(pid) FROM pg_stat_replication' >/dev/null
+}
+
+step_major() {
+    upgrade --set database.version=17,database.autoUpgrade=true
+    expect "the major version" "$(sql "$(leader)" "SELECT current_setting('server_version_num')::int / 10000")" 17
+    await 180 "the upgrade is confirmed" ctl upgrade --confirm --force
+}
+
+archive_rows() {
+    note_rows
+    await 180 "the repository has a backup and all WAL" ctl backup check
+}
+expect_archived_rows() {
+    sql "$(leader)" 'SELECT id FROM written' | sort >"$work/stored"
+    expect "the number of lost rows" "$(comm -23 "$work/acknowledged" "$work/stored" | wc -l)" 0
+    say "  $namespace has all $(wc -l <"$work/acknowledged") rows that were acknowledged before the last WAL switch"
+}
+
+step_clone() {
+    local source=$namespace
+    archive_rows
+    namespace=$source-clone
+    namespace_with_bucket
+    helm install shop ./chart "${with_backups[@]}" --wait \
+        --set "replicas=2,walPersistence.size=1Gi,fromBackup.mode=clone,fromBackup.stanza=shop,fromBackup.path=/$source/shop"
+    expect_archived_rows
+    kubectl delete namespace "$namespace" >/dev/null
+    namespace=$source
+}
+
+# As Argo CD does by default, it leaves out the EndpointSlices.
+apply() { # VALUES
+    local job
+    "$helm_bin" template shop ./chart -n "$namespace" --skip-tests "${with_backups[@]}" --set "fromBackup.mode=recovery,$1" |
+        perl -0777 -pe '$_ = join "", grep { !/^kind: EndpointSlice/m } split /^(?=---$)/m' | kubectl apply -f - >"$work/applied"
+    job=$(grep -oP '^job.batch/shop-apply-\w+' "$work/applied")
+    kubectl wait "$job" --for 'jsonpath={.status.conditions[0].type}' --timeout 10m >/dev/null
+    expect "the number of successes of $job" "$(field "$job" .status.succeeded)" 1
+}
+
+step_recover() {
+    archive_rows
+    namespace_with_bucket
+    apply database.config.work_mem=5MB
+    expect_archived_rows
+    sql "$(leader)" 'UPDATE written SET checked = true'
+    start_writers
+}
+
+step_apply() {
+    local before size
+    before=$(field secret/shop-passwords .data)$(serial)$(processes)
+    for size in 6MB 5MB; do
+        apply "database.config.work_mem=$size"
+        expect work_mem "$(sql "$(leader)" 'SHOW work_mem')" "$size"
+    done
+    [ "$(field secret/shop-passwords .data)$(serial)$(processes)" = "$before" ] || fail "a password, the certificate or a container has changed"
+}
