@@ -22,7 +22,7 @@ namespace_with_bucket() {
 with_backups=(-f tools/test/kubernetes/backups.yml)
 
 secret() { field "secret/$1" ".data.${2//./\\.}" | base64 -d; } # NAME KEY
-doctor_says() { [[ $(ctl doctor) == *"$1"* ]]; }
+doctor_says() { [[ $(ctl doctor 2>&1) == *"$1"* ]]; }
 processes() { kubectl get pods -l app.kubernetes.io/component=member -o 'jsonpath={..containerID}'; }
 
 step_last_release() {
@@ -54,13 +54,18 @@ step_close_etcd() {
 
 # Two of etcd's volumes, and the way out that the manual gives.
 step_lost_etcd() {
-    kubectl delete pvc data-shop-etcd-{1,2} --wait=false >/dev/null
-    kubectl delete pod shop-etcd-{1,2} >/dev/null
+    empty_etcd_from 1
     await 120 "etcd names the way out" etcd_is_stuck
-    kubectl scale statefulset/shop-etcd --replicas 0 >/dev/null
-    kubectl delete pvc data-shop-etcd-{0,1,2} >/dev/null
+    await 90 "writes have stopped" leads_nowhere
+    empty_etcd_from 0
+}
+empty_etcd_from() { # NUMBER
+    local number
+    kubectl scale statefulset/shop-etcd --replicas "$1" >/dev/null
+    for number in $(seq "$1" 2); do kubectl delete pvc "data-shop-etcd-$number" >/dev/null; done
     kubectl scale statefulset/shop-etcd --replicas 3 >/dev/null
 }
+leads_nowhere() { [ -z "$(field endpointslice/shop-primary '.endpoints[*].addresses')" ]; }
 etcd_is_stuck() { [[ $(kubectl logs shop-etcd-1) == *"Two volumes of etcd are lost"* ]]; }
 
 # Logs in as an application would, and verifies the server with the CA on the standard input.
