@@ -62,7 +62,10 @@ public final class AtomicFiles {
         if (Files.isRegularFile(target, LinkOption.NOFOLLOW_LINKS)
                 && Files.size(target) == bytes.length
                 && Arrays.equals(Files.readAllBytes(target), bytes)) {
-            Files.setPosixFilePermissions(target, access.permissions());
+            // Even the same mode gives the file a new change time, so it would look edited.
+            if (!Files.getPosixFilePermissions(target).equals(access.permissions())) {
+                Files.setPosixFilePermissions(target, access.permissions());
+            }
             return false;
         }
         Path directory = target.getParent();
