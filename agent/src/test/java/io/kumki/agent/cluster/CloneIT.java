@@ -85,16 +85,19 @@ class CloneIT {
             assertThat(forced.statusCode()).isEqualTo(200);
             assertThat(forced.body()).isEqualTo("reinitialize started");
             assertThat(ProcessHandle.of(hung).filter(ProcessHandle::isAlive)).isEmpty();
-            Await.until(
-                    "progress in percent",
-                    LIMIT,
-                    () -> {
-                        JsonNode clone = node.json("/patroni").path("clone");
-                        return clone.path("method").asText().equals("basebackup")
-                                && clone.path("bytes").asLong() > 1_000_000
-                                && clone.path("percent").asInt() > 1;
-                    },
-                    () -> node.json("/patroni") + cluster.describe());
+            try (NodeEvents events = NodeEvents.of(node)) {
+                Await.until(
+                        "progress in percent",
+                        LIMIT,
+                        () -> {
+                            JsonNode clone = node.json("/patroni").path("clone");
+                            return clone.path("method").asText().equals("basebackup")
+                                    && clone.path("bytes").asLong() > 1_000_000
+                                    && clone.path("percent").asInt() > 1;
+                        },
+                        () -> node.json("/patroni") + cluster.describe());
+                events.await(LIMIT, "operation-progress operation=reinitialize");
+            }
             cluster.awaitHealthy();
             assertThat(node.json("/patroni").has("clone")).isFalse();
         }

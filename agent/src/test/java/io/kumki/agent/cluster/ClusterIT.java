@@ -379,7 +379,6 @@ class ClusterIT {
             events.await(
                     FAILOVER,
                     "operation-begin operation=reinitialize",
-                    "operation-progress operation=reinitialize",
                     "operation-end operation=reinitialize outcome=done");
         }
         Await.until(
