@@ -1,6 +1,6 @@
 # Runs after Helm has changed the objects, and applies what etcd and the database store. setup.sh and finish.sh follow it.
 check_image
-briefly await "the Secret of tls.existingSecret exists, and has a tls.crt" test -s "$JOB_CERTIFICATE"
+[ -s "$JOB_CERTIFICATE" ] || briefly await "the Secret of tls.existingSecret exists, and has a tls.crt" test -s "$JOB_CERTIFICATE"
 for pod in "${pods[@]}"; do
     await "$pod runs with the new pod template" shows "$pod" /patroni "\"$JOB_TEMPLATE\""
 done

@@ -80,10 +80,11 @@ findings() { # POD
 }
 
 # Only findings that say that a value doesn't work. Others, such as a full disk, must not undo an upgrade that may be their repair.
+# A rule that PgBouncer lacks, such as one for LDAP, still works on PostgreSQL's own port.
 verdict_agrees() {
     local found
     found=$(findings "${pods[0]}") || return
-    ! grep -E '^(critical (members|archiver)|(critical|warning) (settings|restarts|pooler)):' <<<"$found"
+    ! grep -E '^(critical (members|archiver)|(critical|warning) (settings|restarts|pooler)):' <<<"$found" | grep -v "can't check some pg_hba"
 }
 
 check_effects() {

@@ -51,4 +51,6 @@ shrinks() {
         kumkictl list -f tsv | awk -F '\t' -v first="$JOB_REPLICAS" 'sub(/.*-/, "", $2) && $2 + 0 >= first { found = 1 } END { exit !found }'
 }
 
-if has_etcd && ! one_that_stays /leader >/dev/null && shrinks; then move_leadership; fi
+# "kubectl apply" also runs this Job at the installation, before etcd has its certificate.
+[[ $JOB_OWN_ETCD == false || -e $keys/etcd.crt ]] || has_old_ports || exit 0
+if has_etcd && ! one_that_stays /leader &>/dev/null && shrinks; then move_leadership; fi

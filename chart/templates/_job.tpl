@@ -62,7 +62,8 @@ spec:
     rules:
       - action: FailJob
         onExitCodes: {operator: In, values: [10]}
-  {{- if ne $name "keys" }}
+  {{- /* A GitOps tool would make the Job "keys" again after each removal. */}}
+  {{- if or (ne $name "keys") (include "kumki.byHelm" .) }}
   ttlSecondsAfterFinished: 86400
   {{- end }}
   template:

@@ -1,5 +1,5 @@
 # The steps that take one release through its life, with backups to a real S3 server. They run in this order, on the test's own cluster.
-life_steps=(last-release new-chart rollback new-chart close-etcd lost-etcd certificate passwords major clone recover apply)
+life_steps=(last-release new-chart rollback new-chart close-etcd lost-etcd certificate passwords major clone recover apply wrong-bucket)
 
 start_s3() {
     local home=$CLUSTER_DIR/s3
@@ -157,4 +157,16 @@ step_apply() {
         expect work_mem "$(sql "$(leader)" 'SHOW work_mem')" "$size"
     done
     [ "$(field secret/shop-passwords .data)$(serial)$(processes)" = "$before" ] || fail "a password, the certificate or a container has changed"
+}
+
+# The second release has a REST allowlist that omits the Jobs.
+step_wrong_bucket() {
+    local name values=standalone=true,walg.s3.bucket=bakups,jobTimeoutSeconds=90
+    for name in typo guarded; do
+        ! helm install "$name" ./chart "${with_backups[@]}" --set "$values" 2>"$work/refusal" || fail "$name was installed with a wrong bucket"
+        grep -q "waited 90 s until WAL reaches the backup repository" "$work/refusal" || fail "Helm doesn't name the cause: $(<"$work/refusal")"
+        helm upgrade "$name" ./chart --reuse-values --set walg.s3.bucket=backups
+        helm uninstall "$name"
+        values+=',configuration.restapi.allowlist={127.0.0.1}'
+    done
 }

@@ -14,6 +14,7 @@ step_install() {
     expect "the list of etcd's ports that answer a stranger" "$(open_etcd_ports)" ""
 }
 create_tables() {
+    rm -f "$work/pooled"
     sql "$(leader)" 'SET ROLE app; CREATE TABLE running ();
         CREATE TABLE written (id uuid DEFAULT gen_random_uuid(), at timestamptz DEFAULT now(), pooler text, checked bool DEFAULT false)'
 }
