@@ -23,11 +23,15 @@ class ContainerSuccessIT {
             """
             jvm=("$@") installed=(/usr/lib/postgresql/*)
             JOB_MAJOR=${installed[0]##*/} JOB_UPGRADE=false JOB_REPLICAS=1 JOB_TEMPLATE=shop JOB_POOLER=false JOB_BACKUPS=true JOB_CONFIGURATION={}
+            JOB_EXTENSIONS=plpgsql JOB_EXPORTER=false JOB_MEMBER_CONFIGURATION={} JOB_WAL_VOLUME=false JOB_OWN_ETCD=false JOB_TLS_NAMES= JOB_TLS_RENEWAL=
             SETUP_DYNAMIC='{"loop_wait":1}' SETUP_EXTENSIONS= SETUP_OWNER=app SETUP_OWNER_PASSWORD_FILE=$HOME/password
             export PGDATABASE=app KUMKI_SUPERUSER_USERNAME=postgres KUMKI_SUPERUSER_PASSWORD_FILE=$HOME/password
             eval "$(sed "s|/tmp/|$HOME/|" ../chart/files/job.sh)"
-            PGHOST=127.0.0.1
-            rest_socket() { echo "/dev/tcp/$PGHOST/$REST_PORT"; }
+            PGHOST=127.0.0.1 keys=$HOME JOB_CERTIFICATE=$HOME/server.crt
+            # Certificates and new passwords need Kubernetes, so run-kubernetes tests them.
+            echo unused >"$JOB_CERTIFICATE"
+            rotate_passwords() { :; }
+            request() { http "$PGHOST/$REST_PORT" "${@:2}"; }
             psql() { command psql "$@" -h "$PGHOST" -p "$PGPORT"; }
             kumkictl() { "${jvm[@]}" io.kumki.ctl.Main "$@"; }
             for script in effects $SCRIPTS; do . "../chart/files/$script.sh"; done
