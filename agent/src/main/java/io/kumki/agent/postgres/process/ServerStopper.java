@@ -264,6 +264,11 @@ public final class ServerStopper {
             // clients would wait while the shutdown writes what they have changed meanwhile
             if (quick.passed()
                     && (limit.isZero() || quick.elapsed().compareTo(limit.dividedBy(2)) < 0)) {
+                if (!limit.isZero()) {
+                    long leftMillis = limit.minus(quick.elapsed()).toMillis();
+                    connection.setNetworkTimeout(
+                            Runnable::run, Math.clamp(leftMillis, 1, Integer.MAX_VALUE));
+                }
                 statement.execute("CHECKPOINT");
             }
         } catch (SQLException e) {
