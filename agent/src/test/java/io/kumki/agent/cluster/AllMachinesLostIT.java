@@ -140,21 +140,8 @@ class AllMachinesLostIT {
         if (Files.exists(node.data())) {
             Path data = node.data().toRealPath();
             node.killAll();
-            await(
-                    "the end of the server's processes",
-                    () ->
-                            ProcessHandle.allProcesses()
-                                    .noneMatch(process -> worksIn(process, data)));
+            LeftoverProcesses.kill(data);
             DataRemoval.remove(data);
-        }
-    }
-
-    private static boolean worksIn(ProcessHandle process, Path directory) {
-        try {
-            return Files.readSymbolicLink(Path.of("/proc/" + process.pid(), "cwd"))
-                    .equals(directory);
-        } catch (IOException endedOrForeign) {
-            return false;
         }
     }
 

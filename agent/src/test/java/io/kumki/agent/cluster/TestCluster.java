@@ -302,6 +302,7 @@ final class TestCluster implements AutoCloseable {
     public void close() {
         nodes.forEach(TestNode::end);
         etcd.close();
+        LeftoverProcesses.kill(home);
         nodes.forEach(node ->
                 assertThat(UnlistedFiles.around(node.data()))
                         .as("files that KumkiFile must list")
