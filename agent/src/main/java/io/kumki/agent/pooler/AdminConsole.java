@@ -3,7 +3,6 @@ package io.kumki.agent.pooler;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.kumki.agent.postgres.socket.UnixSocketFactory;
-import io.kumki.agent.time.Deadline;
 import io.kumki.restapi.PoolerStatus;
 import java.io.BufferedInputStream;
 import java.io.ByteArrayOutputStream;
@@ -12,7 +11,6 @@ import java.io.IOException;
 import java.net.Socket;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
-import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
@@ -33,7 +31,6 @@ final class AdminConsole implements AutoCloseable {
     /** A pooler that doesn't answer in this time counts as down. */
     private static final int LIMIT_MILLIS = 3000;
 
-    private static final Duration STEP = Duration.ofMillis(3);
     private static final int PROTOCOL_3 = 3 << 16;
 
     /** What follows a column's name in a row description. */
@@ -113,15 +110,14 @@ final class AdminConsole implements AutoCloseable {
                 .collect(Collectors.toUnmodifiableSet());
     }
 
-    /** Returns when no server connection is logging in, or after {@code limit}. */
-    void awaitLogins(Duration limit) throws IOException, InterruptedException {
-        // PgBouncer handles an earlier signal before the command after this one
-        run("SHOW VERSION");
-        Deadline end = Deadline.in(limit);
-        while (!end.passed()
-                && run("SHOW POOLS").stream().anyMatch(pool -> sum(pool, "sv_login") > 0)) {
-            end.pause(STEP);
-        }
+    /** Whether any pool is opening a server connection. */
+    boolean hasLoginUnderWay() throws IOException {
+        return run("SHOW POOLS").stream().anyMatch(pool -> sum(pool, "sv_login") > 0);
+    }
+
+    /** Lasts until the next reload. */
+    void set(String setting, String value) throws IOException {
+        run("SET %s = '%s'".formatted(setting, value));
     }
 
     @Override

@@ -42,9 +42,6 @@ final class Port {
     private static final Duration RESTART_PAUSE = Duration.ofSeconds(1);
     private static final Duration DRAIN_STEP = Duration.ofMillis(3);
 
-    /** As long as {@code server_connect_timeout}. */
-    private static final Duration LOGIN_LIMIT = Duration.ofSeconds(3);
-
     /** No signal lifts the pause that KILL leaves, so the timer ends a pooler that stays in it. */
     private static final Duration KILL_LIMIT = Duration.ofSeconds(5);
 
@@ -88,8 +85,9 @@ final class Port {
             Executors.newSingleThreadExecutor(
                     Thread.ofPlatform().name("pooler").daemon().factory());
 
+    private volatile Optional<Goal> goal = Optional.empty();
+
     // on the loop's context
-    private Optional<Goal> goal = Optional.empty();
     private Seen seen = Seen.DOWN;
     private boolean looked;
     private boolean passing;
@@ -249,7 +247,7 @@ final class Port {
                 process.resume();
                 problems.attempt("timer", () -> process.setTimer(0, wanted.endNanos()));
             } else {
-                process.pause();
+                pause(wanted);
             }
             signalledNanos = OptionalLong.of(until);
             // PgBouncer handles the signal before the command after this one
@@ -325,24 +323,32 @@ final class Port {
      * same pass ends this pause, which waits for no transaction.
      */
     private void pauseLogins(Goal wanted) throws IOException, InterruptedException {
-        // its answer shows that a new process handles signals
-        AdminConsole admin = console(wanted);
         long resumeNanos = Math.max(wanted.heldUntilNanos(), clock.nanos() + KILL_LIMIT.toNanos());
         if (signalledNanos.orElse(0) == 0
                 && problems.attempt(
                         "timer", () -> process.setTimer(resumeNanos, wanted.endNanos()))) {
             signalledNanos = OptionalLong.empty();
-            process.pause();
+            pause(wanted);
         }
-        admin.awaitLogins(LOGIN_LIMIT);
+    }
+
+    private void pause(Goal wanted) throws IOException, InterruptedException {
+        SafePause.begin(
+                process, console(wanted), wanted.settings(), () -> leadsElsewhereNow(wanted));
+    }
+
+    /** Logins to a dead machine hang, and must not delay the move to the next primary. */
+    private boolean leadsElsewhereNow(Goal wanted) {
+        return goal.filter(now -> now.route().state() != Route.State.CUT_OFF)
+                .filter(now -> wanted.target().isEmpty() || now.target().equals(wanted.target()))
+                .isEmpty();
     }
 
     private void reload(Goal wanted) throws IOException, InterruptedException {
         if (wanted.target().isPresent()) {
             writeTarget(wanted.target().get(), wanted.database());
         }
-        if (!moved
-                && (wanted.route().state() == Route.State.SERVES || wanted.heldUntilNanos() != 0)) {
+        if (!moved) {
             pauseLogins(wanted);
         }
         // from 1.25, it fails for an unreadable certificate, although the rest is loaded

@@ -51,7 +51,7 @@ final class WaitLimits {
         for (Map.Entry<String, String> limit : limits.entrySet()) {
             if (!configured.contains(limit.getKey())
                     && !limit.getValue().equals(applied.get(limit.getKey()))) {
-                admin.run("SET %s = '%s'".formatted(limit.getKey(), limit.getValue()));
+                admin.set(limit.getKey(), limit.getValue());
                 applied.put(limit.getKey(), limit.getValue());
             }
         }

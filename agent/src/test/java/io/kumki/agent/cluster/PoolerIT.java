@@ -19,6 +19,8 @@ import org.junit.jupiter.api.Order;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestMethodOrder;
 import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** Real poolers through changes and faults, after the scenarios of {@link EverydayPooling}. */
 @Timeout(600)
@@ -119,6 +121,50 @@ class PoolerIT extends EverydayPooling {
         }
     }
 
+    /**
+     * PgBouncer disconnects the clients of a pool whose login was aborted by a pause or a reload.
+     */
+    @ParameterizedTest
+    @ValueSource(strings = {"n1", "n2"})
+    @Order(LAST)
+    void abortsNoSlowLogin(String name) throws Exception {
+        TestNode leader = leader().name.equals(name) ? poolers.switchOver() : leader();
+        TestNode standby = standby();
+        configure(standby, "hold_timeout: 60, drain_timeout: 30");
+        try (Connection admin = leader.connect();
+                Pgbench load = new Pgbench(cluster.home(), List.of(poolers.port(standby)), 20)) {
+            poolers.await(standby, "clients", "20");
+            query(admin, "ALTER SYSTEM SET pre_auth_delay = 1");
+            try {
+                query(admin, "SELECT pg_reload_conf()");
+                standby.killAgent();
+                standby.start();
+                poolers.awaitLeadingTo(leader);
+                for (String action : List.of("hold", "reconnect", "reconnect", "hold")) {
+                    assertThat(
+                                    standby.send(
+                                                    "POST",
+                                                    "/pooler",
+                                                    "{\"action\": \"" + action + "\"}")
+                                            .orElseThrow()
+                                            .statusCode())
+                            .isEqualTo(200);
+                    poolers.await(standby, "waiting", "0");
+                }
+            } finally {
+                query(admin, "ALTER SYSTEM RESET pre_auth_delay");
+                query(admin, "SELECT pg_reload_conf()");
+            }
+            load.finish().assertNoClientNoticed();
+        }
+        // the pool has its size back
+        try (Connection first = poolers.connect(standby);
+                Connection second = poolers.connect(standby)) {
+            query(first, "BEGIN");
+            assertThat(query(second, "SELECT 1")).isEqualTo("1");
+        }
+    }
+
     @Test
     @Order(LAST)
     void hidesTheRestartOfAStandby() throws Exception {
@@ -134,7 +180,9 @@ class PoolerIT extends EverydayPooling {
             String before = query(client, startTime);
             FutureTask<Integer> restart =
                     new FutureTask<>(() ->
-                            standby.send("POST", "/restart", "{}").orElseThrow().statusCode());
+                            standby.send("POST", "/restart", "{\"max_wait\": 0}")
+                                    .orElseThrow()
+                                    .statusCode());
             Thread.ofVirtual().start(restart);
             awaitStandbyPort(standby, "held");
             assertThat(standby.json("/patroni").at("/pooler/primary/state").asText())

@@ -20,8 +20,7 @@ import java.util.Map;
 
 /**
  * Poolers for a prepared {@link TestCluster}: {@link #enable}, start the nodes, {@link
- * #createApplication}, {@link #pgbench}. Their timers end them when the cluster's directory is
- * removed.
+ * #createApplication}, {@link #pgbench}.
  */
 public final class TestPoolers {
 
@@ -99,7 +98,8 @@ public final class TestPoolers {
 
     void restartPrimary() {
         TestNode leader = cluster.awaitLeader(LIMIT);
-        assertThat(leader.send("POST", "/restart", "{}").orElseThrow().statusCode()).isEqualTo(200);
+        assertThat(leader.send("POST", "/restart", "{\"max_wait\": 2}").orElseThrow().statusCode())
+                .isEqualTo(200);
         awaitLeadingTo(leader);
     }
 
