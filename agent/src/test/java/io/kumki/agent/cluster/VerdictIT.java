@@ -201,8 +201,9 @@ class VerdictIT {
     @Test
     @Order(7)
     void pausedReplayAndMaintenanceMode() throws Exception {
+        // outside maintenance mode, the agent resumes the replay
+        kumkictl.exits(0, "pause --wait");
         third.query("SELECT pg_wal_replay_pause()");
-        kumkictl.exits(0, "pause");
         awaitFinding("lag", "n3 has paused its replay");
         awaitFinding("maintenance", "maintenance mode is on");
         third.query("SELECT pg_wal_replay_resume()");
