@@ -93,11 +93,14 @@ class DumpIT {
     }
 
     private void aLateStandbyDumpsFromTheLeader() throws Exception {
+        // outside maintenance mode, the agent resumes the replay
+        ctl.exits(0, "pause --wait");
         standby.query("SELECT pg_wal_replay_pause()");
         inShop("UPDATE public.orders SET n = 3");
         String file = dumpIn(ctl.exits(0, "dump run"));
         assertThat(standby.dir.resolve("dumps").resolve(file)).exists();
         standby.query("SELECT pg_wal_replay_resume()");
+        ctl.exits(0, "resume --wait");
         ctl.exits(0, "dump load --force", file, "fresh");
         assertThat(order("fresh")).isEqualTo(3);
     }
