@@ -7,6 +7,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
+import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -38,6 +39,11 @@ class ContainerSuccessIT {
             """;
 
     @TempDir Path home;
+
+    @AfterEach
+    void endBackups() {
+        LeftoverProcesses.kill(home);
+    }
 
     @Test
     void aSingleServerIsHealthyOnlyWithItsPasswordAndMentionsNoEtcd() throws Exception {

@@ -49,6 +49,7 @@ class GeneratedClusterIT {
     @AfterEach
     void stop() {
         machines.forEach(GeneratedMachine::stop);
+        LeftoverProcesses.kill(home);
     }
 
     @Test

@@ -10,6 +10,7 @@ import io.kumki.dcs.etcd.EtcdProcess;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.nio.file.StandardCopyOption;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.time.Duration;
@@ -145,11 +146,13 @@ class VerdictIT {
     void aLostRepository() throws Exception {
         Path repository = cluster.home().resolve("repo");
         Path away = Files.move(repository, cluster.home().resolve("away"));
+        // the agent's next attempt would create an empty repository here
+        Files.createFile(repository);
         archiveSomething();
         kumkictl.exits(1, "backup run");
         awaitFinding("archiver", "the archiver of n1");
         awaitFinding("backups", "the backups on n1 fail");
-        Files.move(away, repository);
+        Files.move(away, repository, StandardCopyOption.REPLACE_EXISTING);
         kumkictl.exits(0, "backup run");
         awaitNoProblem();
     }
@@ -216,19 +219,31 @@ class VerdictIT {
     void aPrimaryWithoutFreeConnections() throws Exception {
         first.execute("CREATE ROLE app LOGIN PASSWORD 'app'");
         List<Connection> sessions = new ArrayList<>();
-        assertThatThrownBy(
-                        () -> {
-                            for (int i = 0; i < 50; i++) {
-                                sessions.add(first.connect("app", "app"));
-                            }
-                        })
-                .hasMessageContaining("reserved");
+        // the agents' own short sessions leave free places behind
+        Await.until(
+                "a full server",
+                LIMIT,
+                () -> {
+                    fill(sessions);
+                    return doctor().contains("all connections are in use");
+                },
+                this::doctor);
         sessions.add(first.connect());
         awaitFinding("leader", "all connections are in use");
         for (Connection session : sessions) {
             session.close();
         }
         awaitNoProblem();
+    }
+
+    private void fill(List<Connection> sessions) {
+        assertThatThrownBy(
+                        () -> {
+                            for (int i = 0; i < 50; i++) {
+                                sessions.add(first.connect("app", "app"));
+                            }
+                        })
+                .hasMessageMatching(".*(reserved|too many clients).*");
     }
 
     @Test
