@@ -227,7 +227,8 @@ final class Port {
             admin.run("RECONNECT");
             generation = wanted.route().generation();
         }
-        if (held || signalledNanos.orElse(0) != 0 || wanted.route().state() != Route.State.SERVES) {
+        boolean mayBePaused = !signalledNanos.equals(OptionalLong.of(0));
+        if (held || mayBePaused || wanted.route().state() != Route.State.SERVES) {
             limits.changeUnderWay();
         }
         limits.apply(admin, wanted.settings().parameters().keySet());

@@ -165,6 +165,44 @@ class PoolerIT extends EverydayPooling {
         }
     }
 
+    /** A pause empties the pools, which must not count as a server that refuses their logins. */
+    @Test
+    @Order(LATER)
+    void aPauseDoesNotEndALongQueue() throws Exception {
+        TestNode leader = leader();
+        InProcessCtl ctl = new InProcessCtl(leader);
+        ctl.exits(0, "pause --wait");
+        ctl.exits(0, "reconnect --force");
+        try (Connection client = poolers.connect(leader);
+                Connection blocker = TestPoolers.connect(leader.pgPort, "app", "postgres", "")) {
+            client.setNetworkTimeout(Runnable::run, 0);
+            leader.killAgent();
+            TestNode.signal("USR1", poolers.pid(leader));
+            until(
+                    "an empty pool",
+                    () ->
+                            query(
+                                            blocker,
+                                            "SELECT count(*) FROM pg_stat_activity WHERE usename = 'app'")
+                                    .equals("0"));
+            FutureTask<String> held = new FutureTask<>(() -> query(client, "SELECT 1"));
+            Thread.ofVirtual().start(held);
+            // as long as refused clients may wait
+            Thread.sleep(Duration.ofSeconds(10));
+            // logins to this database wait until PgBouncer has checked its timeouts
+            query(blocker, "BEGIN; LOCK pg_catalog.pg_class");
+            leader.start();
+            until("the next agent", leader::leads);
+            poolers.await(leader, "state", "running");
+            Thread.sleep(Duration.ofSeconds(1));
+            query(blocker, "COMMIT");
+
+            assertThat(held.get()).isEqualTo("1");
+        } finally {
+            ctl.exits(0, "resume --wait");
+        }
+    }
+
     @Test
     @Order(LAST)
     void hidesTheRestartOfAStandby() throws Exception {
