@@ -38,6 +38,9 @@ public final class Verifications implements VerificationControl {
     /** The next agent removes what is left after this time. */
     private static final Duration CLOSE_LIMIT = Duration.ofSeconds(10);
 
+    /** A request is refused if a cleanup takes longer. */
+    private static final Duration CLEANUP_WAIT = Duration.ofSeconds(3);
+
     private final Supplier<Optional<BackupSettings>> settings;
     private final Supplier<PostgresConfig> postgres;
     private final LoopClock clock;
@@ -174,6 +177,19 @@ public final class Verifications implements VerificationControl {
 
     @Override
     public Future<String> start() {
+        return requests.onLoop(_ -> afterCleanup())
+                .compose(cleanup -> cleanup)
+                .compose(_ -> startNow());
+    }
+
+    /** A new agent shows an interrupted verification's result just before its cleanup ends. */
+    private Future<Void> afterCleanup() {
+        return running.isPresent()
+                ? Future.succeededFuture()
+                : Within.limit(work, CLEANUP_WAIT, clock, TimeoutException::new).otherwiseEmpty();
+    }
+
+    private Future<String> startNow() {
         return requests.onLoop(wanted -> {
             Situation s = latest;
             if (running.isPresent()) {
