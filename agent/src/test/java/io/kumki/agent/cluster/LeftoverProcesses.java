@@ -11,7 +11,7 @@ final class LeftoverProcesses {
 
     private LeftoverProcesses() {}
 
-    /** Kills all that work in a test's own directory or name a file in it, and waits for them. */
+    /** Kills the database programs that use a test's own directory, and waits for their end. */
     static void kill(Path directory) {
         Await.until(
                 "the end of all programs in " + directory,
@@ -25,7 +25,15 @@ final class LeftoverProcesses {
     }
 
     private static List<ProcessHandle> find(Path directory) {
-        return ProcessHandle.allProcesses().filter(process -> uses(process, directory)).toList();
+        return ProcessHandle.allProcesses()
+                .filter(LeftoverProcesses::isDatabaseProgram)
+                .filter(process -> uses(process, directory))
+                .toList();
+    }
+
+    /** A developer's shell or pager may use the directory too. */
+    private static boolean isDatabaseProgram(ProcessHandle process) {
+        return process.info().command().orElse("").matches(".*/(postgres|initdb|pg\\w+)");
     }
 
     private static boolean uses(ProcessHandle process, Path directory) {
