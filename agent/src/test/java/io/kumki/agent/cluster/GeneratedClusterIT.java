@@ -79,8 +79,14 @@ class GeneratedClusterIT {
                         .contains("app false");
             }
         }
-        assertThat(kumkictl("doctor -f json --skip " + otherChecks()))
-                .isEqualToIgnoringWhitespace("[]");
+        // an agent's last look at its ports may be from before its server's start
+        Await.untilAsserted(
+                "a current report on the certificates",
+                LIMIT,
+                () ->
+                        assertThat(kumkictl("doctor -f json --skip " + otherChecks()))
+                                .isEqualToIgnoringWhitespace("[]"),
+                first.node::logTail);
     }
 
     private static String otherChecks() {
