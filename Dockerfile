@@ -75,7 +75,10 @@ WORKDIR /src
 # First the poms alone: the artefacts they fetch stay in a layer that a change of a source leaves alone.
 COPY .mvn .mvn
 COPY pom.xml ./
+COPY common/pom.xml common/
 COPY dcs/pom.xml dcs/
+COPY config/pom.xml config/
+COPY health/pom.xml health/
 COPY restapi/pom.xml restapi/
 COPY agent/pom.xml agent/
 COPY ctl/pom.xml ctl/

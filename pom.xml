@@ -17,7 +17,10 @@
   </licenses>
 
   <modules>
+    <module>common</module>
     <module>dcs</module>
+    <module>config</module>
+    <module>health</module>
     <module>restapi</module>
     <module>agent</module>
     <module>ctl</module>
@@ -85,6 +88,11 @@
     <dependencies>
       <dependency>
         <groupId>io.kumki</groupId>
+        <artifactId>kumki-common</artifactId>
+        <version>${project.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>io.kumki</groupId>
         <artifactId>kumki-dcs</artifactId>
         <version>${project.version}</version>
       </dependency>
@@ -94,6 +102,16 @@
         <version>${project.version}</version>
         <type>test-jar</type>
         <scope>test</scope>
+      </dependency>
+      <dependency>
+        <groupId>io.kumki</groupId>
+        <artifactId>kumki-config</artifactId>
+        <version>${project.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>io.kumki</groupId>
+        <artifactId>kumki-health</artifactId>
+        <version>${project.version}</version>
       </dependency>
       <dependency>
         <groupId>io.kumki</groupId>

@@ -27,6 +27,14 @@
     </dependency>
     <dependency>
       <groupId>io.kumki</groupId>
+      <artifactId>kumki-config</artifactId>
+    </dependency>
+    <dependency>
+      <groupId>io.kumki</groupId>
+      <artifactId>kumki-health</artifactId>
+    </dependency>
+    <dependency>
+      <groupId>io.kumki</groupId>
       <artifactId>kumki-restapi</artifactId>
     </dependency>
     <dependency>

@@ -19,6 +19,14 @@
       <artifactId>kumki-dcs</artifactId>
     </dependency>
     <dependency>
+      <groupId>io.kumki</groupId>
+      <artifactId>kumki-config</artifactId>
+    </dependency>
+    <dependency>
+      <groupId>io.kumki</groupId>
+      <artifactId>kumki-health</artifactId>
+    </dependency>
+    <dependency>
       <groupId>info.picocli</groupId>
       <artifactId>picocli</artifactId>
     </dependency>

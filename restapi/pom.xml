@@ -24,6 +24,10 @@
       <artifactId>kumki-dcs</artifactId>
     </dependency>
     <dependency>
+      <groupId>io.kumki</groupId>
+      <artifactId>kumki-health</artifactId>
+    </dependency>
+    <dependency>
       <groupId>io.vertx</groupId>
       <artifactId>vertx-core</artifactId>
     </dependency>

@@ -3,7 +3,7 @@ package io.kumki.agent;
 import io.kumki.agent.config.NodeConfig;
 import io.kumki.agent.config.RestSettings;
 import io.kumki.agent.config.UserPassword;
-import io.kumki.dcs.config.EtcdSettings;
+import io.kumki.config.EtcdSettings;
 import io.kumki.dcs.etcd.ClusterPath;
 import io.kumki.dcs.etcd.EtcdConfig;
 import io.kumki.restapi.RestConfig;

@@ -13,7 +13,7 @@ import io.kumki.agent.peers.HttpPeers;
 import io.kumki.agent.postgres.LocalPostgres;
 import io.kumki.agent.time.LoopClock;
 import io.kumki.agent.time.VertxClock;
-import io.kumki.dcs.config.InvalidConfigException;
+import io.kumki.config.InvalidConfigException;
 import io.kumki.dcs.etcd.EtcdClusterStore;
 import io.kumki.restapi.RestConfig;
 import io.kumki.restapi.server.RestServer;

@@ -5,7 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.kumki.agent.config.source.LocalConfigLoader;
 import io.kumki.agent.image.ImageConventions;
 import io.kumki.agent.postgres.TestKeys;
-import io.kumki.dcs.config.Problem;
+import io.kumki.config.Problem;
 import io.kumki.dcs.etcd.EtcdProcess;
 import java.nio.file.Files;
 import java.nio.file.Path;

@@ -1,6 +1,6 @@
 package io.kumki.ctl;
 
-import io.kumki.dcs.logging.Fields;
+import io.kumki.common.logging.Fields;
 import java.io.PrintWriter;
 import java.io.StringWriter;
 import java.time.ZoneId;

@@ -1,9 +1,9 @@
 package io.kumki.ctl;
 
+import io.kumki.common.logging.FieldLogging;
 import io.kumki.ctl.console.Console;
 import io.kumki.ctl.session.EtcdStores;
 import io.kumki.ctl.session.Surroundings;
-import io.kumki.dcs.logging.FieldLogging;
 import java.io.BufferedReader;
 import java.io.FileDescriptor;
 import java.io.FileOutputStream;

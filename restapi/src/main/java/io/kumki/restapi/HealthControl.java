@@ -1,7 +1,7 @@
 package io.kumki.restapi;
 
-import io.kumki.dcs.health.MemberFacts;
-import io.kumki.dcs.health.Verdict;
+import io.kumki.health.MemberFacts;
+import io.kumki.health.Verdict;
 import io.vertx.core.Future;
 import java.util.Map;
 import java.util.Optional;

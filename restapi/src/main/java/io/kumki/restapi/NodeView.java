@@ -1,7 +1,7 @@
 package io.kumki.restapi;
 
+import io.kumki.common.tls.CertificateReport;
 import io.kumki.dcs.cluster.Lsn;
-import io.kumki.dcs.tls.CertificateReport;
 import io.vertx.core.Future;
 import java.time.Duration;
 import java.util.List;

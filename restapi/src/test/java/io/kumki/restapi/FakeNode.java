@@ -1,5 +1,6 @@
 package io.kumki.restapi;
 
+import io.kumki.common.tls.CertificateReport;
 import io.kumki.dcs.StoreUnavailableException;
 import io.kumki.dcs.WriteOutcome;
 import io.kumki.dcs.cluster.ClusterSettings.StandbyCluster;
@@ -10,10 +11,9 @@ import io.kumki.dcs.cluster.Member;
 import io.kumki.dcs.cluster.MemberName;
 import io.kumki.dcs.cluster.ProcedureState;
 import io.kumki.dcs.cluster.ScheduledRestart;
-import io.kumki.dcs.health.MemberFacts;
-import io.kumki.dcs.health.Verdict;
-import io.kumki.dcs.health.VerdictJson;
-import io.kumki.dcs.tls.CertificateReport;
+import io.kumki.health.MemberFacts;
+import io.kumki.health.Verdict;
+import io.kumki.health.VerdictJson;
 import io.kumki.restapi.NodeControl.Candidacy;
 import io.kumki.restapi.NodeControl.FailsafeAnswer;
 import io.kumki.restapi.NodeControl.FailsafeCall;

@@ -7,7 +7,7 @@ import io.kumki.agent.config.PostgresConfig;
 import io.kumki.agent.ha.model.Situation;
 import io.kumki.agent.postgres.programs.Cancellation;
 import io.kumki.agent.time.LoopClock;
-import io.kumki.dcs.health.Finding;
+import io.kumki.health.Finding;
 import io.kumki.restapi.BackupControl;
 import io.kumki.restapi.BackupStatus;
 import io.kumki.restapi.VerificationControl;

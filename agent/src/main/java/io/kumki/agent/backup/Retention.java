@@ -1,7 +1,7 @@
 package io.kumki.agent.backup;
 
 import io.kumki.agent.config.BackupSettings;
-import io.kumki.dcs.config.schema.BackupKey;
+import io.kumki.config.schema.BackupKey;
 import java.io.IOException;
 import java.util.Collections;
 import java.util.List;

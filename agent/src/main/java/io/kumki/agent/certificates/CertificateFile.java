@@ -1,9 +1,9 @@
 package io.kumki.agent.certificates;
 
-import io.kumki.dcs.tls.CertificateReport;
-import io.kumki.dcs.tls.CertificateUse;
-import io.kumki.dcs.tls.PemFile;
-import io.kumki.dcs.tls.TlsIdentity;
+import io.kumki.common.tls.CertificateReport;
+import io.kumki.common.tls.CertificateUse;
+import io.kumki.common.tls.PemFile;
+import io.kumki.common.tls.TlsIdentity;
 import java.util.Optional;
 
 /**

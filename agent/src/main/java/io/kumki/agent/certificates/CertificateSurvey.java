@@ -1,11 +1,11 @@
 package io.kumki.agent.certificates;
 
-import io.kumki.dcs.config.HostPort;
-import io.kumki.dcs.tls.CertificateInUse;
-import io.kumki.dcs.tls.CertificateReport;
-import io.kumki.dcs.tls.CertificateUse;
-import io.kumki.dcs.tls.ServedChain;
-import io.kumki.dcs.tls.TlsIdentity;
+import io.kumki.common.tls.CertificateInUse;
+import io.kumki.common.tls.CertificateReport;
+import io.kumki.common.tls.CertificateUse;
+import io.kumki.common.tls.ServedChain;
+import io.kumki.common.tls.TlsIdentity;
+import io.kumki.config.HostPort;
 import java.io.IOException;
 import java.security.cert.X509Certificate;
 import java.time.Duration;

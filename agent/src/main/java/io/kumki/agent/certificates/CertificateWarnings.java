@@ -1,6 +1,6 @@
 package io.kumki.agent.certificates;
 
-import io.kumki.dcs.tls.CertificateReport;
+import io.kumki.common.tls.CertificateReport;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.HashMap;

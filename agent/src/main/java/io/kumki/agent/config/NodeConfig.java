@@ -1,8 +1,8 @@
 package io.kumki.agent.config;
 
+import io.kumki.config.EtcdSettings;
+import io.kumki.config.Section;
 import io.kumki.dcs.cluster.Tags;
-import io.kumki.dcs.config.EtcdSettings;
-import io.kumki.dcs.config.Section;
 import java.util.Map;
 import java.util.Optional;
 import org.jspecify.annotations.Nullable;

@@ -1,6 +1,6 @@
 package io.kumki.agent.config;
 
-import io.kumki.dcs.config.HostPort;
+import io.kumki.config.HostPort;
 import java.time.Duration;
 import java.util.Collections;
 import java.util.Optional;

@@ -3,7 +3,7 @@ package io.kumki.agent.health;
 import io.kumki.agent.config.BackupSettings;
 import io.kumki.agent.config.NodeConfig;
 import io.kumki.agent.config.PoolerSettings;
-import io.kumki.dcs.config.schema.BackupKey;
+import io.kumki.config.schema.BackupKey;
 import java.util.Map;
 import java.util.TreeMap;
 

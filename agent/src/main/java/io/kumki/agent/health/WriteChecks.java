@@ -1,10 +1,10 @@
 package io.kumki.agent.health;
 
-import io.kumki.dcs.health.Finding;
-import io.kumki.dcs.health.Finding.Check;
-import io.kumki.dcs.health.Question;
-import io.kumki.dcs.health.Question.Answer;
-import io.kumki.dcs.sql.Sql;
+import io.kumki.common.sql.Sql;
+import io.kumki.health.Finding;
+import io.kumki.health.Finding.Check;
+import io.kumki.health.Question;
+import io.kumki.health.Question.Answer;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.util.ArrayList;

@@ -3,7 +3,7 @@ package io.kumki.agent.host;
 import com.fasterxml.jackson.core.JsonProcessingException;
 import com.fasterxml.jackson.databind.ObjectMapper;
 import io.kumki.agent.config.LogSettings;
-import io.kumki.dcs.logging.Fields;
+import io.kumki.common.logging.Fields;
 import java.io.IOException;
 import java.io.PrintWriter;
 import java.io.StringWriter;

@@ -1,6 +1,6 @@
 package io.kumki.agent.image;
 
-import io.kumki.dcs.config.schema.Networks;
+import io.kumki.config.schema.Networks;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.stream.Collectors;

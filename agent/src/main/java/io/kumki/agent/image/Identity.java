@@ -1,7 +1,7 @@
 package io.kumki.agent.image;
 
 import io.kumki.agent.config.ImageSetup.Sourced;
-import io.kumki.dcs.environment.ImageFiles;
+import io.kumki.config.environment.ImageFiles;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;

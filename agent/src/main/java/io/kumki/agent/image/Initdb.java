@@ -5,7 +5,7 @@ import io.kumki.agent.postgres.programs.ProgramCall;
 import io.kumki.agent.postgres.programs.ProgramRun;
 import io.kumki.agent.postgres.programs.Programs;
 import io.kumki.agent.postgres.programs.ShellWords;
-import io.kumki.dcs.config.Section;
+import io.kumki.config.Section;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;

@@ -2,8 +2,8 @@ package io.kumki.agent.image;
 
 import io.kumki.agent.config.ImageSetup.Sourced;
 import io.kumki.agent.postgres.files.GeneratedConf;
+import io.kumki.config.environment.OwnVariables;
 import io.kumki.dcs.cluster.ControlledParameters;
-import io.kumki.dcs.environment.OwnVariables;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;

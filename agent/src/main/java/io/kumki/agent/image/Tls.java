@@ -8,7 +8,7 @@ import io.kumki.agent.postgres.programs.ProgramCall;
 import io.kumki.agent.postgres.programs.ProgramRun;
 import io.kumki.agent.postgres.programs.Programs;
 import io.kumki.agent.postgres.programs.ShellWords;
-import io.kumki.dcs.environment.ImageFiles;
+import io.kumki.config.environment.ImageFiles;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;

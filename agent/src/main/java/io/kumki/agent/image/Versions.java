@@ -3,7 +3,7 @@ package io.kumki.agent.image;
 import io.kumki.agent.config.ImageSetup;
 import io.kumki.agent.config.ImageSetup.Upgrade;
 import io.kumki.agent.postgres.files.DataDirectories;
-import io.kumki.dcs.environment.OwnVariables;
+import io.kumki.config.environment.OwnVariables;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Optional;

@@ -1,9 +1,9 @@
 package io.kumki.agent.peers;
 
 import io.kumki.agent.config.CtlSettings;
-import io.kumki.dcs.tls.Pem;
-import io.kumki.dcs.tls.PemFile;
-import io.kumki.dcs.tls.TlsIdentity;
+import io.kumki.common.tls.Pem;
+import io.kumki.common.tls.PemFile;
+import io.kumki.common.tls.TlsIdentity;
 import io.vertx.core.buffer.Buffer;
 import io.vertx.core.net.ClientSSLOptions;
 import io.vertx.core.net.PemKeyCertOptions;

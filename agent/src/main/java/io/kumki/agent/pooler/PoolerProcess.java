@@ -7,7 +7,7 @@ import io.kumki.agent.postgres.files.ProcessIdentity;
 import io.kumki.agent.postgres.programs.ProgramCall;
 import io.kumki.agent.postgres.programs.Programs;
 import io.kumki.agent.time.Deadline;
-import io.kumki.dcs.config.HostPort;
+import io.kumki.config.HostPort;
 import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.net.ServerSocket;

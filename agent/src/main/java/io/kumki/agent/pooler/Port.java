@@ -5,7 +5,7 @@ import io.kumki.agent.postgres.files.AtomicFiles;
 import io.kumki.agent.postgres.sql.RoleSql;
 import io.kumki.agent.time.Deadline;
 import io.kumki.agent.time.LoopClock;
-import io.kumki.dcs.config.HostPort;
+import io.kumki.config.HostPort;
 import io.kumki.restapi.PoolerStatus;
 import io.kumki.restapi.PoolerStatus.Counts;
 import io.kumki.restapi.PoolerStatus.State;

@@ -6,7 +6,7 @@ import io.kumki.agent.config.PostgresConfig;
 import io.kumki.agent.postgres.files.AtomicFiles;
 import io.kumki.agent.postgres.sql.PgConnections;
 import io.kumki.agent.time.Deadline;
-import io.kumki.dcs.tls.PemFile;
+import io.kumki.common.tls.PemFile;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;

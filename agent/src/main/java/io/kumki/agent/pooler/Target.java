@@ -1,9 +1,9 @@
 package io.kumki.agent.pooler;
 
 import io.kumki.agent.postgres.sql.RoleSql;
+import io.kumki.config.HostPort;
 import io.kumki.dcs.cluster.Member;
 import io.kumki.dcs.cluster.MemberName;
-import io.kumki.dcs.config.HostPort;
 import java.net.URLEncoder;
 import java.nio.charset.StandardCharsets;
 import java.util.Optional;

@@ -2,9 +2,9 @@ package io.kumki.agent.certificates;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.kumki.dcs.tls.CertificateInUse;
-import io.kumki.dcs.tls.CertificateReport;
-import io.kumki.dcs.tls.CertificateUse;
+import io.kumki.common.tls.CertificateInUse;
+import io.kumki.common.tls.CertificateReport;
+import io.kumki.common.tls.CertificateUse;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.List;

@@ -4,8 +4,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.kumki.agent.postgres.TestKeys;
 import io.kumki.agent.postgres.sql.PgConnections;
+import io.kumki.common.tls.ServedChain;
 import io.kumki.dcs.FreePort;
-import io.kumki.dcs.tls.ServedChain;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;

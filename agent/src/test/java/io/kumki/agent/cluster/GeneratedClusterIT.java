@@ -2,11 +2,11 @@ package io.kumki.agent.cluster;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.kumki.common.sql.Sql;
+import io.kumki.common.tls.Pem;
+import io.kumki.common.tls.ServedChain;
 import io.kumki.dcs.TimeLimit;
-import io.kumki.dcs.health.Finding;
-import io.kumki.dcs.sql.Sql;
-import io.kumki.dcs.tls.Pem;
-import io.kumki.dcs.tls.ServedChain;
+import io.kumki.health.Finding;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;

@@ -29,7 +29,7 @@ class TlsIT {
                 node.writeConfig(restByCertificate(byCertificate(cluster.yaml(node), keys), keys));
                 node.asksOverTls(keys.context("postgres"));
                 node.jdbcOptions =
-                        "&sslmode=verify-full&sslfactory=io.kumki.dcs.tls.LibpqTls"
+                        "&sslmode=verify-full&sslfactory=io.kumki.common.tls.LibpqTls"
                                 + "&sslrootcert=%s&sslcert=%s&sslkey=%s"
                                         .formatted(
                                                 keys.file("ca.crt"),

@@ -2,9 +2,9 @@ package io.kumki.agent.config;
 
 import io.kumki.agent.config.reader.NodeConfigReader;
 import io.kumki.agent.config.source.LocalConfig;
-import io.kumki.dcs.config.InvalidConfigException;
-import io.kumki.dcs.config.Section;
-import io.kumki.dcs.config.source.YamlText;
+import io.kumki.config.InvalidConfigException;
+import io.kumki.config.Section;
+import io.kumki.config.source.YamlText;
 import io.kumki.dcs.json.ConfigPatch;
 import java.io.IOException;
 import java.nio.file.Files;

@@ -8,7 +8,7 @@ import io.kumki.agent.config.merge.EffectiveConfig;
 import io.kumki.agent.config.reader.NodeConfigReader;
 import io.kumki.agent.config.source.LocalConfig;
 import io.kumki.agent.config.source.LocalConfigLoader;
-import io.kumki.dcs.config.InvalidConfigException;
+import io.kumki.config.InvalidConfigException;
 import java.nio.charset.Charset;
 import java.nio.file.Files;
 import java.nio.file.Path;

@@ -2,7 +2,7 @@ package io.kumki.agent.host;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.kumki.dcs.logging.FieldLogging;
+import io.kumki.common.logging.FieldLogging;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;

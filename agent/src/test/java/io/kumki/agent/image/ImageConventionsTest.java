@@ -11,7 +11,7 @@ import io.kumki.agent.config.PostgresConfig;
 import io.kumki.agent.config.check.StrictValidator;
 import io.kumki.agent.config.merge.EffectiveConfig;
 import io.kumki.agent.postgres.programs.ShellWords;
-import io.kumki.dcs.config.Problem;
+import io.kumki.config.Problem;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;

@@ -1,6 +1,6 @@
 package io.kumki.agent.postgres;
 
-import io.kumki.dcs.tls.Pem;
+import io.kumki.common.tls.Pem;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.charset.StandardCharsets;

@@ -1,6 +1,6 @@
 package io.kumki.agent.sim;
 
-import io.kumki.dcs.logging.Fields;
+import io.kumki.common.logging.Fields;
 import java.util.logging.Handler;
 import java.util.logging.Level;
 import java.util.logging.LogRecord;

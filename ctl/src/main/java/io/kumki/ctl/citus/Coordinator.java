@@ -1,11 +1,11 @@
 package io.kumki.ctl.citus;
 
+import io.kumki.common.sql.Sql;
 import io.kumki.ctl.console.CtlException;
 import io.kumki.ctl.members.ServerAddress;
 import io.kumki.ctl.session.Groups;
 import io.kumki.dcs.cluster.Member;
 import io.kumki.dcs.cluster.MemberName;
-import io.kumki.dcs.sql.Sql;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.time.Duration;

@@ -1,5 +1,6 @@
 package io.kumki.ctl.citus;
 
+import io.kumki.common.sql.Sql;
 import io.kumki.ctl.citus.Coordinator.Node;
 import io.kumki.ctl.console.CtlException;
 import io.kumki.ctl.members.Reports;
@@ -11,9 +12,8 @@ import io.kumki.ctl.session.Groups;
 import io.kumki.ctl.sql.Login;
 import io.kumki.dcs.cluster.ClusterView;
 import io.kumki.dcs.cluster.Member;
-import io.kumki.dcs.health.Parallel;
-import io.kumki.dcs.health.Report;
-import io.kumki.dcs.sql.Sql;
+import io.kumki.health.Parallel;
+import io.kumki.health.Report;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.time.Duration;

@@ -7,7 +7,7 @@ import io.kumki.ctl.session.ClusterAccess;
 import io.kumki.ctl.session.Groups;
 import io.kumki.dcs.WriteOutcome;
 import io.kumki.dcs.cluster.Amounts;
-import io.kumki.dcs.health.Report;
+import io.kumki.health.Report;
 import java.time.Duration;
 import java.util.List;
 import java.util.OptionalInt;

@@ -1,5 +1,6 @@
 package io.kumki.ctl.command;
 
+import io.kumki.config.YamlReader;
 import io.kumki.ctl.config.ConfigTree;
 import io.kumki.ctl.console.CtlException;
 import io.kumki.ctl.output.UnifiedDiff;
@@ -15,7 +16,6 @@ import io.kumki.dcs.cluster.DynamicConfig;
 import io.kumki.dcs.cluster.DynamicKeys;
 import io.kumki.dcs.cluster.SettingsCheck;
 import io.kumki.dcs.cluster.StandbySection;
-import io.kumki.dcs.config.YamlReader;
 import io.kumki.dcs.json.ConfigSize;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;

@@ -1,5 +1,6 @@
 package io.kumki.ctl.command;
 
+import io.kumki.common.sql.Sql;
 import io.kumki.ctl.console.CtlException;
 import io.kumki.ctl.members.RoleFilter;
 import io.kumki.ctl.members.ServerAddress;
@@ -10,7 +11,6 @@ import io.kumki.ctl.output.Timestamps;
 import io.kumki.ctl.session.ClusterAccess;
 import io.kumki.ctl.sql.Login;
 import io.kumki.ctl.sql.ResultTable;
-import io.kumki.dcs.sql.Sql;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.sql.Statement;

@@ -11,7 +11,7 @@ import io.kumki.ctl.rest.MemberApi;
 import io.kumki.ctl.session.ClusterAccess;
 import io.kumki.ctl.session.Groups;
 import io.kumki.dcs.cluster.Member;
-import io.kumki.dcs.health.Report;
+import io.kumki.health.Report;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;

@@ -1,13 +1,13 @@
 package io.kumki.ctl.config;
 
+import io.kumki.config.InvalidConfigException;
+import io.kumki.config.Problem;
+import io.kumki.config.environment.ImageFiles;
+import io.kumki.config.environment.OwnVariables;
+import io.kumki.config.source.ConfigSources;
+import io.kumki.config.source.EnvironmentConfig;
 import io.kumki.ctl.console.CtlException;
 import io.kumki.ctl.output.YamlText;
-import io.kumki.dcs.config.InvalidConfigException;
-import io.kumki.dcs.config.Problem;
-import io.kumki.dcs.config.source.ConfigSources;
-import io.kumki.dcs.config.source.EnvironmentConfig;
-import io.kumki.dcs.environment.ImageFiles;
-import io.kumki.dcs.environment.OwnVariables;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;

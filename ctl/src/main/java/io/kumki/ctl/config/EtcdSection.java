@@ -1,8 +1,8 @@
 package io.kumki.ctl.config;
 
+import io.kumki.config.EtcdSettings;
+import io.kumki.config.HostPort;
 import io.kumki.ctl.console.CtlException;
-import io.kumki.dcs.config.EtcdSettings;
-import io.kumki.dcs.config.HostPort;
 import io.kumki.dcs.etcd.EtcdConfig;
 import java.util.List;
 import java.util.Map;

@@ -1,7 +1,7 @@
 package io.kumki.ctl.config;
 
+import io.kumki.config.environment.ImageFiles;
 import io.kumki.ctl.console.CtlException;
-import io.kumki.dcs.environment.ImageFiles;
 import java.util.Collections;
 import java.util.List;
 import java.util.Map;

@@ -1,12 +1,12 @@
 package io.kumki.ctl.doctor;
 
+import io.kumki.common.tls.CertificateInUse;
+import io.kumki.common.tls.CertificateUse;
+import io.kumki.common.tls.PemFile;
 import io.kumki.ctl.config.CtlConfig;
-import io.kumki.dcs.health.CertificateChecks;
-import io.kumki.dcs.health.Finding;
-import io.kumki.dcs.health.Finding.Check;
-import io.kumki.dcs.tls.CertificateInUse;
-import io.kumki.dcs.tls.CertificateUse;
-import io.kumki.dcs.tls.PemFile;
+import io.kumki.health.CertificateChecks;
+import io.kumki.health.Finding;
+import io.kumki.health.Finding.Check;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.time.Instant;

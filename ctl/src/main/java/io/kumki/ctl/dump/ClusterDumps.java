@@ -15,7 +15,7 @@ import io.kumki.ctl.session.Session;
 import io.kumki.dcs.cluster.Amounts;
 import io.kumki.dcs.cluster.ClusterView;
 import io.kumki.dcs.cluster.Member;
-import io.kumki.dcs.health.Report;
+import io.kumki.health.Report;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;

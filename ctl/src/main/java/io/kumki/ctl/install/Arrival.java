@@ -1,5 +1,6 @@
 package io.kumki.ctl.install;
 
+import io.kumki.common.tls.ServedChain;
 import io.kumki.ctl.console.CtlException;
 import io.kumki.ctl.members.Reports;
 import io.kumki.ctl.rest.MemberApi;
@@ -14,8 +15,7 @@ import io.kumki.dcs.WriteOutcome;
 import io.kumki.dcs.cluster.ClusterView;
 import io.kumki.dcs.cluster.MemberName;
 import io.kumki.dcs.cluster.Roster;
-import io.kumki.dcs.health.Readiness;
-import io.kumki.dcs.tls.ServedChain;
+import io.kumki.health.Readiness;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.Collections;

@@ -1,5 +1,6 @@
 package io.kumki.ctl.install;
 
+import io.kumki.config.Section;
 import io.kumki.ctl.console.AbortedException;
 import io.kumki.ctl.console.CtlException;
 import io.kumki.ctl.output.YamlText;
@@ -9,7 +10,6 @@ import io.kumki.ctl.setup.Credentials;
 import io.kumki.ctl.setup.Description;
 import io.kumki.ctl.setup.Disk;
 import io.kumki.ctl.setup.Machine;
-import io.kumki.dcs.config.Section;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;

@@ -1,5 +1,7 @@
 package io.kumki.ctl.install;
 
+import io.kumki.common.sql.Sql;
+import io.kumki.common.tls.ServedChain;
 import io.kumki.ctl.console.CtlException;
 import io.kumki.ctl.rest.ApiUnreachableException;
 import io.kumki.ctl.session.ClusterAccess;
@@ -12,8 +14,6 @@ import io.kumki.ctl.setup.Passwords;
 import io.kumki.ctl.sql.Login;
 import io.kumki.dcs.cluster.ClusterView;
 import io.kumki.dcs.cluster.Member;
-import io.kumki.dcs.sql.Sql;
-import io.kumki.dcs.tls.ServedChain;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;

@@ -12,7 +12,7 @@ import io.kumki.ctl.session.Groups;
 import io.kumki.ctl.session.Session;
 import io.kumki.dcs.cluster.LenientValues;
 import io.kumki.dcs.cluster.Member;
-import io.kumki.dcs.health.Parallel;
+import io.kumki.health.Parallel;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;

@@ -9,7 +9,7 @@ import io.kumki.ctl.session.Groups;
 import io.kumki.ctl.session.Session;
 import io.kumki.dcs.cluster.ClusterView;
 import io.kumki.dcs.cluster.Member;
-import io.kumki.dcs.health.Parallel;
+import io.kumki.health.Parallel;
 import java.time.Clock;
 import java.time.Duration;
 import java.time.Instant;

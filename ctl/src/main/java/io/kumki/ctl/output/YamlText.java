@@ -1,7 +1,7 @@
 package io.kumki.ctl.output;
 
+import io.kumki.config.YamlReader;
 import io.kumki.ctl.console.CtlException;
-import io.kumki.dcs.config.YamlReader;
 import java.util.Map;
 import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;

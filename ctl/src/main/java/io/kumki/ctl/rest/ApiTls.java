@@ -1,9 +1,9 @@
 package io.kumki.ctl.rest;
 
+import io.kumki.common.tls.PemFile;
+import io.kumki.common.tls.TlsIdentity;
 import io.kumki.ctl.config.CtlConfig.RestAccess;
 import io.kumki.ctl.console.CtlException;
-import io.kumki.dcs.tls.PemFile;
-import io.kumki.dcs.tls.TlsIdentity;
 import java.net.Socket;
 import java.nio.file.Path;
 import java.security.GeneralSecurityException;

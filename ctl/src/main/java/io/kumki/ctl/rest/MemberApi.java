@@ -1,11 +1,11 @@
 package io.kumki.ctl.rest;
 
+import io.kumki.common.tls.HandshakeFailure;
 import io.kumki.ctl.config.CtlConfig.RestAccess;
 import io.kumki.ctl.console.AbortedException;
 import io.kumki.dcs.cluster.Member;
 import io.kumki.dcs.cluster.UrlPlace;
 import io.kumki.dcs.json.JsonText;
-import io.kumki.dcs.tls.HandshakeFailure;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.URI;

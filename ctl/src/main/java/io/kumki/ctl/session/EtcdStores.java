@@ -1,9 +1,9 @@
 package io.kumki.ctl.session;
 
+import io.kumki.config.environment.ImageFiles;
 import io.kumki.ctl.config.EtcdSection;
 import io.kumki.ctl.console.CtlException;
 import io.kumki.dcs.OperatorStore;
-import io.kumki.dcs.environment.ImageFiles;
 import io.kumki.dcs.etcd.ClusterPath;
 import io.kumki.dcs.etcd.EtcdClusterStore;
 import io.kumki.dcs.etcd.EtcdConfig;

@@ -1,7 +1,7 @@
 package io.kumki.ctl.setup;
 
+import io.kumki.common.tls.TlsIdentity;
 import io.kumki.ctl.console.CtlException;
-import io.kumki.dcs.tls.TlsIdentity;
 import java.io.IOException;
 import java.nio.file.FileAlreadyExistsException;
 import java.nio.file.Files;

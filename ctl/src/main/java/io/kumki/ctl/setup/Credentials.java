@@ -1,8 +1,8 @@
 package io.kumki.ctl.setup;
 
+import io.kumki.common.tls.Pem;
+import io.kumki.common.tls.TlsIdentity;
 import io.kumki.ctl.console.CtlException;
-import io.kumki.dcs.tls.Pem;
-import io.kumki.dcs.tls.TlsIdentity;
 import java.security.GeneralSecurityException;
 import java.security.cert.CertificateException;
 import java.security.cert.X509Certificate;

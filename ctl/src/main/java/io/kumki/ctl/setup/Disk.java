@@ -1,7 +1,7 @@
 package io.kumki.ctl.setup;
 
+import io.kumki.config.YamlReader;
 import io.kumki.ctl.console.CtlException;
-import io.kumki.dcs.config.YamlReader;
 import java.io.IOException;
 import java.nio.channels.FileChannel;
 import java.nio.charset.CharacterCodingException;

@@ -1,10 +1,10 @@
 package io.kumki.ctl.setup;
 
+import io.kumki.config.Section;
+import io.kumki.config.YamlReader;
 import io.kumki.ctl.console.CtlException;
 import io.kumki.dcs.cluster.LenientValues;
 import io.kumki.dcs.cluster.Spelling;
-import io.kumki.dcs.config.Section;
-import io.kumki.dcs.config.YamlReader;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;

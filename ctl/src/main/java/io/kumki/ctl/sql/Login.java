@@ -1,9 +1,9 @@
 package io.kumki.ctl.sql;
 
+import io.kumki.common.tls.LibpqTls;
 import io.kumki.ctl.members.ServerAddress;
 import io.kumki.ctl.session.Session;
 import io.kumki.dcs.cluster.Member;
-import io.kumki.dcs.tls.LibpqTls;
 import java.net.URLEncoder;
 import java.nio.charset.StandardCharsets;
 import java.sql.Connection;

@@ -2,10 +2,10 @@ package io.kumki.ctl.setup;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.kumki.config.Section;
 import io.kumki.ctl.CommandLineUnderTest;
 import io.kumki.ctl.CommandLineUnderTest.Result;
 import io.kumki.ctl.output.YamlText;
-import io.kumki.dcs.config.Section;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;

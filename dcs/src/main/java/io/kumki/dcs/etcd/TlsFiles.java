@@ -1,11 +1,11 @@
 package io.kumki.dcs.etcd;
 
 import io.grpc.netty.GrpcSslContexts;
+import io.kumki.common.tls.CertificateInUse;
+import io.kumki.common.tls.CertificateUse;
+import io.kumki.common.tls.PemFile;
+import io.kumki.common.tls.TlsIdentity;
 import io.kumki.dcs.etcd.EtcdConfig.Tls;
-import io.kumki.dcs.tls.CertificateInUse;
-import io.kumki.dcs.tls.CertificateUse;
-import io.kumki.dcs.tls.PemFile;
-import io.kumki.dcs.tls.TlsIdentity;
 import io.netty.handler.ssl.SslContext;
 import io.netty.handler.ssl.SslContextBuilder;
 import io.netty.handler.ssl.SslProvider;

@@ -1,7 +1,7 @@
 package io.kumki.dcs.etcd;
 
 import io.grpc.Status;
-import io.kumki.dcs.tls.HandshakeFailure;
+import io.kumki.common.tls.HandshakeFailure;
 import java.util.List;
 import java.util.Locale;
 

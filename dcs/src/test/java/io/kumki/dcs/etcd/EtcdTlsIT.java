@@ -3,12 +3,12 @@ package io.kumki.dcs.etcd;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.kumki.common.tls.PemFile;
+import io.kumki.common.tls.ServedChain;
 import io.kumki.dcs.StoreUnavailableException;
 import io.kumki.dcs.cluster.ClusterSettings;
 import io.kumki.dcs.cluster.ClusterView;
 import io.kumki.dcs.etcd.EtcdConfig.Tls;
-import io.kumki.dcs.tls.PemFile;
-import io.kumki.dcs.tls.ServedChain;
 import io.vertx.core.Vertx;
 import java.io.IOException;
 import java.net.URI;

@@ -1,7 +1,7 @@
 package io.kumki.restapi.metrics;
 
-import io.kumki.dcs.tls.CertificateInUse;
-import io.kumki.dcs.tls.CertificateReport;
+import io.kumki.common.tls.CertificateInUse;
+import io.kumki.common.tls.CertificateReport;
 import io.kumki.restapi.NodeView;
 import io.micrometer.core.instrument.MeterRegistry;
 import java.time.Duration;

@@ -1,9 +1,9 @@
 package io.kumki.restapi.metrics;
 
 import io.kumki.dcs.cluster.ClusterView;
-import io.kumki.dcs.health.Finding;
-import io.kumki.dcs.health.Question;
-import io.kumki.dcs.health.Verdict;
+import io.kumki.health.Finding;
+import io.kumki.health.Question;
+import io.kumki.health.Verdict;
 import io.kumki.restapi.HealthControl;
 import io.kumki.restapi.NodeView;
 import io.kumki.restapi.probes.Probes;

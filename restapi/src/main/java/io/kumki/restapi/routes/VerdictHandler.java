@@ -1,6 +1,6 @@
 package io.kumki.restapi.routes;
 
-import io.kumki.dcs.health.FactsJson;
+import io.kumki.health.FactsJson;
 import io.kumki.restapi.HealthControl;
 import io.kumki.restapi.NodeView;
 import io.kumki.restapi.http.Answer;

@@ -1,8 +1,8 @@
 package io.kumki.restapi.server;
 
-import io.kumki.dcs.tls.Pem;
-import io.kumki.dcs.tls.PemFile;
-import io.kumki.dcs.tls.TlsIdentity;
+import io.kumki.common.tls.Pem;
+import io.kumki.common.tls.PemFile;
+import io.kumki.common.tls.TlsIdentity;
 import io.kumki.restapi.RestConfig;
 import io.vertx.core.buffer.Buffer;
 import io.vertx.core.http.ClientAuth;

@@ -2,10 +2,10 @@ package io.kumki.restapi.metrics;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.kumki.common.tls.CertificateInUse;
+import io.kumki.common.tls.CertificateReport;
+import io.kumki.common.tls.CertificateUse;
 import io.kumki.dcs.cluster.Volumes;
-import io.kumki.dcs.tls.CertificateInUse;
-import io.kumki.dcs.tls.CertificateReport;
-import io.kumki.dcs.tls.CertificateUse;
 import io.kumki.restapi.BackupStatus;
 import io.kumki.restapi.DumpStatus;
 import io.kumki.restapi.FakeNode;

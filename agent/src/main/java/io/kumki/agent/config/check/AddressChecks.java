@@ -1,6 +1,6 @@
 package io.kumki.agent.config.check;
 
-import io.kumki.dcs.config.HostPort;
+import io.kumki.config.HostPort;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;

@@ -1,11 +1,11 @@
 package io.kumki.agent.config.check;
 
-import io.kumki.dcs.config.Problem;
-import io.kumki.dcs.config.Section;
-import io.kumki.dcs.config.schema.Secrets;
-import io.kumki.dcs.config.schema.Setting;
-import io.kumki.dcs.config.schema.Setting.Need;
-import io.kumki.dcs.config.schema.Settings;
+import io.kumki.config.Problem;
+import io.kumki.config.Section;
+import io.kumki.config.schema.Secrets;
+import io.kumki.config.schema.Setting;
+import io.kumki.config.schema.Setting.Need;
+import io.kumki.config.schema.Settings;
 import io.kumki.dcs.json.ConfigSize;
 import java.util.ArrayList;
 import java.util.List;

@@ -1,6 +1,6 @@
 package io.kumki.agent.config.check;
 
-import io.kumki.dcs.config.Section;
+import io.kumki.config.Section;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.InvalidPathException;

@@ -1,10 +1,10 @@
 package io.kumki.agent.config.check;
 
-import io.kumki.dcs.config.EtcdSettings;
-import io.kumki.dcs.config.HostPort;
-import io.kumki.dcs.config.Problem;
-import io.kumki.dcs.config.Section;
-import io.kumki.dcs.config.schema.Secrets;
+import io.kumki.config.EtcdSettings;
+import io.kumki.config.HostPort;
+import io.kumki.config.Problem;
+import io.kumki.config.Section;
+import io.kumki.config.schema.Secrets;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;

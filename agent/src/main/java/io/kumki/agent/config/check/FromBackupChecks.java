@@ -1,11 +1,11 @@
 package io.kumki.agent.config.check;
 
-import io.kumki.dcs.config.Problem;
-import io.kumki.dcs.config.Section;
-import io.kumki.dcs.config.schema.BackupKey;
-import io.kumki.dcs.config.schema.BootstrapKey;
-import io.kumki.dcs.config.schema.KnownKeys;
-import io.kumki.dcs.config.schema.NodeKey;
+import io.kumki.config.Problem;
+import io.kumki.config.Section;
+import io.kumki.config.schema.BackupKey;
+import io.kumki.config.schema.BootstrapKey;
+import io.kumki.config.schema.KnownKeys;
+import io.kumki.config.schema.NodeKey;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;

@@ -1,7 +1,7 @@
 package io.kumki.agent.config.check;
 
 import io.kumki.agent.config.NodeConfig;
-import io.kumki.dcs.config.schema.Form;
+import io.kumki.config.schema.Form;
 import io.kumki.dcs.json.JsonText;
 import java.util.Optional;
 

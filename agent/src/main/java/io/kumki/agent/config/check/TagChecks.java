@@ -1,7 +1,7 @@
 package io.kumki.agent.config.check;
 
+import io.kumki.config.Section;
 import io.kumki.dcs.cluster.LenientValues;
-import io.kumki.dcs.config.Section;
 import java.util.ArrayList;
 import java.util.List;
 import org.jspecify.annotations.Nullable;

@@ -2,10 +2,10 @@ package io.kumki.agent.config.merge;
 
 import io.kumki.agent.config.ImageSetup;
 import io.kumki.agent.config.NodeConfig;
+import io.kumki.config.Section;
 import io.kumki.dcs.cluster.ControlledParameters;
 import io.kumki.dcs.cluster.MemberName;
 import io.kumki.dcs.cluster.SlotNames;
-import io.kumki.dcs.config.Section;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;

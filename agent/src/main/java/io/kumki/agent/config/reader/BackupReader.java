@@ -1,11 +1,11 @@
 package io.kumki.agent.config.reader;
 
 import io.kumki.agent.config.BackupSettings;
-import io.kumki.dcs.config.Section;
-import io.kumki.dcs.config.schema.BackupKey;
-import io.kumki.dcs.config.schema.BootstrapKey;
-import io.kumki.dcs.config.schema.CitusKey;
-import io.kumki.dcs.config.schema.NodeKey;
+import io.kumki.config.Section;
+import io.kumki.config.schema.BackupKey;
+import io.kumki.config.schema.BootstrapKey;
+import io.kumki.config.schema.CitusKey;
+import io.kumki.config.schema.NodeKey;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.Map;

@@ -2,10 +2,10 @@ package io.kumki.agent.config.reader;
 
 import io.kumki.agent.config.BootstrapConfig;
 import io.kumki.agent.config.FromBackup;
+import io.kumki.config.Section;
+import io.kumki.config.schema.BootstrapKey;
+import io.kumki.config.schema.CitusKey;
 import io.kumki.dcs.cluster.LenientValues;
-import io.kumki.dcs.config.Section;
-import io.kumki.dcs.config.schema.BootstrapKey;
-import io.kumki.dcs.config.schema.CitusKey;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Locale;

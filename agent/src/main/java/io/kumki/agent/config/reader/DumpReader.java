@@ -1,8 +1,8 @@
 package io.kumki.agent.config.reader;
 
 import io.kumki.agent.config.DumpSettings;
-import io.kumki.dcs.config.Section;
-import io.kumki.dcs.config.schema.DumpKey;
+import io.kumki.config.Section;
+import io.kumki.config.schema.DumpKey;
 import java.time.Duration;
 import java.util.Optional;
 

@@ -1,7 +1,7 @@
 package io.kumki.agent.config.reader;
 
 import io.kumki.agent.config.ShellQuotes;
-import io.kumki.dcs.config.Section;
+import io.kumki.config.Section;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;

@@ -1,10 +1,10 @@
 package io.kumki.agent.config.reader;
 
 import io.kumki.agent.config.PoolerSettings;
-import io.kumki.dcs.config.HostPort;
-import io.kumki.dcs.config.Section;
-import io.kumki.dcs.config.schema.Key;
-import io.kumki.dcs.config.schema.PoolerKey;
+import io.kumki.config.HostPort;
+import io.kumki.config.Section;
+import io.kumki.config.schema.Key;
+import io.kumki.config.schema.PoolerKey;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;

@@ -1,9 +1,9 @@
 package io.kumki.agent.config.reader;
 
 import io.kumki.agent.config.SliceSettings;
-import io.kumki.dcs.config.HostPort;
-import io.kumki.dcs.config.Section;
-import io.kumki.dcs.config.schema.SliceKey;
+import io.kumki.config.HostPort;
+import io.kumki.config.Section;
+import io.kumki.config.schema.SliceKey;
 import java.util.Optional;
 
 /** Reads the {@code endpoint_slices} section, after its required keys have been checked. */

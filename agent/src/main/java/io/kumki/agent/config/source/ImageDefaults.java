@@ -1,10 +1,10 @@
 package io.kumki.agent.config.source;
 
-import io.kumki.dcs.config.HostPort;
-import io.kumki.dcs.config.Problem;
-import io.kumki.dcs.config.Section;
-import io.kumki.dcs.config.source.EnvironmentVariables;
-import io.kumki.dcs.environment.OwnVariables;
+import io.kumki.config.HostPort;
+import io.kumki.config.Problem;
+import io.kumki.config.Section;
+import io.kumki.config.environment.OwnVariables;
+import io.kumki.config.source.EnvironmentVariables;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;

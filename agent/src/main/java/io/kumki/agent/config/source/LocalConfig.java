@@ -1,9 +1,9 @@
 package io.kumki.agent.config.source;
 
 import io.kumki.agent.config.ImageSetup;
-import io.kumki.dcs.config.Problem;
-import io.kumki.dcs.config.schema.Secrets;
-import io.kumki.dcs.config.source.YamlText;
+import io.kumki.config.Problem;
+import io.kumki.config.schema.Secrets;
+import io.kumki.config.source.YamlText;
 import java.util.Collections;
 import java.util.LinkedHashMap;
 import java.util.List;

@@ -1,10 +1,10 @@
 package io.kumki.agent.config.source;
 
-import io.kumki.dcs.config.InvalidConfigException;
-import io.kumki.dcs.config.Problem;
-import io.kumki.dcs.config.source.ConfigSources;
-import io.kumki.dcs.config.source.EnvironmentConfig;
-import io.kumki.dcs.environment.OwnVariables;
+import io.kumki.config.InvalidConfigException;
+import io.kumki.config.Problem;
+import io.kumki.config.environment.OwnVariables;
+import io.kumki.config.source.ConfigSources;
+import io.kumki.config.source.EnvironmentConfig;
 import io.kumki.dcs.json.ConfigPatch;
 import java.nio.file.Files;
 import java.nio.file.Path;

@@ -1,6 +1,6 @@
 package io.kumki.agent.config.source;
 
-import io.kumki.dcs.config.Section;
+import io.kumki.config.Section;
 import java.util.LinkedHashMap;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;

@@ -4,7 +4,7 @@ import io.kumki.agent.config.PasswordPair;
 import io.kumki.agent.config.PostgresConfig;
 import io.kumki.agent.config.PostgresConfig.Credentials;
 import io.kumki.agent.postgres.socket.UnixSocketFactory;
-import io.kumki.dcs.tls.LibpqTls;
+import io.kumki.common.tls.LibpqTls;
 import java.net.URLEncoder;
 import java.nio.charset.StandardCharsets;
 import java.sql.Connection;

@@ -3,9 +3,9 @@ package io.kumki.agent.config.check;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.kumki.agent.config.Configs;
-import io.kumki.dcs.config.HostPort;
-import io.kumki.dcs.config.InvalidConfigException;
-import io.kumki.dcs.config.Problem;
+import io.kumki.config.HostPort;
+import io.kumki.config.InvalidConfigException;
+import io.kumki.config.Problem;
 import io.kumki.dcs.json.ConfigPatch;
 import java.io.IOException;
 import java.net.InetAddress;

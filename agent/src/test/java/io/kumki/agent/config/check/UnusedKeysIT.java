@@ -4,7 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.kumki.agent.config.Configs;
 import io.kumki.agent.postgres.InstalledPostgres;
-import io.kumki.dcs.config.Problem;
+import io.kumki.config.Problem;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 

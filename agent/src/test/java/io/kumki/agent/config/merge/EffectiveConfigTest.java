@@ -6,7 +6,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import io.kumki.agent.config.Configs;
 import io.kumki.agent.config.PostgresConfig;
 import io.kumki.agent.config.RefusedConfigException;
-import io.kumki.dcs.config.HostPort;
+import io.kumki.config.HostPort;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;

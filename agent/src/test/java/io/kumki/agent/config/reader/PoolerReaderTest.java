@@ -3,7 +3,7 @@ package io.kumki.agent.config.reader;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.kumki.agent.config.PoolerSettings;
-import io.kumki.dcs.config.Section;
+import io.kumki.config.Section;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;

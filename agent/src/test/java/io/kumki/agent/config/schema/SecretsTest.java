@@ -2,7 +2,7 @@ package io.kumki.agent.config.schema;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.kumki.dcs.config.schema.Secrets;
+import io.kumki.config.schema.Secrets;
 import java.util.Map;
 import org.junit.jupiter.api.Test;
 

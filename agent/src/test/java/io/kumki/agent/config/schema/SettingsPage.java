@@ -1,10 +1,10 @@
 package io.kumki.agent.config.schema;
 
+import io.kumki.config.schema.Setting;
+import io.kumki.config.schema.Setting.Listing;
+import io.kumki.config.schema.Setting.Need;
+import io.kumki.config.schema.Settings;
 import io.kumki.dcs.cluster.DynamicKeys;
-import io.kumki.dcs.config.schema.Setting;
-import io.kumki.dcs.config.schema.Setting.Listing;
-import io.kumki.dcs.config.schema.Setting.Need;
-import io.kumki.dcs.config.schema.Settings;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;

@@ -2,9 +2,9 @@ package io.kumki.agent.config.source;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.kumki.dcs.config.schema.Conversion;
-import io.kumki.dcs.config.source.EnvironmentVariables;
-import io.kumki.dcs.config.source.EnvironmentVariables.Target;
+import io.kumki.config.schema.Conversion;
+import io.kumki.config.source.EnvironmentVariables;
+import io.kumki.config.source.EnvironmentVariables.Target;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;

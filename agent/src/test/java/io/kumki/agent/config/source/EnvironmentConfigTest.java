@@ -3,9 +3,9 @@ package io.kumki.agent.config.source;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.kumki.agent.config.check.ConfigValidator;
-import io.kumki.dcs.config.Problem;
-import io.kumki.dcs.config.Section;
-import io.kumki.dcs.config.source.EnvironmentConfig;
+import io.kumki.config.Problem;
+import io.kumki.config.Section;
+import io.kumki.config.source.EnvironmentConfig;
 import java.util.List;
 import java.util.Map;
 import java.util.stream.Stream;

@@ -5,8 +5,8 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.kumki.agent.config.Configs;
 import io.kumki.agent.config.check.StrictValidator;
-import io.kumki.dcs.config.InvalidConfigException;
-import io.kumki.dcs.config.Problem;
+import io.kumki.config.InvalidConfigException;
+import io.kumki.config.Problem;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;

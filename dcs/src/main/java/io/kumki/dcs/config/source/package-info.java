@@ -1,5 +1,0 @@
-/** Reads the files and variables of a configuration, for the agent and for kumkictl. */
-@NullMarked
-package io.kumki.dcs.config.source;
-
-import org.jspecify.annotations.NullMarked;

@@ -1,7 +1,0 @@
-/**
- * SLF4J on java.util.logging, with the key-value pairs of a log line kept apart from its sentence.
- */
-@NullMarked
-package io.kumki.dcs.logging;
-
-import org.jspecify.annotations.NullMarked;

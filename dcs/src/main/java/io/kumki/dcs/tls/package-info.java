@@ -1,5 +1,0 @@
-/** Keys and certificates in PEM files, for all TLS connections. */
-@NullMarked
-package io.kumki.dcs.tls;
-
-import org.jspecify.annotations.NullMarked;

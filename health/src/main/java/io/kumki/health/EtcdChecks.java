@@ -1,0 +1,143 @@
+package io.kumki.health;
+
+import io.kumki.dcs.OperatorStore.ServerHealth;
+import io.kumki.dcs.OperatorStore.StoreHealth;
+import io.kumki.dcs.cluster.Amounts;
+import io.kumki.dcs.cluster.ClusterSettings;
+import io.kumki.dcs.cluster.ClusterView;
+import io.kumki.dcs.cluster.Member;
+import io.kumki.health.Finding.Check;
+import io.kumki.health.Question.Answer;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+
+/** Checks etcd's size, health and speed. */
+final class EtcdChecks {
+
+    private static final int SAFE_VOTERS = 3;
+
+    /** A healthy etcd answers in a few milliseconds. */
+    private static final Duration SLOW = Duration.ofMillis(500);
+
+    private static final String CHECK = "Check it with etcdctl endpoint health --cluster.";
+
+    private EtcdChecks() {}
+
+    static List<Finding> of(StoreHealth health, ClusterView view) {
+        if (health.failure().isPresent()) {
+            return List.of(
+                    Check.etcd
+                            .unknown(
+                                    "etcd's members can't be listed: " + health.failure().get(),
+                                    CHECK)
+                            .openly("etcd's members can't be listed"));
+        }
+        ClusterSettings settings = view.settings();
+        List<Finding> findings = new ArrayList<>();
+        if (health.behindProxy() && health.servers().size() < health.voters()) {
+            findings.add(
+                    Check.etcd
+                            .note(
+                                    "etcd's members are behind a proxy, so they weren't checked",
+                                    "Monitor etcd itself.")
+                            .answers(Answer.unknown, Question.failover));
+        } else if (health.servers().size() < health.voters()) {
+            findings.add(
+                    Check.etcd.unknown(
+                            "only "
+                                    + health.servers().size()
+                                    + " of etcd's "
+                                    + health.voters()
+                                    + " members could be checked",
+                            "Name all of them in etcd3.hosts, and remove those that never started."));
+        } else if (dependsOnLeadersMachine(health, view)) {
+            findings.add(
+                    Check.etcd
+                            .warning(
+                                    "etcd would lose its majority together with the leader's machine",
+                                    "Keep three etcd members running, on three machines.")
+                            .answers(Answer.no, Question.failover));
+        }
+        if (!health.unprotected().isEmpty()) {
+            findings.add(
+                    Check.security
+                            .warning(
+                                    "etcd also admits clients without TLS, at "
+                                            + String.join(", ", health.unprotected()),
+                                    "Remove these URLs from etcd's settings. In the chart, set etcd.closeOldPorts=true.")
+                            .openly("a setting of etcd needs attention"));
+        }
+        if (health.voters() < SAFE_VOTERS) {
+            findings.add(
+                    Check.etcd.warning(
+                            "etcd has "
+                                    + Amounts.count(health.voters(), "member")
+                                    + ", so one failure stops "
+                                    + (settings.failsafeMode()
+                                            ? "automatic failover"
+                                            : "all writes"),
+                            "Run etcd on three or five machines."));
+        }
+        health.servers().forEach(server -> server(server, settings).ifPresent(findings::add));
+        return findings;
+    }
+
+    private static Optional<Finding> server(ServerHealth server, ClusterSettings settings) {
+        String subject = "etcd at " + server.endpoint();
+        String problems = String.join("; ", server.problems()).strip();
+        if (server.latency().isEmpty()) {
+            return Optional.of(
+                    Check.etcd
+                            .warning(subject + " doesn't answer: " + problems, CHECK)
+                            .openly("an etcd member doesn't answer"));
+        }
+        if (!problems.isEmpty()) {
+            return Optional.of(
+                    Check.etcd
+                            .critical(
+                                    subject + " reports " + problems,
+                                    "See etcdctl alarm list. For NOSPACE: compact, defrag, then alarm disarm.")
+                            .answers(Answer.no, Question.failover)
+                            .openly("an etcd member reports an alarm"));
+        }
+        return server.latency()
+                .filter(time -> time.compareTo(SLOW) > 0)
+                .map(time ->
+                        Check.etcd
+                                .warning(
+                                        subject
+                                                + " took "
+                                                + time.toMillis()
+                                                + " ms for one read, and retry_timeout is "
+                                                + settings.timing().retryTimeout().toSeconds()
+                                                + " s",
+                                        "Check its disk and network, or raise retry_timeout and ttl.")
+                                .openly("an etcd member is slow"));
+    }
+
+    /** Compares names and addresses as they are written. A trial on one machine doesn't count. */
+    private static boolean dependsOnLeadersMachine(StoreHealth health, ClusterView view) {
+        Optional<String> machine = view.leaderMember().flatMap(EtcdChecks::host);
+        if (machine.isEmpty()
+                || view.members().values().stream()
+                        .allMatch(member -> host(member).equals(machine))) {
+            return false;
+        }
+        long elsewhere =
+                health.servers().stream()
+                        .filter(server ->
+                                server.latency().isPresent()
+                                        && !server.endpoint().contains("//" + machine.get() + ":")
+                                        && !server.endpoint().endsWith("(" + machine.get() + ")"))
+                        .count();
+        return elsewhere <= health.voters() / 2;
+    }
+
+    private static Optional<String> host(Member member) {
+        return member.addresses()
+                .apiUrl()
+                .map(url -> url.replaceFirst(".*//(.*):\\d+(/.*)?", "$1"));
+    }
+}

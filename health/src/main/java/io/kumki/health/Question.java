@@ -1,0 +1,33 @@
+package io.kumki.health;
+
+/** The three questions that a {@link Verdict} answers, named as in JSON and metrics. */
+public enum Question {
+    write("Can clients write?"),
+    failover("Would we survive the loss of the primary now?"),
+    restore("Could we restore, and to when?");
+
+    /** Worst first. */
+    public enum Answer {
+        no,
+        changing,
+        unknown,
+        at_risk,
+        yes,
+        /** The cluster isn't meant to have this ability. */
+        off;
+
+        public String words() {
+            return name().replace('_', ' ');
+        }
+    }
+
+    private final String text;
+
+    Question(String text) {
+        this.text = text;
+    }
+
+    public String text() {
+        return text;
+    }
+}
