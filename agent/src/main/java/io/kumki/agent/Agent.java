@@ -1,5 +1,10 @@
 package io.kumki.agent;
 
+import io.kumki.agent.api.AgentControl;
+import io.kumki.agent.start.JoinCheck;
+import io.kumki.agent.start.UnprovenPrimary;
+import io.kumki.agent.start.StartChecks;
+import io.kumki.agent.api.AgentView;
 import io.kumki.agent.certificates.CertificateWatch;
 import io.kumki.agent.citus.CitusNode;
 import io.kumki.agent.config.NodeConfig;
@@ -87,7 +92,7 @@ public final class Agent {
         parts.clock.execute(() -> {
             parts.store.configure(parts.configuration.initialSettings().timing());
             manager.keepAlive(parts.clock, this::lively);
-            new JoinCheck(vertx, parts, () -> ending)
+            new JoinCheck(vertx, parts.ofJoinCheck(), () -> ending)
                     .run()
                     .onComplete(
                             this::openRest, refusal -> fail(String.valueOf(refusal.getMessage())));
@@ -126,7 +131,7 @@ public final class Agent {
         }
         RestServer.start(
                         vertx,
-                        Mapping.rest(parts.node().rest()),
+                        parts.node().rest(),
                         new AgentView(
                                         parts.loop.publisher(),
                                         parts.clock,
@@ -152,7 +157,7 @@ public final class Agent {
                         return;
                     }
                     rest = opened;
-                    tellHealthcheck(Mapping.rest(parts.node().rest()), opened);
+                    tellHealthcheck(parts.node().rest(), opened);
                     LOG.atInfo()
                             .addKeyValue("member", parts.node().name())
                             .addKeyValue("port", opened.port())
@@ -238,11 +243,11 @@ public final class Agent {
                 if (fresh.standalone() != parts.node().standalone()) {
                     throw new IllegalArgumentException("adding or removing etcd needs a restart");
                 }
-                restConfig = Mapping.rest(fresh.rest());
+                restConfig = fresh.rest();
                 freshTls = PeerTls.options(fresh.ctl());
                 LogOutput.configure(fresh.log());
                 if (parts.store instanceof EtcdClusterStore etcd) {
-                    etcd.reconfigure(Mapping.etcd(fresh.etcd()));
+                    etcd.reconfigure(fresh.etcd().toConfig());
                 }
             } catch (InvalidConfigException | IllegalArgumentException | IOException e) {
                 LOG.atError()

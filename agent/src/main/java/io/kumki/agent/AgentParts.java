@@ -1,5 +1,10 @@
 package io.kumki.agent;
 
+import io.kumki.agent.start.JoinCheck;
+import io.kumki.agent.node.NameWarnings;
+import io.kumki.agent.start.StartChecks;
+import io.kumki.agent.settings.AgentConfiguration;
+import io.kumki.agent.postgres.rejoin.rewind.RewindGrants;
 import io.kumki.agent.backup.Backups;
 import io.kumki.agent.changes.LeaderChangeRecorder;
 import io.kumki.agent.citus.CitusNode;
@@ -106,7 +111,7 @@ final class AgentParts {
         Context context = vertx.getOrCreateContext();
         this.clock = new VertxClock(vertx, context);
         this.configuration =
-                new AgentConfiguration(node, Mapping.rest(node.rest()).advertisedUrl());
+                new AgentConfiguration(node, node.rest().advertisedUrl());
         this.lock = StartChecks.lock(configuration.postgres().files().dataDir());
         StartChecks.refuseUnfit(configuration);
         if (node.citus().isPresent()) {
@@ -118,7 +123,7 @@ final class AgentParts {
         this.peerTls = peerTls(node);
         this.peers =
                 new HttpPeers(
-                        vertx, clock, () -> Mapping.authorization(this.node), () -> this.peerTls);
+                        vertx, clock, () -> this.node.ctl().authorization(), () -> this.peerTls);
         this.citus = node.citus().map(this::citusNode);
         this.pooler =
                 new Pooler(
@@ -181,7 +186,7 @@ final class AgentParts {
             loop.accompany(new RosterKeeper(store)::afterTurn);
             loop.accompany(new VerifiedKeeper(store, verifications::status)::afterTurn);
         }
-        loop.accompany(new RewindGrants(configuration::postgres));
+        loop.accompany(new RewindGrants(configuration::postgres)::afterTurn);
         this.procedures = new AgentProcedures(vertx, this, clients);
         loop.accompany(verifications::afterTurn);
         loop.accompany(backups::afterTurn);
@@ -202,8 +207,8 @@ final class AgentParts {
         return node;
     }
 
-    ClientSSLOptions peerTls() {
-        return peerTls;
+    JoinCheck.Parts ofJoinCheck() {
+        return new JoinCheck.Parts(this::node, () -> peerTls, configuration, store, server, clock);
     }
 
     /**
@@ -289,8 +294,7 @@ final class AgentParts {
 
     private OperatorStore openEtcd() {
         EtcdClusterStore etcd =
-                EtcdClusterStore.open(
-                        vertx, Mapping.etcd(node.etcd()), Mapping.path(node), clock::nanos);
+                Stores.etcd(vertx, node, clock::nanos);
         etcd.limitMembers(new MemberName(node.name()));
         etcd.refuseTooLargeConfig(configuration.previousDynamicConfig());
         return etcd;
@@ -299,7 +303,7 @@ final class AgentParts {
     private OperatorStore openFile() throws RefusedConfigException {
         FileClusterStore file =
                 FileClusterStore.open(
-                        vertx, Path.of(ImageFiles.STORE), Mapping.path(node), clock::nanos);
+                        vertx, Path.of(ImageFiles.STORE), Stores.path(node), clock::nanos);
         try {
             Path data = configuration.postgres().files().dataDir();
             Optional<String> identifier = UpgradeShelf.of(data).beingInstalled();

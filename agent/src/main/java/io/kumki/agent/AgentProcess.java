@@ -1,5 +1,6 @@
 package io.kumki.agent;
 
+import io.kumki.agent.start.UpgradeAtStart;
 import io.kumki.agent.config.NodeConfig;
 import io.kumki.agent.config.RefusedConfigException;
 import io.kumki.agent.config.reader.NodeConfigReader;

@@ -1,5 +1,7 @@
 package io.kumki.agent;
 
+import io.kumki.agent.start.ConfigTrial;
+import io.kumki.agent.start.UpgradeAtStart;
 import io.kumki.agent.config.RefusedConfigException;
 import io.kumki.agent.config.check.StrictValidator;
 import io.kumki.agent.config.merge.ResultingConfig;
@@ -130,7 +132,7 @@ public final class Main {
                 new ConfigTrial(
                         local,
                         StrictValidator.validate(
-                                local, ignorePorts, System.getenv().getOrDefault("PATH", "")));
+                                local, ignorePorts, System.getenv().getOrDefault("PATH", "")), Stores::tryEtcd);
         if (!trial.mistakes().isEmpty()) {
             trial.mistakes().stream().map(Problem::line).forEach(System.err::println);
             return 1;

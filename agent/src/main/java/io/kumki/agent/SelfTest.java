@@ -1,5 +1,8 @@
 package io.kumki.agent;
 
+import io.kumki.agent.api.AgentControl;
+import io.kumki.agent.api.AgentView;
+import io.kumki.agent.settings.AgentConfiguration;
 import io.kumki.agent.config.NodeConfig;
 import io.kumki.agent.config.RefusedConfigException;
 import io.kumki.agent.config.reader.NodeConfigReader;
@@ -114,10 +117,9 @@ final class SelfTest {
             Vertx vertx, LoopClock clock, NodeConfig node, CompletableFuture<String> result) {
         try {
             AgentConfiguration configuration =
-                    new AgentConfiguration(node, Mapping.rest(node.rest()).advertisedUrl());
+                    new AgentConfiguration(node, node.rest().advertisedUrl());
             EtcdClusterStore store =
-                    EtcdClusterStore.open(
-                            vertx, Mapping.etcd(node.etcd()), Mapping.path(node), clock::nanos);
+                    Stores.etcd(vertx, node, clock::nanos);
             LocalPostgres server = new LocalPostgres(configuration.postgres());
             LoopParts parts =
                     new LoopParts(

@@ -1,5 +1,6 @@
 package io.kumki.agent;
 
+import io.kumki.agent.start.ConfigTrial;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.kumki.agent.config.source.LocalConfigLoader;
@@ -71,6 +72,6 @@ class ConfigTrialIT {
         return new ConfigTrial(
                 new LocalConfigLoader(Optional.of(file), Map.of(), new ImageConventions(Map.of()))
                         .load(),
-                List.of());
+                List.of(), Stores::tryEtcd);
     }
 }

@@ -124,6 +124,8 @@ public record RestConfig(
             SortedMap<String, String> httpsHeaders,
             ServerTokens serverTokens) {
 
+        public static final String HEADER_RULE = "can't be sent as an HTTP header: its name must be a token, its value one line of Latin-1 text";
+
         public static final Appearance DEFAULT =
                 new Appearance(new TreeMap<>(), new TreeMap<>(), ServerTokens.ORIGINAL);
 
@@ -132,18 +134,17 @@ public record RestConfig(
             httpsHeaders = checked("https_extra_headers", httpsHeaders);
         }
 
+        public static boolean canBeSent(String name, String value) {
+            return name.matches("[!#$%&'*+.^_`|~0-9A-Za-z-]+")
+                    && value.matches("[\\t\\x20-\\x7E\\x80-\\xFF]*");
+        }
+
         private static SortedMap<String, String> checked(
                 String key, SortedMap<String, String> headers) {
             for (Map.Entry<String, String> header : headers.entrySet()) {
-                if (!header.getKey().matches("[!#$%&'*+.^_`|~0-9A-Za-z-]+")
-                        || !header.getValue().matches("[\\t\\x20-\\x7E\\x80-\\xFF]*")) {
+                if (!canBeSent(header.getKey(), header.getValue())) {
                     throw new IllegalArgumentException(
-                            "restapi."
-                                    + key
-                                    + ": \""
-                                    + header.getKey()
-                                    + "\" can't be sent as an HTTP header: its name must be a"
-                                    + " token, its value one line of Latin-1 text");
+                            "restapi.%s: \"%s\" %s".formatted(key, header.getKey(), HEADER_RULE));
                 }
             }
             return Collections.unmodifiableSortedMap(new TreeMap<>(headers));

@@ -4,7 +4,7 @@ import io.kumki.agent.config.CtlSettings;
 import io.kumki.agent.config.NodeConfig;
 import io.kumki.agent.config.PoolerSettings;
 import io.kumki.agent.config.PostgresConfig;
-import io.kumki.agent.config.RestSettings;
+import io.kumki.restapi.RestConfig;
 import io.kumki.common.tls.CertificateUse;
 import io.kumki.common.tls.PemFile;
 import io.kumki.config.EtcdSettings;
@@ -55,7 +55,7 @@ public final class TlsSetup {
         return List.copyOf(ports);
     }
 
-    private void rest(RestSettings rest, CtlSettings ctl) {
+    private void rest(RestConfig rest, CtlSettings ctl) {
         rest.tls()
                 .ifPresent(tls -> {
                     pair(
@@ -77,7 +77,7 @@ public final class TlsSetup {
                                 named("ctl.keyfile", ctl.keyfile()),
                                 ctl.keyfilePassword()));
         if ((rest.tls().isPresent() || ctl.certfile().isPresent())
-                && !ctl.cacert().equals(rest.tls().flatMap(RestSettings.Tls::cafile))) {
+                && !ctl.cacert().equals(rest.tls().flatMap(RestConfig.Tls::cafile))) {
             authority("ctl.cacert", ctl.cacert());
         }
     }

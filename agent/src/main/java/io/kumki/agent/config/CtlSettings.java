@@ -1,6 +1,8 @@
 package io.kumki.agent.config;
 
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
+import java.util.Base64;
 import java.util.Optional;
 
 /**
@@ -17,6 +19,14 @@ public record CtlSettings(
         Optional<Path> certfile,
         Optional<Path> keyfile,
         Optional<String> keyfilePassword) {
+
+    /** The header with which this node authenticates at the others. */
+    public Optional<String> authorization() {
+        return authentication
+                .map(user -> user.username() + ":" + user.password())
+                .map(pair -> pair.getBytes(StandardCharsets.UTF_8))
+                .map(bytes -> "Basic " + Base64.getEncoder().encodeToString(bytes));
+    }
 
     @Override
     public String toString() {

@@ -1,5 +1,6 @@
 package io.kumki.agent.config;
 
+import io.kumki.restapi.RestConfig;
 import io.kumki.config.EtcdSettings;
 import io.kumki.config.Section;
 import io.kumki.dcs.cluster.Tags;
@@ -24,7 +25,7 @@ public record NodeConfig(
         String namespace,
         String name,
         LogSettings log,
-        RestSettings rest,
+        RestConfig rest,
         CtlSettings ctl,
         EtcdSettings etcd,
         BootstrapConfig bootstrap,
@@ -47,7 +48,7 @@ public record NodeConfig(
             String namespace,
             String name,
             LogSettings log,
-            RestSettings rest,
+            RestConfig rest,
             CtlSettings ctl,
             EtcdSettings etcd,
             BootstrapConfig bootstrap,

@@ -3,7 +3,7 @@ package io.kumki.agent.dump;
 import io.kumki.agent.ha.slots.LogicalSlots;
 import io.kumki.agent.postgres.files.KumkiFile;
 import io.kumki.agent.postgres.programs.Cancellation;
-import io.kumki.agent.postgres.programs.Meanwhile;
+import io.kumki.agent.postgres.programs.RepeatedStep;
 import io.kumki.agent.postgres.programs.Programs;
 import io.kumki.agent.postgres.sql.RoleSql;
 import io.kumki.restapi.DumpControl;
@@ -196,8 +196,8 @@ record DumpLoad(
                                                 REPLACED + TIME.format(now) + "_" + database)
                                         + "::name")
                         .getFirst();
-        try (Meanwhile _ =
-                new Meanwhile(
+        try (RepeatedStep _ =
+                new RepeatedStep(
                         () -> endSessions(connection, oldOid),
                         e ->
                                 LOG.atWarn()

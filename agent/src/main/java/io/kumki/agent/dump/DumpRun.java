@@ -3,7 +3,7 @@ package io.kumki.agent.dump;
 import io.kumki.agent.config.DumpSettings;
 import io.kumki.agent.postgres.files.AtomicFiles;
 import io.kumki.agent.postgres.programs.Cancellation;
-import io.kumki.agent.postgres.programs.Meanwhile;
+import io.kumki.agent.postgres.programs.RepeatedStep;
 import io.kumki.agent.postgres.programs.ProgramCall;
 import io.kumki.agent.postgres.programs.ProgramRun;
 import io.kumki.dcs.cluster.Lsn;
@@ -226,7 +226,7 @@ record DumpRun(
                         : server.call("pg_dump", "--format=custom", "--lock-wait-timeout=5min");
         Cancellation stop = new Cancellation();
         cancellation.onCancel(stop::cancel);
-        try (Meanwhile watch = new Meanwhile(this::requireRoom, _ -> stop.cancel())) {
+        try (RepeatedStep watch = new RepeatedStep(this::requireRoom, _ -> stop.cancel())) {
             ProgramRun run =
                     server.run(
                             roles ? maintenance : database,

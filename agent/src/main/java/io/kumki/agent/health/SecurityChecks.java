@@ -3,7 +3,7 @@ package io.kumki.agent.health;
 import io.kumki.agent.config.CtlSettings;
 import io.kumki.agent.config.NodeConfig;
 import io.kumki.agent.config.PostgresConfig;
-import io.kumki.agent.config.RestSettings;
+import io.kumki.restapi.RestConfig;
 import io.kumki.agent.config.UserPassword;
 import io.kumki.common.sql.Sql;
 import io.kumki.common.tls.PemFile;
@@ -44,7 +44,7 @@ final class SecurityChecks {
                         postgres.superuser().password(),
                         postgres.replication().password(),
                         postgres.rewind().password(),
-                        node.rest().authentication().map(UserPassword::password),
+                        node.rest().authentication().map(RestConfig.Credentials::password),
                         node.etcd().password())
                 .flatMap(Optional::stream)
                 .anyMatch(EXAMPLE.asMatchPredicate())) {
@@ -66,12 +66,12 @@ final class SecurityChecks {
         return findings;
     }
 
-    private static List<Finding> rest(RestSettings rest, CtlSettings ctl) {
+    private static List<Finding> rest(RestConfig rest, CtlSettings ctl) {
         List<Finding> findings = new ArrayList<>();
         if (rest.authentication().isEmpty()
-                && rest.allowlist().isEmpty()
-                && !rest.allowlistIncludeMembers()
-                && rest.tls().map(tls -> tls.verifyClient().equals("none")).orElse(true)) {
+                && rest.allowlist().entries().isEmpty()
+                && !rest.allowlist().includeMembers()
+                && rest.tls().map(tls -> tls.verifyClient() == RestConfig.VerifyClient.NONE).orElse(true)) {
             findings.add(
                     warning(
                             "every client that reaches its REST port can control the cluster",

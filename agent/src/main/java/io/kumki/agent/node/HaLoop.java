@@ -348,7 +348,7 @@ public final class HaLoop {
 
     /** The last view that the store gave; empty before the first. On any thread. */
     public Optional<ClusterView> lastGoodView() {
-        return knowledge.lastGood().map(NodeBoard.LastGood::view);
+        return knowledge.lastGood().map(SnapshotMaker.LastGood::view);
     }
 
     public ClusterSettings settings() {

@@ -39,7 +39,7 @@ final class Knowledge {
     private final List<ProcedureDriver> drivers = new ArrayList<>();
 
     private ClusterView view = ClusterView.EMPTY.silent();
-    private volatile Optional<NodeBoard.LastGood> lastGood = Optional.empty();
+    private volatile Optional<SnapshotMaker.LastGood> lastGood = Optional.empty();
     private volatile ClusterSettings settings;
     private LocalServer server =
             new LocalServer(
@@ -120,7 +120,7 @@ final class Knowledge {
     }
 
     /** The last answer of etcd; empty before the first. On any thread. */
-    Optional<NodeBoard.LastGood> lastGood() {
+    Optional<SnapshotMaker.LastGood> lastGood() {
         return lastGood;
     }
 
@@ -164,7 +164,7 @@ final class Knowledge {
 
     void etcdAnswered(ClusterView fresh) {
         view = own.promise().complete(fresh, clock.nanos());
-        lastGood = Optional.of(new NodeBoard.LastGood(fresh, clock.nanos(), clock.wall()));
+        lastGood = Optional.of(new SnapshotMaker.LastGood(fresh, clock.nanos(), clock.wall()));
     }
 
     void etcdFellSilent() {

@@ -35,7 +35,7 @@ public final class NodePublisher {
     private final EventJournal events;
     private final DecisionLog decisions;
     private final PrimaryWatch primaries;
-    private final NodeBoard board;
+    private final SnapshotMaker maker;
 
     private Optional<NodeSnapshot.CloneProgress> reportedProgress = Optional.empty();
     private @Nullable Future<NodeSnapshot> refreshing;
@@ -61,7 +61,7 @@ public final class NodePublisher {
         this.knowledge = knowledge;
         this.own = own;
         this.look = look;
-        this.board = new NodeBoard(parts.scope());
+        this.maker = new SnapshotMaker(parts.scope());
         this.meter = records.meter();
         this.pace = records.pace();
         this.events = records.events();
@@ -69,7 +69,7 @@ public final class NodePublisher {
         Situation s = knowledge.now();
         this.decisions = new DecisionLog(s.me());
         this.snapshot =
-                board.snapshot(
+                maker.snapshot(
                         s,
                         Optional.empty(),
                         Optional.empty(),
@@ -94,7 +94,7 @@ public final class NodePublisher {
         List<String> problems = new ArrayList<>(parts.config().parameterProblems());
         problems.addAll(parts.server().parameterProblems());
         snapshot =
-                board.snapshot(
+                maker.snapshot(
                                 knowledge.now(),
                                 knowledge.lastGood(),
                                 own.restarts().waiting(),
@@ -114,7 +114,7 @@ public final class NodePublisher {
     public NodeSnapshot snapshot() {
         return parts.server()
                 .cloneProgress()
-                .map(clone -> snapshot.withClone(NodeBoard.progress(clone)))
+                .map(clone -> snapshot.withClone(SnapshotMaker.progress(clone)))
                 .orElse(snapshot);
     }
 
@@ -182,7 +182,7 @@ public final class NodePublisher {
                 own.operations()
                         .ongoing()
                         .flatMap(_ -> parts.server().cloneProgress())
-                        .map(NodeBoard::progress);
+                        .map(SnapshotMaker::progress);
         if (now.isPresent() && now.get().worthTellingAfter(reportedProgress)) {
             String operation = own.operations().ongoing().orElseThrow().operation().title();
             events.add(clock.wall(), new NodeEvent.OperationProgressed(operation, now.get()));

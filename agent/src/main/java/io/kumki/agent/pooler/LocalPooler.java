@@ -35,8 +35,8 @@ final class LocalPooler {
     private final Holds holds;
     private final SharedFiles files;
     private final FileUpdates updates;
-    private final Port primaryPort;
-    private final Port standbyPort;
+    private final PoolerDriver primaryPort;
+    private final PoolerDriver standbyPort;
     private final PrimarySearch search;
     private final Routes routes;
     private final Map<String, Future<Integer>> drains = new HashMap<>();
@@ -62,14 +62,14 @@ final class LocalPooler {
                                 .map(_ -> UUID.randomUUID().toString()));
         this.updates = new FileUpdates(parts, files, serving, holds, this::filesUpdated);
         this.primaryPort =
-                new Port(
+                new PoolerDriver(
                         directory.resolve("primary"),
                         "pgbouncer.listen",
                         parts.timerProgram(),
                         clock,
                         problems);
         this.standbyPort =
-                new Port(
+                new PoolerDriver(
                         directory.resolve("standby"),
                         "pgbouncer.standby_listen",
                         parts.timerProgram(),
@@ -278,11 +278,11 @@ final class LocalPooler {
         search.reset();
     }
 
-    private Port.Goal goal(PoolerSettings settings, HostPort listen, Route route, String hold) {
+    private PoolerDriver.Goal goal(PoolerSettings settings, HostPort listen, Route route, String hold) {
         long heldUntil = holds.untilNanos(hold);
         // counted from the last turn, so that a loop that hangs is no better than a missing agent
         long end = Math.max(heldUntil, last.nowNanos()) + last.settings().timing().ttl().toNanos();
-        return new Port.Goal(
+        return new PoolerDriver.Goal(
                 settings,
                 listen,
                 route,

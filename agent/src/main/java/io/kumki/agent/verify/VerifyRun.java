@@ -7,7 +7,7 @@ import io.kumki.agent.ha.model.Situation;
 import io.kumki.agent.postgres.files.ControlFile;
 import io.kumki.agent.postgres.isolated.ServerHome;
 import io.kumki.agent.postgres.programs.Cancellation;
-import io.kumki.agent.postgres.programs.Meanwhile;
+import io.kumki.agent.postgres.programs.RepeatedStep;
 import io.kumki.agent.postgres.programs.PgPrograms;
 import io.kumki.agent.postgres.programs.ProgramRun;
 import io.kumki.agent.postgres.programs.Programs;
@@ -142,8 +142,8 @@ final class VerifyRun {
         try {
             ServerHome home = scratch.create();
             Room.in(scratch.path()).require(subject.backup().databaseBytes());
-            try (Meanwhile _ =
-                    new Meanwhile(
+            try (RepeatedStep _ =
+                    new RepeatedStep(
                             () -> Room.in(scratch.path()).require(0),
                             e -> stop(String.valueOf(e.getMessage())))) {
                 restore(new Replay(scratch, home, subject));

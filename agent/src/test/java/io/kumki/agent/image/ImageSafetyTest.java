@@ -4,7 +4,7 @@ import static io.kumki.agent.image.FakeContainer.MEMBER;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.kumki.agent.config.RestSettings;
+import io.kumki.restapi.RestConfig;
 import io.kumki.agent.config.check.StrictValidator;
 import io.kumki.agent.config.merge.EffectiveConfig;
 import java.io.IOException;
@@ -83,18 +83,18 @@ class ImageSafetyTest {
 
     @Test
     void aSingleServerTakesChangesOnlyFromItself() throws Exception {
-        RestSettings rest = container.node("").rest();
-        assertThat(rest.allowlist()).containsExactly("127.0.0.1", "::1");
-        assertThat(rest.allowlistIncludeMembers()).isTrue();
+        RestConfig rest = container.node("").rest();
+        assertThat(rest.allowlist().entries()).containsExactly("127.0.0.1", "::1");
+        assertThat(rest.allowlist().includeMembers()).isTrue();
         assertThat(StrictValidator.validate(container.load(""), true, ""))
                 .noneMatch(problem -> problem.path().contains("allowlist"));
     }
 
     @Test
     void aRestrictedClusterTakesChangesOnlyFromMembers() throws Exception {
-        RestSettings rest = container.node(MEMBER + "ALLOW_IP_RANGE=10.0.0.0/8").rest();
-        assertThat(rest.allowlistIncludeMembers()).isTrue();
-        assertThat(rest.allowlist()).as("an entry would block POST /failsafe").isEmpty();
+        RestConfig rest = container.node(MEMBER + "ALLOW_IP_RANGE=10.0.0.0/8").rest();
+        assertThat(rest.allowlist().includeMembers()).isTrue();
+        assertThat(rest.allowlist().entries()).as("an entry would block POST /failsafe").isEmpty();
     }
 
     @ParameterizedTest
@@ -105,9 +105,9 @@ class ImageSafetyTest {
                 "KUMKI_RESTAPI_USERNAME=u;KUMKI_RESTAPI_PASSWORD=p"
             })
     void otherRestSettingsStay(String variables) throws Exception {
-        RestSettings rest = container.node(variables).rest();
-        assertThat(rest.allowlist()).doesNotContain("127.0.0.1");
-        assertThat(rest.allowlistIncludeMembers()).isFalse();
+        RestConfig rest = container.node(variables).rest();
+        assertThat(rest.allowlist().entries()).doesNotContain("127.0.0.1");
+        assertThat(rest.allowlist().includeMembers()).isFalse();
     }
 
     @ParameterizedTest

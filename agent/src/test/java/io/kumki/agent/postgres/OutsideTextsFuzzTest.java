@@ -6,7 +6,7 @@ import static org.junit.jupiter.params.provider.Arguments.argumentSet;
 import io.kumki.agent.postgres.files.ControlFile;
 import io.kumki.agent.postgres.files.GeneratedConf;
 import io.kumki.agent.postgres.files.PostmasterPid;
-import io.kumki.agent.postgres.health.LastWords;
+import io.kumki.agent.postgres.health.CrashCauseFinder;
 import io.kumki.agent.postgres.settings.HeldOffAccess;
 import io.kumki.agent.postgres.settings.SettingValue;
 import io.kumki.agent.postgres.sql.ConnInfo;
@@ -67,7 +67,7 @@ class OutsideTextsFuzzTest {
                         2026-11-21 10:00:01.000 UTC [1] FATAL:  data directory "/data" has wrong ownership
                         """,
                         consumer(text ->
-                                LastWords.in(text)
+                                CrashCauseFinder.in(text)
                                         .ifPresent(cause ->
                                                 assertThat(cause.text()).hasSizeLessThan(2_000)))),
                 argumentSet(

@@ -9,15 +9,15 @@ final class EtcdCallException extends RuntimeException {
 
     private static final long serialVersionUID = 1L;
 
-    private final transient Trouble trouble;
+    private final transient CallFailure failure;
 
-    EtcdCallException(Trouble trouble, String message) {
+    EtcdCallException(CallFailure failure, String message) {
         super(message, null, false, false); // expected during an outage: no stack trace
-        this.trouble = trouble;
+        this.failure = failure;
     }
 
-    /** {@link Trouble.Kind#IN_DOUBT} if any of the tries may have been applied. */
-    Trouble trouble() {
-        return trouble;
+    /** {@link CallFailure.Kind#IN_DOUBT} if any of the tries may have been applied. */
+    CallFailure failure() {
+        return failure;
     }
 }

@@ -27,7 +27,7 @@ import org.slf4j.LoggerFactory;
  * Sends requests to etcd until one endpoint answers or the budget is used up.
  *
  * <p>A call tries each endpoint, best first, each with its own deadline. Then it pauses and starts
- * another round. {@link Trouble} classifies each failure. A request sent {@link Repeat#ONCE} ends
+ * another round. {@link CallFailure} classifies each failure. A request sent {@link Repeat#ONCE} ends
  * at the first attempt that may have been applied, so it is applied at most once.
  *
  * <p>All state belongs to one context; gRPC's threads only hand over to it.
@@ -156,7 +156,7 @@ final class EtcdCalls {
         private int authentications;
         private boolean inDoubt;
         private boolean tried;
-        private Trouble last = new Trouble(Trouble.Kind.NOT_APPLIED, "not tried");
+        private CallFailure last = new CallFailure(CallFailure.Kind.NOT_APPLIED, "not tried");
 
         Call(Method<Q, A> method, Q request, Repeat repeat, long deadlineNanos) {
             this.method = method;
@@ -197,7 +197,7 @@ final class EtcdCalls {
             endpoints.lookUpMissing();
             if (waits > 0) {
                 roundLost.run();
-                last = new Trouble(Trouble.Kind.NOT_APPLIED, "no address is known");
+                last = new CallFailure(CallFailure.Kind.NOT_APPLIED, "no address is known");
                 lastError = last.text();
             }
             return CallTimes.waitForAddress(waits++).toMillis();
@@ -233,22 +233,22 @@ final class EtcdCalls {
                             failed(
                                     endpoint,
                                     failure instanceof EtcdCallException known
-                                            ? notApplied(known.trouble())
+                                            ? notApplied(known.failure())
                                             : unusable(failure)));
         }
 
         /**
          * No channel could be created, for example without a TLS file. Another endpoint may work.
          */
-        private Trouble unusable(Throwable failure) {
-            return new Trouble(Trouble.Kind.NOT_APPLIED, text(failure));
+        private CallFailure unusable(Throwable failure) {
+            return new CallFailure(CallFailure.Kind.NOT_APPLIED, text(failure));
         }
 
         /** If authentication fails, the request itself hasn't been sent. */
-        private Trouble notApplied(Trouble trouble) {
-            return trouble.kind() == Trouble.Kind.IN_DOUBT
-                    ? new Trouble(Trouble.Kind.NOT_APPLIED, trouble.text())
-                    : trouble;
+        private CallFailure notApplied(CallFailure failure) {
+            return failure.kind() == CallFailure.Kind.IN_DOUBT
+                    ? new CallFailure(CallFailure.Kind.NOT_APPLIED, failure.text())
+                    : failure;
         }
 
         private boolean hurries() {
@@ -292,8 +292,8 @@ final class EtcdCalls {
 
                         @Override
                         public void failed(Status status, boolean sent) {
-                            Trouble trouble = Trouble.of(status, sent);
-                            context.runOnContext(_ -> Call.this.failed(endpoint, trouble));
+                            CallFailure failure = CallFailure.of(status, sent);
+                            context.runOnContext(_ -> Call.this.failed(endpoint, failure));
                         }
                     });
         }
@@ -305,8 +305,8 @@ final class EtcdCalls {
             } else if (terms.behind(header)) {
                 failed(
                         endpoint,
-                        new Trouble(
-                                Trouble.Kind.IN_DOUBT,
+                        new CallFailure(
+                                CallFailure.Kind.IN_DOUBT,
                                 "its raft term is behind the cluster's: it is cut off"));
                 return;
             }
@@ -319,15 +319,15 @@ final class EtcdCalls {
             promise.complete(new Answered<>(answer, endpoint, sentAtNanos, inDoubt));
         }
 
-        private void failed(Endpoint endpoint, Trouble trouble) {
-            if (!tried || !trouble.ranOutOfTime()) {
-                last = trouble;
-                lastError = endpoint + ": " + trouble.text();
+        private void failed(Endpoint endpoint, CallFailure failure) {
+            if (!tried || !failure.ranOutOfTime()) {
+                last = failure;
+                lastError = endpoint + ": " + failure.text();
             }
             tried = true;
-            switch (trouble.kind()) {
-                case AUTHENTICATION -> authenticateAgain(endpoint, trouble);
-                case REFUSED -> refused(endpoint, trouble);
+            switch (failure.kind()) {
+                case AUTHENTICATION -> authenticateAgain(endpoint, failure);
+                case REFUSED -> refused(endpoint, failure);
                 case NOT_APPLIED -> {
                     distrust(endpoint);
                     nextEndpoint();
@@ -344,9 +344,9 @@ final class EtcdCalls {
             }
         }
 
-        private void authenticateAgain(Endpoint endpoint, Trouble trouble) {
+        private void authenticateAgain(Endpoint endpoint, CallFailure failure) {
             if (!tokens.hasCredentials() || authentications == MAX_AUTHENTICATIONS) {
-                refused(endpoint, new Trouble(Trouble.Kind.REFUSED, trouble.text()));
+                refused(endpoint, new CallFailure(CallFailure.Kind.REFUSED, failure.text()));
                 return;
             }
             authentications++;
@@ -354,15 +354,15 @@ final class EtcdCalls {
             ask(endpoint);
         }
 
-        private void refused(Endpoint endpoint, Trouble trouble) {
-            Trouble told = inDoubt ? new Trouble(Trouble.Kind.IN_DOUBT, trouble.text()) : trouble;
+        private void refused(Endpoint endpoint, CallFailure failure) {
+            CallFailure told = inDoubt ? new CallFailure(CallFailure.Kind.IN_DOUBT, failure.text()) : failure;
             promise.fail(
                     new EtcdCallException(
                             told,
                             WriteOutcome.Rejected.BY_ETCD
                                     + endpoint
                                     + " refused: "
-                                    + trouble.text()));
+                                    + failure.text()));
         }
 
         private void distrust(Endpoint endpoint) {
@@ -371,7 +371,7 @@ final class EtcdCalls {
         }
 
         private void giveUp() {
-            Trouble.Kind kind = inDoubt ? Trouble.Kind.IN_DOUBT : Trouble.Kind.NOT_APPLIED;
+            CallFailure.Kind kind = inDoubt ? CallFailure.Kind.IN_DOUBT : CallFailure.Kind.NOT_APPLIED;
             double seconds = (nanoClock.getAsLong() - startNanos) / 1e9;
             boolean certificate = last.text().contains("certificate");
             String advice =
@@ -393,7 +393,7 @@ final class EtcdCalls {
                         .addKeyValue("error", last.text())
                         .log("etcd gives no usable answer");
             }
-            promise.tryFail(new EtcdCallException(new Trouble(kind, last.text()), message));
+            promise.tryFail(new EtcdCallException(new CallFailure(kind, last.text()), message));
         }
     }
 

@@ -150,7 +150,7 @@ record Inspection(
                         @Override
                         public void failed(Status status, boolean sent) {
                             context.runOnContext(
-                                    _ -> promise.fail(Trouble.of(status, sent).text()));
+                                    _ -> promise.fail(CallFailure.of(status, sent).text()));
                         }
                     });
             return promise.future();

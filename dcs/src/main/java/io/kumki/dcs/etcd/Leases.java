@@ -61,7 +61,7 @@ final class Leases {
         LeaseGrantResponse lease = answer.message();
         if (!lease.getError().isEmpty()) {
             throw new EtcdCallException(
-                    new Trouble(Trouble.Kind.REFUSED, lease.getError()),
+                    new CallFailure(CallFailure.Kind.REFUSED, lease.getError()),
                     "etcd refused to grant a lease: " + lease.getError());
         }
         grantedId = lease.getID();

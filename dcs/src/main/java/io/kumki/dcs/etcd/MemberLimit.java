@@ -1,5 +1,6 @@
 package io.kumki.dcs.etcd;
 
+import io.kumki.dcs.cluster.ClusterSize;
 import io.etcd.jetcd.api.KeyValue;
 import io.kumki.dcs.cluster.ClusterView;
 import io.kumki.dcs.cluster.MemberName;
@@ -12,15 +13,14 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * How many members a cluster may have.
+ * How many member keys an agent reads.
  *
- * <p>A full cluster takes no new node, but a member with data may always return. Agents therefore
+ * <p>A {@linkplain ClusterSize full cluster} takes no new node, but a member with data may always return. Agents therefore
  * read more keys than nodes may join. Beyond that, they keep the members that leadership depends
  * on, and then the oldest keys. An ignored member never gets into the keys {@code sync} and {@code
  * failsafe}, so these modes keep their guarantees.
  */
-public final class MemberLimit {
-    static final int MAX_MEMBERS = 200;
+final class MemberLimit {
     static final int MAX_KEYS = 256;
 
     private static final Logger LOG = LoggerFactory.getLogger(MemberLimit.class);
@@ -30,15 +30,6 @@ public final class MemberLimit {
 
     MemberLimit(MemberName self) {
         this.self = self;
-    }
-
-    /** Why a node without data must not join; empty if it may. */
-    public static Optional<String> refusal(ClusterView cluster, MemberName node) {
-        return cluster.members().size() < MAX_MEMBERS || cluster.member(node).isPresent()
-                ? Optional.empty()
-                : Optional.of(
-                        "%s can't join, because the cluster has reached its limit of %d members. Remove a member, or use a standby cluster"
-                                .formatted(node, MAX_MEMBERS));
     }
 
     /**

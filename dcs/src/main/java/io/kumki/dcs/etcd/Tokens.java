@@ -91,7 +91,7 @@ final class Tokens {
     private Future<String> withFormer(Endpoint endpoint, Duration tryTime, Throwable refusal) {
         boolean refused =
                 refusal instanceof EtcdCallException known
-                        && known.trouble().kind() == Trouble.Kind.REFUSED;
+                        && known.failure().kind() == CallFailure.Kind.REFUSED;
         if (!refused || former.isEmpty()) {
             return Future.failedFuture(refusal);
         }
@@ -145,8 +145,8 @@ final class Tokens {
     }
 
     private void refused(Endpoint endpoint, Status status, boolean sent, Promise<String> promise) {
-        Trouble trouble = Trouble.of(status, sent);
-        if (trouble.text().toLowerCase(Locale.ROOT).contains("authentication is not enabled")) {
+        CallFailure failure = CallFailure.of(status, sent);
+        if (failure.text().toLowerCase(Locale.ROOT).contains("authentication is not enabled")) {
             LOG.atWarn()
                     .addKeyValue("endpoint", endpoint)
                     .log("etcd's authentication is not enabled: user and password are not used");
@@ -156,7 +156,7 @@ final class Tokens {
         }
         promise.fail(
                 new EtcdCallException(
-                        trouble,
-                        "etcd at " + endpoint + " refused to authenticate: " + trouble.text()));
+                        failure,
+                        "etcd at " + endpoint + " refused to authenticate: " + failure.text()));
     }
 }

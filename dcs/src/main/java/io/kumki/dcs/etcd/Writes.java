@@ -49,9 +49,9 @@ final class Writes {
 
     private static WriteOutcome outcome(Throwable failure) {
         if (failure instanceof EtcdCallException known
-                && known.trouble().kind() == Trouble.Kind.REFUSED) {
+                && known.failure().kind() == CallFailure.Kind.REFUSED) {
             return new WriteOutcome.Rejected(
-                    known.trouble().leaseNotFound()
+                    known.failure().leaseNotFound()
                             ? WriteOutcome.Rejected.LEASE_NOT_FOUND
                             : EtcdCalls.text(failure));
         }

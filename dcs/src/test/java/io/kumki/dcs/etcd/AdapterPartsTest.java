@@ -8,7 +8,7 @@ import io.etcd.jetcd.api.Member;
 import io.etcd.jetcd.api.ResponseHeader;
 import io.grpc.Status;
 import io.kumki.dcs.cluster.ClusterSettings.Timing;
-import io.kumki.dcs.etcd.Trouble.Kind;
+import io.kumki.dcs.etcd.CallFailure.Kind;
 import java.net.InetAddress;
 import java.net.URI;
 import java.time.Duration;
@@ -170,13 +170,13 @@ class AdapterPartsTest {
     @ParameterizedTest
     @MethodSource("troubles")
     void what_a_failed_try_means(Status code, String text, boolean sent, Kind expected) {
-        assertThat(Trouble.of(code.withDescription(text), sent).kind()).isEqualTo(expected);
+        assertThat(CallFailure.of(code.withDescription(text), sent).kind()).isEqualTo(expected);
     }
 
     @Test
     void a_dead_lease_is_recognised() {
         Status gone = Status.NOT_FOUND.withDescription("etcdserver: requested lease not found");
-        assertThat(Trouble.of(gone, true).leaseNotFound()).isTrue();
+        assertThat(CallFailure.of(gone, true).leaseNotFound()).isTrue();
     }
 
     @Test

@@ -1,5 +1,6 @@
 package io.kumki.dcs.etcd;
 
+import io.kumki.dcs.cluster.ClusterSize;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.etcd.jetcd.api.KeyValue;
@@ -23,14 +24,14 @@ class LimitsTest {
 
     @Test
     void a_full_cluster_takes_no_new_node() {
-        addMembers(MemberLimit.MAX_MEMBERS - 1);
-        assertThat(MemberLimit.refusal(view(), SELF)).isEmpty();
+        addMembers(ClusterSize.MAX_MEMBERS - 1);
+        assertThat(ClusterSize.refusal(view(), SELF)).isEmpty();
 
         put("members/last", "{}", 1);
 
-        assertThat(MemberLimit.refusal(view(), SELF).orElseThrow())
+        assertThat(ClusterSize.refusal(view(), SELF).orElseThrow())
                 .contains("limit of 200 members");
-        assertThat(MemberLimit.refusal(view(), new MemberName("last"))).isEmpty();
+        assertThat(ClusterSize.refusal(view(), new MemberName("last"))).isEmpty();
     }
 
     @Test

@@ -106,7 +106,7 @@ public final class ResultingConfig {
                 put(all, setting.path(), setting.defaultValue().orElseThrow());
             }
         }
-        put(all, RestKey.CONNECT_ADDRESS.setting().path(), node.rest().connectAddress().toString());
+        put(all, RestKey.CONNECT_ADDRESS.setting().path(), node.rest().listen().connectAddress());
         if (!node.standalone()) {
             all.put("etcd3", Map.of("protocol", node.etcd().https() ? "https" : "http"));
         }

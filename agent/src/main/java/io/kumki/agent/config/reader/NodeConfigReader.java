@@ -6,7 +6,7 @@ import io.kumki.agent.config.ImageSetup;
 import io.kumki.agent.config.LeaseGuardMode;
 import io.kumki.agent.config.LogSettings;
 import io.kumki.agent.config.NodeConfig;
-import io.kumki.agent.config.RestSettings;
+import io.kumki.restapi.RestConfig;
 import io.kumki.agent.config.UserPassword;
 import io.kumki.agent.config.WatchdogSettings;
 import io.kumki.agent.config.check.ConfigValidator;
@@ -74,6 +74,7 @@ public final class NodeConfigReader {
         Map<String, @Nullable Object> tree = OldLayouts.renewed(local.tree());
         List<Problem> problems = new ArrayList<>(local.problems());
         problems.addAll(ImageDefaults.adapt(ConfigValidator.problems(tree), local));
+        problems.addAll(RestReader.problems(Section.of(tree)));
         if (!problems.isEmpty()) {
             throw new InvalidConfigException(local.source(), problems);
         }
@@ -113,14 +114,15 @@ public final class NodeConfigReader {
         DynamicKeys.unsupported(BootstrapKey.SECTION.section(root).section("dcs").values())
                 .forEach(warning -> warnings.add("bootstrap.dcs." + warning));
         Section postgresql = PostgresKey.SECTION.section(root);
-        RestSettings rest = rest(RestKey.SECTION.section(root));
+        Section restapi = RestKey.SECTION.section(root);
+        RestConfig rest = RestReader.rest(restapi, poolSize(RestKey.THREAD_POOL_SIZE, restapi), warnings);
         return new NodeConfig(
                 NodeKey.SCOPE.text(root).orElse(""),
                 NodeKey.NAMESPACE.textOrDefault(root).replaceAll("^/+|/+$", ""),
                 NodeKey.NAME.text(root).orElse(""),
                 log(LogKey.SECTION.section(root)),
                 rest,
-                ctl(CtlKey.SECTION.section(root), rest),
+                RestReader.ctl(CtlKey.SECTION.section(root), rest),
                 EtcdSettings.of(EtcdKey.SECTION.section(root).values()),
                 BootstrapReader.read(root, warnings),
                 tags(TagKey.SECTION.section(root)),
@@ -151,73 +153,6 @@ public final class NodeConfigReader {
             return least;
         }
         return size;
-    }
-
-    private RestSettings rest(Section section) {
-        HostPort listen = RestKey.LISTEN.text(section).flatMap(HostPort::parse).orElseThrow();
-        String verify = RestKey.VERIFY_CLIENT.textOrDefault(section).toLowerCase(Locale.ROOT);
-        if (!List.of("none", "optional", "required").contains(verify)) {
-            warnings.add(
-                    "Bad value in the \"restapi.verify_client\": "
-                            + RestKey.VERIFY_CLIENT.get(section)
-                            + "; none is used, allowed are none, optional, required");
-            verify = "none";
-        }
-        String verifyClient = verify;
-        String tokens = RestKey.SERVER_TOKENS.textOrDefault(section).toLowerCase(Locale.ROOT);
-        if (!List.of("original", "minimal", "productonly").contains(tokens)) {
-            warnings.add(
-                    "restapi.server_tokens = "
-                            + RestKey.SERVER_TOKENS.get(section)
-                            + "; original is used, allowed are original, minimal, productonly");
-            tokens = "original";
-        }
-        return new RestSettings(
-                listen,
-                RestKey.CONNECT_ADDRESS.text(section).flatMap(HostPort::parse).orElse(listen),
-                authentication(section),
-                RestKey.CERTFILE
-                        .path(section)
-                        .map(certfile ->
-                                new RestSettings.Tls(
-                                        certfile,
-                                        RestKey.KEYFILE.path(section),
-                                        RestKey.KEYFILE_PASSWORD.text(section),
-                                        RestKey.CAFILE.path(section),
-                                        RestKey.CIPHERS.text(section),
-                                        verifyClient)),
-                RestKey.ALLOWLIST.texts(section),
-                LenientValues.truth(RestKey.ALLOWLIST_INCLUDE_MEMBERS.get(section)),
-                RestKey.HTTP_EXTRA_HEADERS.textMap(section),
-                RestKey.HTTPS_EXTRA_HEADERS.textMap(section),
-                tokens,
-                new RestSettings.Limits(
-                        RestKey.REQUEST_QUEUE_SIZE.integerOrDefault(section),
-                        poolSize(RestKey.THREAD_POOL_SIZE, section)));
-    }
-
-    private static Optional<UserPassword> authentication(Section section) {
-        Section pair = section.section("authentication");
-        if (pair.has("username") && pair.has("password")) {
-            return Optional.of(
-                    new UserPassword(
-                            String.valueOf(pair.get("username")),
-                            String.valueOf(pair.get("password"))));
-        }
-        return section.text("auth")
-                .filter(text -> text.contains(":"))
-                .map(text -> text.split(":", 2))
-                .map(parts -> new UserPassword(parts[0], parts[1]));
-    }
-
-    private static CtlSettings ctl(Section section, RestSettings rest) {
-        return new CtlSettings(
-                authentication(section).or(rest::authentication),
-                CtlKey.INSECURE.flag(section),
-                CtlKey.CACERT.path(section).or(() -> rest.tls().flatMap(RestSettings.Tls::cafile)),
-                CtlKey.CERTFILE.path(section),
-                CtlKey.KEYFILE.path(section),
-                CtlKey.KEYFILE_PASSWORD.text(section));
     }
 
     private LogSettings log(Section section) {

@@ -104,10 +104,10 @@ public final class HealthWatch {
                         .isPresent();
         Optional<Health.Cause> cause =
                 (ours
-                                ? LastWords.refused(
+                                ? CrashCauseFinder.refused(
                                         installation.dataDir(), installation.walDirectory())
                                 : Optional.<Health.Cause>empty())
-                        .or(() -> LastWords.said(installation.dataDir(), wall.instant()));
+                        .or(() -> CrashCauseFinder.said(installation.dataDir(), wall.instant()));
         last.set(new Look(OptionalLong.of(now), cause));
         return cause;
     }

@@ -8,7 +8,7 @@ import io.kumki.agent.config.BootstrapConfig;
 import io.kumki.agent.config.Configs;
 import io.kumki.agent.config.NodeConfig;
 import io.kumki.agent.config.PostgresConfig;
-import io.kumki.agent.config.RestSettings;
+import io.kumki.restapi.RestConfig;
 import io.kumki.agent.config.WatchdogSettings;
 import io.kumki.agent.config.merge.EffectiveConfig;
 import io.kumki.config.EtcdSettings;
@@ -31,8 +31,8 @@ class NodeConfigReaderTest {
 
         assertThat(reading.warnings()).isEmpty();
         assertThat(config.namespace()).isEqualTo("service");
-        assertThat(config.rest().connectAddress()).hasToString("127.0.0.1:8008");
-        assertThat(config.rest().limits()).isEqualTo(new RestSettings.Limits(5, 5));
+        assertThat(config.rest().listen().connectAddress()).hasToString("127.0.0.1:8008");
+        assertThat(config.rest().limits()).isEqualTo(new RestConfig.Limits(5, 5));
         assertThat(config.etcd().endpoints()).containsExactly(new HostPort("127.0.0.1", 2379));
         assertThat(config.bootstrap().present()).isFalse();
         assertThat(config.watchdog().mode()).isEqualTo(WatchdogSettings.Mode.AUTOMATIC);
@@ -297,7 +297,7 @@ class NodeConfigReaderTest {
     @Test
     void anUnknownServerTokensIsAWarningThatNamesWhatIsAllowed() throws Exception {
         NodeConfigReader.Reading reading = Configs.readingWith("restapi: {server_tokens: foo}");
-        assertThat(reading.config().rest().serverTokens()).isEqualTo("original");
+        assertThat(reading.config().rest().appearance().serverTokens()).isEqualTo(RestConfig.ServerTokens.ORIGINAL);
         assertThat(reading.warnings())
                 .containsExactly(
                         "restapi.server_tokens = foo; original is used, allowed are original,"
@@ -306,8 +306,15 @@ class NodeConfigReaderTest {
                         Configs.readingWith("restapi: {server_tokens: ProductOnly}")
                                 .config()
                                 .rest()
-                                .serverTokens())
-                .isEqualTo("productonly");
+                                .appearance().serverTokens())
+                .isEqualTo(RestConfig.ServerTokens.PRODUCTONLY);
+    }
+
+    @Test
+    void refusesAHeaderThatCannotBeSent() {
+        assertThatThrownBy(() -> Configs.readingWith("restapi: {http_extra_headers: {X Frame: deny}}"))
+                .isInstanceOf(InvalidConfigException.class)
+                .hasMessageContaining("restapi.http_extra_headers = X Frame: can't be sent as an HTTP header");
     }
 
     @Test
@@ -329,7 +336,7 @@ class NodeConfigReaderTest {
 
         assertThat(reading.config().threadPoolSize()).isEqualTo(5);
         assertThat(reading.config().watchdog().mode()).isEqualTo(WatchdogSettings.Mode.OFF);
-        assertThat(reading.config().rest().tls().orElseThrow().verifyClient()).isEqualTo("none");
+        assertThat(reading.config().rest().tls().orElseThrow().verifyClient()).isEqualTo(RestConfig.VerifyClient.NONE);
         assertThat(reading.warnings()).hasSize(3);
         assertThat(Configs.readingWith("watchdog: {mode: off}").warnings()).isEmpty();
         assertThat(List.of("off", "false", "disabled"))

@@ -31,7 +31,7 @@ class HealthWatchTest {
     @BeforeEach
     void dataThatRefuseTheProbe() throws IOException {
         fixture = new ServerFixture(directory, "pg-1");
-        Path stands = fixture.dataDir().resolve(LastWords.PROBE).resolve("something");
+        Path stands = fixture.dataDir().resolve(CrashCauseFinder.PROBE).resolve("something");
         Files.createDirectories(stands);
         watch = new HealthWatch(new Installation(fixture.config), () -> 0, InstantSource.system());
     }

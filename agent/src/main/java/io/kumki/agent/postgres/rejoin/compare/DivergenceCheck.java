@@ -28,7 +28,7 @@ import java.util.function.Supplier;
 /**
  * Compares the local WAL with the leader's. Steps: where the local WAL ends; the leader is a
  * primary; same cluster; its timeline and history; {@link LogComparison}; on a running standby
- * {@link NextLog}. Whatever can't be found out makes the answer {@link Divergence.Unknown}. Calls
+ * {@link NextWalCheck}. Whatever can't be found out makes the answer {@link Divergence.Unknown}. Calls
  * block for at most about ten seconds, with a slow {@code restore_command} twenty: use a virtual
  * thread.
  */
@@ -117,7 +117,7 @@ public final class DivergenceCheck {
         }
         boolean runs = mine.standby() && postmaster.get() == Postmaster.RUNNING;
         return runs && divergence instanceof Divergence.None fits
-                ? new NextLog(programs, current, source).look(fits, mine, theirs)
+                ? new NextWalCheck(programs, current, source).look(fits, mine, theirs)
                 : divergence;
     }
 

@@ -1,0 +1,187 @@
+package io.kumki.agent.node;
+
+import io.kumki.agent.ha.election.CrashLoop;
+import io.kumki.agent.ha.election.FinalVotes;
+import io.kumki.agent.ha.history.EarlierCopy;
+import io.kumki.agent.ha.history.TimelineCheck;
+import io.kumki.agent.ha.leader.CrashRules;
+import io.kumki.agent.ha.lifecycle.Published;
+import io.kumki.agent.ha.model.LocalServer;
+import io.kumki.agent.ha.model.Situation;
+import io.kumki.agent.ha.standby.FastFailoverRules;
+import io.kumki.agent.ha.standby.StandstillCheck;
+import io.kumki.agent.ha.sync.FailedPromotions;
+import io.kumki.agent.postgres.rejoin.copy.CloneProgress;
+import io.kumki.dcs.cluster.ClusterView;
+import io.kumki.dcs.cluster.Lsn;
+import io.kumki.dcs.cluster.MemberName;
+import io.kumki.dcs.cluster.ScheduledRestart;
+import io.kumki.restapi.NodeSnapshot;
+import io.kumki.restapi.documents.WireTime;
+import java.time.Duration;
+import java.time.Instant;
+import java.time.OffsetDateTime;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import java.util.OptionalLong;
+
+/** Makes the snapshot that the REST API serves out of a turn's facts. */
+final class SnapshotMaker {
+
+    private final String scope;
+    private String startText = "";
+    private Optional<OffsetDateTime> started = Optional.empty();
+
+    SnapshotMaker(String scope) {
+        this.scope = scope;
+    }
+
+    /**
+     * @param lastGood the last view that etcd gave, and when it was asked for
+     * @param nextRunNanos planned begin of the next turn
+     * @param failsafeUntil until when failsafe mode is in action here; empty if it isn't
+     * @param primaries members seen to be primaries at the same time
+     */
+    NodeSnapshot snapshot(
+            Situation s,
+            Optional<LastGood> lastGood,
+            Optional<ScheduledRestart> scheduledRestart,
+            long nextRunNanos,
+            OptionalLong failsafeUntil,
+            List<String> primaries) {
+        Duration ttl = s.settings().timing().ttl();
+        boolean runningPrimary = s.couldWrite();
+        return new NodeSnapshot(
+                scope,
+                s.me().value(),
+                server(s),
+                new NodeSnapshot.Leadership(Published.leadsUntil(s)),
+                s.etcdSilent()
+                        ? Optional.empty()
+                        : lastGood.map(good ->
+                                new NodeSnapshot.CachedCluster(
+                                        s.cluster(), good.sentNanos() + ttl.toNanos())),
+                s.settings(),
+                Published.tags(s),
+                s.self().tags(),
+                new NodeSnapshot.LoopState(
+                        nextRunNanos,
+                        runningPrimary ? ttl.toNanos() : ttl.multipliedBy(2).toNanos(),
+                        lastGood.map(LastGood::wall).orElse(Instant.EPOCH)),
+                scheduledRestart,
+                failsafeUntil,
+                s.self().unfit().isPresent(),
+                new NodeSnapshot.Condition(
+                        s.server().health().volumes(),
+                        CrashLoop.recent(s),
+                        CrashLoop.impairment(s),
+                        FailedPromotions.unable(s).or(() -> EarlierCopy.why(s)),
+                        CrashRules.trouble(s),
+                        primaries,
+                        TimelineCheck.surelyForeign(s),
+                        FastFailoverRules.confirmedSilent(s).map(MemberName::value)));
+    }
+
+    /** The last answer of the store. */
+    record LastGood(ClusterView view, long sentNanos, Instant wall) {}
+
+    private NodeSnapshot.ServerStatus server(Situation s) {
+        Optional<NodeSnapshot.Answer> answer = s.server().answer().flatMap(a -> answer(s, a));
+        String state = Published.state(s);
+        String shown = state.equals("running") && answer.isEmpty() ? "unknown" : state;
+        String role = Published.role(s);
+        return new NodeSnapshot.ServerStatus(
+                shown,
+                role,
+                role,
+                answer,
+                s.server().control().map(LocalServer.ControlData::systemIdentifier),
+                s.server().pendingRestart(),
+                StandstillCheck.lasting(s).map(time -> standstill(s, time)));
+    }
+
+    private static NodeSnapshot.Standstill standstill(Situation s, Duration time) {
+        return new NodeSnapshot.Standstill(
+                time,
+                "nothing has been received or replayed for "
+                        + time.toSeconds()
+                        + " s: the local WAL ends at "
+                        + s.position()
+                        + ", the leader's at "
+                        + StandstillCheck.leaderPosition(s));
+    }
+
+    private Optional<NodeSnapshot.Answer> answer(Situation s, LocalServer.Answer answer) {
+        LocalServer.ServerInfo info = answer.info();
+        if (!startText.equals(info.postmasterStartTime())) {
+            startText = info.postmasterStartTime();
+            started = WireTime.read(startText);
+        }
+        return started.map(start ->
+                new NodeSnapshot.Answer(
+                        start,
+                        info.version(),
+                        wal(s, answer),
+                        s.timeline(),
+                        leaderEnd(answer),
+                        answer instanceof LocalServer.Answer.Standby standby
+                                ? Published.replicationState(standby)
+                                : Optional.empty(),
+                        senders(info)));
+    }
+
+    private static List<NodeSnapshot.Sender> senders(LocalServer.ServerInfo info) {
+        List<NodeSnapshot.Sender> senders = new ArrayList<>();
+        for (LocalServer.Sender sender : info.senders()) {
+            senders.add(sender(sender));
+        }
+        return senders;
+    }
+
+    private static NodeSnapshot.Wal wal(Situation s, LocalServer.Answer answer) {
+        return switch (answer) {
+            case LocalServer.Answer.Primary primary ->
+                    new NodeSnapshot.Wal.Primary(primary.flushedLsn());
+            case LocalServer.Answer.Standby standby ->
+                    new NodeSnapshot.Wal.Standby(
+                            known(
+                                    standby.receivedLsn().isZero()
+                                            ? standby.replayedLsn()
+                                            : standby.receivedLsn()),
+                            known(standby.replayedLsn()),
+                            standby.replayedTimestamp().flatMap(WireTime::read),
+                            standby.replayPaused(),
+                            FinalVotes.reportsAllWal(s, standby),
+                            FinalVotes.confirmsCommits(s));
+        };
+    }
+
+    private static Optional<Lsn> leaderEnd(LocalServer.Answer answer) {
+        return answer instanceof LocalServer.Answer.Standby standby
+                ? standby.receiver()
+                        .map(LocalServer.Receiver::latestEndLsn)
+                        .flatMap(SnapshotMaker::known)
+                : Optional.empty();
+    }
+
+    private static Optional<Lsn> known(Lsn lsn) {
+        return lsn.isZero() ? Optional.empty() : Optional.of(lsn);
+    }
+
+    private static NodeSnapshot.Sender sender(LocalServer.Sender sender) {
+        return new NodeSnapshot.Sender(
+                sender.usename(),
+                sender.applicationName(),
+                sender.clientAddr(),
+                sender.state(),
+                sender.syncState(),
+                sender.syncPriority());
+    }
+
+    /** How far a copy has come. */
+    static NodeSnapshot.CloneProgress progress(CloneProgress clone) {
+        return new NodeSnapshot.CloneProgress(
+                clone.method(), clone.source(), clone.bytes(), clone.totalBytes(), clone.seconds());
+    }
+}

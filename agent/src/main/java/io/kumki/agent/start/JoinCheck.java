@@ -1,0 +1,150 @@
+package io.kumki.agent.start;
+
+import io.kumki.agent.time.LoopClock;
+import io.kumki.agent.postgres.PostgresServer;
+import io.kumki.dcs.OperatorStore;
+import io.kumki.agent.settings.AgentConfiguration;
+import io.vertx.core.net.ClientSSLOptions;
+import io.kumki.agent.config.NodeConfig;
+import java.util.function.Supplier;
+import io.kumki.agent.AgentParts;
+import io.kumki.agent.citus.GroupCheck;
+import io.kumki.agent.peers.NameCheck;
+import io.kumki.dcs.cluster.ClusterView;
+import io.kumki.dcs.cluster.Member;
+import io.kumki.dcs.cluster.MemberName;
+import io.vertx.core.Future;
+import io.vertx.core.Promise;
+import io.vertx.core.Vertx;
+import java.time.Duration;
+import java.util.Optional;
+import java.util.function.BooleanSupplier;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Waits for etcd before the loop begins, and checks that this node may join under its name. On the
+ * loop's context.
+ */
+public final class JoinCheck {
+
+    private static final Logger LOG = LoggerFactory.getLogger(JoinCheck.class);
+
+    /** Between two tries to reach a store that doesn't answer at start. */
+    private static final Duration STORE_RETRY = Duration.ofSeconds(5);
+
+    private final Vertx vertx;
+    private final Parts parts;
+    private final BooleanSupplier ending;
+    private final Promise<ClusterView> result = Promise.promise();
+
+    /** The suppliers follow a reload of the configuration. */
+    public record Parts(Supplier<NodeConfig> node, Supplier<ClientSSLOptions> peerTls, AgentConfiguration configuration, OperatorStore store, PostgresServer server, LoopClock clock) {}
+
+    public JoinCheck(Vertx vertx, Parts parts, BooleanSupplier ending) {
+        this.vertx = vertx;
+        this.parts = parts;
+        this.ending = ending;
+    }
+
+    /** Fails with a message for the operator if this node must not join. */
+    public Future<ClusterView> run() {
+        reachStore(1);
+        return result.future();
+    }
+
+    private void reachStore(int attempt) {
+        parts.store()
+                .read()
+                .compose(view ->
+                        wrongGroup(view)
+                                .map(refusal ->
+                                        refusal.or(() ->
+                                                StartChecks.joinRefusal(
+                                                        view,
+                                                        parts.node().get(),
+                                                        parts.configuration().postgres())))
+                                .onSuccess(refusal ->
+                                        refusal.ifPresentOrElse(
+                                                result::fail, () -> checkName(view))))
+                .onFailure(failure -> {
+                    LOG.atError()
+                            .addKeyValue("attempt", attempt)
+                            .addKeyValue("error", failure.getMessage())
+                            .log(
+                                    "etcd can't be reached; no data is touched, next try in "
+                                            + STORE_RETRY.toSeconds()
+                                            + " s");
+                    UnprovenPrimary.stop(
+                                    parts.server(), parts.configuration().initialSettings().pause())
+                            .onComplete(_ ->
+                                    parts.clock().schedule(
+                                            STORE_RETRY, () -> reachStoreAgain(attempt + 1)));
+                });
+    }
+
+    private Future<Optional<String>> wrongGroup(ClusterView view) {
+        // a cluster that became a Citus group has left its old keys behind, so those prove nothing
+        if (parts.node().get().citus().isPresent() && view.systemIdentifier().isPresent()) {
+            return Future.succeededFuture(Optional.empty());
+        }
+        return vertx.executeBlocking(() ->
+                        StartChecks.systemIdentifier(parts.configuration().postgres()).orElse(null))
+                .compose(identifier ->
+                        identifier != null
+                                ? GroupCheck.refusal(parts.store(), parts.node().get().citus(), identifier)
+                                : Future.succeededFuture(Optional.empty()));
+    }
+
+    private void reachStoreAgain(int attempt) {
+        if (!ending.getAsBoolean()) {
+            reachStore(attempt);
+        }
+    }
+
+    /**
+     * Any answer at all from the address in our own member key means that another node has this
+     * name.
+     */
+    private void checkName(ClusterView view) {
+        Optional<String> url =
+                view.member(new MemberName(parts.node().get().name()))
+                        .map(Member::addresses)
+                        .flatMap(Member.Addresses::apiUrl);
+        if (url.isEmpty()) {
+            result.complete(view);
+            return;
+        }
+        NameCheck.answers(vertx, parts.clock(), url.get(), parts.peerTls().get(), NameCheck.LIMIT)
+                .onSuccess(answer ->
+                        answer.ifPresentOrElse(
+                                how ->
+                                        // the server here may be the other one's: left alone
+                                        result.fail(
+                                                "Can't start; there is already a node named '"
+                                                        + parts.node().get().name()
+                                                        + "' running (it "
+                                                        + how
+                                                        + " at "
+                                                        + url.get()
+                                                        + "); give this one another name"),
+                                () -> nobodyAnswers(url.get(), view)));
+    }
+
+    /** Only this agent could answer at a local address, so no answer there proves nothing. */
+    private void nobodyAnswers(String url, ClusterView view) {
+        vertx.executeBlocking(() -> NameCheck.own(url))
+                .onSuccess(own -> {
+                    if (own) {
+                        LOG.atInfo()
+                                .addKeyValue("member", parts.node().get().name())
+                                .addKeyValue("url", url)
+                                .log(
+                                        "this name resolves to this host, so it doesn't show"
+                                                + " whether another node has the same name");
+                    }
+                    result.complete(view);
+                })
+                .onFailure(failure -> result.fail(String.valueOf(failure.getMessage())));
+    }
+}
