@@ -11,9 +11,13 @@
 
   <artifactId>kumki-common</artifactId>
   <name>Kumki common</name>
-  <description>Certificates, log lines and small queries. It knows nothing of clusters</description>
+  <description>Background work, certificates, log lines and small queries. It knows nothing of clusters</description>
 
   <dependencies>
+    <dependency>
+      <groupId>io.vertx</groupId>
+      <artifactId>vertx-core</artifactId>
+    </dependency>
     <dependency>
       <groupId>org.slf4j</groupId>
       <artifactId>slf4j-api</artifactId>

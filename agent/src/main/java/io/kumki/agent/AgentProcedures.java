@@ -65,11 +65,7 @@ final class AgentProcedures implements ProcedureControl {
     }
 
     private Future<Buffer> download(String url, long offset) {
-        Promise<Void> onLoop = Promise.promise();
-        Future<Buffer> part =
-                onLoop.future().compose(_ -> parts.peers.upgradeFiles(url, offset, DOWNLOAD_LIMIT));
-        parts.clock.execute(onLoop::complete);
-        return part;
+        return parts.clock.onLoop(() -> parts.peers.upgradeFiles(url, offset, DOWNLOAD_LIMIT));
     }
 
     @Override

@@ -108,7 +108,7 @@ public final class AgentControl implements NodeControl {
 
     @Override
     public Future<ClusterView> readCluster() {
-        return onLoop(reads::read);
+        return clock.onLoop(reads::read);
     }
 
     @Override
@@ -121,7 +121,7 @@ public final class AgentControl implements NodeControl {
                                     .map(view::member)
                                     .flatMap(Optional::stream)
                                     .toList();
-                    return onLoop(() -> peers.ask(members, ASK_LIMIT))
+                    return clock.onLoop(() -> peers.ask(members, ASK_LIMIT))
                             .map(answers -> candidacies(view, names, answers));
                 });
     }
@@ -164,24 +164,24 @@ public final class AgentControl implements NodeControl {
 
     @Override
     public Future<Optional<Lease>> askLease(Member leader) {
-        return onLoop(() -> peers.askLease(leader, ASK_LIMIT));
+        return clock.onLoop(() -> peers.askLease(leader, ASK_LIMIT));
     }
 
     @Override
     public Future<WriteOutcome> requestFailover(
             FailoverRequest request, OptionalLong expectedRevision) {
-        return onLoop(() -> store.putFailover(request, expectedRevision));
+        return clock.onLoop(() -> store.putFailover(request, expectedRevision));
     }
 
     @Override
     public Future<RemoteCheck> check(StandbyCluster remote, ClusterView cluster) {
-        return onLoop(() -> RemoteCheckup.of(config, server, remote, cluster));
+        return clock.onLoop(() -> RemoteCheckup.of(config, server, remote, cluster));
     }
 
     @Override
     public Future<WriteOutcome> writeConfig(
             Map<String, Object> values, OptionalLong expectedRevision) {
-        return onLoop(() -> store.putConfig(values, expectedRevision));
+        return clock.onLoop(() -> store.putConfig(values, expectedRevision));
     }
 
     @Override
@@ -191,22 +191,22 @@ public final class AgentControl implements NodeControl {
 
     @Override
     public Future<RestartResult> restart(ScheduledRestart.Conditions conditions) {
-        return onLoop(() -> loop.requests().restart(conditions));
+        return clock.onLoop(() -> loop.requests().restart(conditions));
     }
 
     @Override
     public Future<Boolean> scheduleRestart(ScheduledRestart restart) {
-        return onLoop(() -> Future.succeededFuture(loop.requests().schedule(restart)));
+        return clock.onLoop(() -> Future.succeededFuture(loop.requests().schedule(restart)));
     }
 
     @Override
     public Future<Boolean> deleteScheduledRestart() {
-        return onLoop(() -> Future.succeededFuture(loop.requests().unschedule()));
+        return clock.onLoop(() -> Future.succeededFuture(loop.requests().unschedule()));
     }
 
     @Override
     public Future<ReinitializeResult> reinitialize(boolean force, boolean fromLeader) {
-        return onLoop(() ->
+        return clock.onLoop(() ->
                 loop.requests().reinitialize(new OperatorCommand.Reinitialize(force, fromLeader)));
     }
 
@@ -222,14 +222,6 @@ public final class AgentControl implements NodeControl {
 
     @Override
     public Future<FailsafeAnswer> failsafe(FailsafeCall call) {
-        return onLoop(() -> loop.requests().failsafe(call));
-    }
-
-    private <T> Future<T> onLoop(Supplier<Future<T>> work) {
-        Promise<T> promise = Promise.promise();
-        // composed, so that an exception thrown by the work fails the future instead of being lost
-        clock.execute(
-                () -> Future.<Void>succeededFuture().compose(_ -> work.get()).onComplete(promise));
-        return promise.future();
+        return clock.onLoop(() -> loop.requests().failsafe(call));
     }
 }

@@ -18,11 +18,6 @@ public record BackupRequests(Supplier<Optional<BackupSettings>> settings, LoopCl
 
     /** Any thread may call it. */
     public <T> Future<T> onLoop(Function<BackupSettings, T> step) {
-        Promise<Optional<BackupSettings>> entered = Promise.promise();
-        Future<T> result =
-                entered.future()
-                        .map(wanted -> step.apply(wanted.orElseThrow(Refused::backupsAreOff)));
-        clock.execute(() -> entered.complete(settings.get()));
-        return result;
+        return clock.onLoop(() -> Future.succeededFuture(step.apply(settings.get().orElseThrow(Refused::backupsAreOff))));
     }
 }

@@ -1,5 +1,6 @@
 package io.kumki.agent.backup;
 
+import io.kumki.common.background.Background;
 import io.kumki.agent.backup.Attempt.Order;
 import io.kumki.agent.backup.Attempt.Outcome;
 import io.kumki.agent.config.BackupSettings;
@@ -124,11 +125,10 @@ public final class Backups implements BackupControl {
         Attempt next = new Attempt(tool(current.settings()), current, clock::wall, newest);
         attempt = next;
         boolean createsStanza = current.leads() && !timetable.stanzaExists();
-        Thread.ofVirtual()
-                .name("backup")
-                .start(() -> {
-                    Outcome outcome = next.run(order, createsStanza);
-                    clock.execute(() -> {
+        Background.virtual("backup")
+                .call(() -> next.run(order, createsStanza), clock::execute)
+                .otherwise(failure -> new Outcome.Failed(failure.toString()))
+                .onSuccess(outcome -> {
                         attempt = null;
                         newest = next.newest();
                         log(outcome);
@@ -139,7 +139,6 @@ public final class Backups implements BackupControl {
                             timetable.hurry();
                         }
                         serveRequest(order, outcome);
-                    });
                 });
     }
 
@@ -283,18 +282,6 @@ public final class Backups implements BackupControl {
             throw new Refused(
                     "earlier requests are still waiting for the repository; try again later");
         }
-        Promise<T> result = Promise.promise();
-        Thread.ofVirtual()
-                .name("backup-query")
-                .start(() -> {
-                    try {
-                        result.complete(work.call());
-                    } catch (Exception e) {
-                        result.fail(e);
-                    } finally {
-                        queries.release();
-                    }
-                });
-        return result.future();
+        return Background.virtual("backup-query").call(work).andThen(_ -> queries.release());
     }
 }

@@ -1,5 +1,7 @@
 package io.kumki.agent.certificates;
 
+import io.kumki.common.background.PeriodicWork;
+import io.kumki.common.background.Background;
 import io.kumki.agent.config.NodeConfig;
 import io.kumki.agent.config.PostgresConfig;
 import io.kumki.agent.ha.model.LocalServer;
@@ -52,15 +54,12 @@ public final class CertificateWatch implements Companion {
     private final CertificateWarnings warnings = new CertificateWarnings();
     private volatile CertificateReport report = CertificateReport.NONE.outdated();
 
-    /**
-     * While it is set, the fields below belong to the watch's thread, and otherwise to the loop.
-     */
-    private volatile boolean busy;
+    private final PeriodicWork checks = new PeriodicWork(Background.virtual("certificates"), LOG, "can't check the certificates");
 
+    // during a check, these fields belong to its thread, and otherwise to the loop
     private @Nullable Inputs last;
     private Map<String, String> parameters = Map.of();
     private Map<CertificateFile, String> stamps = Map.of();
-    private Deadline nextCheck = Deadline.in(Duration.ZERO);
     private Deadline nextLook = Deadline.in(Duration.ZERO);
     private int looksLeft;
     private boolean serverFilesChanged;
@@ -85,36 +84,24 @@ public final class CertificateWatch implements Companion {
 
     /** On any thread. */
     public CertificateReport report() {
-        return report;
+        return checks.failed() ? report.outdated() : report;
     }
 
     @Override
     public void afterTurn(Situation s) {
-        if (busy || !nextCheck.passed()) {
+        Duration interval = checks.failed() ? LOOK_INTERVAL_IN_TROUBLE : CHECK_INTERVAL;
+        if (!checks.isDue(interval)) {
             return;
         }
-        nextCheck = Deadline.in(CHECK_INTERVAL);
+        if (checks.failed()) {
+            nextLook = Deadline.in(Duration.ZERO);
+        }
         // it needn't answer: with an expired certificate, the agent can't log in
         boolean runs = s.server().postmaster() == LocalServer.Postmaster.RUNNING;
         Inputs inputs = new Inputs(node.get(), postgres.get(), runs);
-        if (stamps.isEmpty() && inputs.equals(last) && !nextLook.passed()) {
-            return;
+        if (!stamps.isEmpty() || !inputs.equals(last) || nextLook.passed()) {
+            checks.startIfDue(interval, () -> check(inputs, s.wallClock()));
         }
-        busy = true;
-        Thread.ofVirtual()
-                .name("certificates")
-                .start(() -> {
-                    try {
-                        check(inputs, s.wallClock());
-                    } catch (RuntimeException e) {
-                        report = report.outdated();
-                        nextLook = Deadline.in(Duration.ZERO);
-                        nextCheck = Deadline.in(LOOK_INTERVAL_IN_TROUBLE);
-                        LOG.atError().setCause(e).log("can't check the certificates");
-                    } finally {
-                        busy = false;
-                    }
-                });
     }
 
     private void check(Inputs in, Instant now) {

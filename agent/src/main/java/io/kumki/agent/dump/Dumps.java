@@ -1,5 +1,6 @@
 package io.kumki.agent.dump;
 
+import io.kumki.common.background.Background;
 import io.kumki.agent.config.DumpSettings;
 import io.kumki.agent.config.NodeConfig;
 import io.kumki.agent.config.PostgresConfig;
@@ -364,33 +365,11 @@ public final class Dumps implements DumpControl {
     }
 
     private <T> Future<T> onLoop(Function<Current, Future<T>> step) {
-        Promise<Current> entered = Promise.promise();
-        Future<T> result = entered.future().compose(step);
-        clock.execute(() -> {
-            if (current == null) {
-                entered.fail(DumpControl.off());
-            } else {
-                entered.complete(current);
-            }
-        });
-        return result;
+        return clock.onLoop(() -> current == null ? Future.failedFuture(DumpControl.off()) : step.apply(current));
     }
 
     /** Completes on the loop's context. */
     private <T> Future<T> offLoop(Callable<T> work) {
-        Promise<T> result = Promise.promise();
-        // a volume that hangs would block the carrier of a virtual thread
-        Thread.ofPlatform()
-                .daemon()
-                .name("dump")
-                .start(() -> {
-                    try {
-                        T value = work.call();
-                        clock.execute(() -> result.complete(value));
-                    } catch (Exception e) {
-                        clock.execute(() -> result.fail(e));
-                    }
-                });
-        return result.future();
+        return Background.platform("dump").call(work, clock::execute);
     }
 }

@@ -1,5 +1,6 @@
 package io.kumki.agent.health;
 
+import io.kumki.common.background.Background;
 import io.vertx.core.Future;
 import io.vertx.core.Promise;
 import java.time.Duration;
@@ -28,9 +29,7 @@ final class SharedWork<T> {
     /** Starts a run, unless one is under way or has ended within this time. */
     synchronized Future<T> get(Duration maxAge) {
         if (newest == null || newest.isComplete() && !endedWithin(maxAge)) {
-            Promise<T> next = Promise.promise();
-            newest = next.future();
-            Thread.ofVirtual().name("health").start(() -> run(next));
+            newest = Background.virtual("health").call(this::run);
         }
         return newest;
     }
@@ -43,14 +42,13 @@ final class SharedWork<T> {
         return nanoClock.getAsLong() - endedNanos < time.toNanos();
     }
 
-    private void run(Promise<T> promise) {
+    private T run() throws Exception {
+        Optional<T> value = Optional.empty();
         try {
-            T value = work.call();
-            ended(Optional.of(value));
-            promise.complete(value);
-        } catch (Exception e) {
-            ended(Optional.empty());
-            promise.tryFail(e);
+            value = Optional.of(work.call());
+            return value.get();
+        } finally {
+            ended(value);
         }
     }
 

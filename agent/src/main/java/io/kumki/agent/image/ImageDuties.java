@@ -1,5 +1,7 @@
 package io.kumki.agent.image;
 
+import io.kumki.common.background.PeriodicWork;
+import io.kumki.common.background.Background;
 import io.kumki.agent.config.ImageSetup;
 import io.kumki.agent.config.PostgresConfig;
 import io.kumki.agent.ha.model.LifecycleMemory;
@@ -44,20 +46,10 @@ public final class ImageDuties {
     /** While this file exists, {@code kumki healthcheck} fails with its text. */
     private final Path starting;
 
-    /** One thread. While it works, only the latest turn waits. */
-    private final ExecutorService worker =
-            new ThreadPoolExecutor(
-                    0,
-                    1,
-                    1,
-                    TimeUnit.MINUTES,
-                    new ArrayBlockingQueue<>(1),
-                    Thread.ofVirtual().factory(),
-                    new ThreadPoolExecutor.DiscardOldestPolicy());
+    private final PeriodicWork worker = new PeriodicWork(Background.virtual("image"), LOG, "can't update passwords or the container's files; trying again");
 
     // the worker's thread only
     private boolean scriptsDue;
-    private String lastFailure = "";
 
     /**
      * @param configuration called on the loop's context
@@ -84,19 +76,7 @@ public final class ImageDuties {
     /** Doesn't block. */
     public void afterTurn(Situation s) {
         PostgresConfig config = configuration.get();
-        worker.execute(() -> {
-            try {
-                work(s, config);
-                lastFailure = "";
-            } catch (IOException | SQLException | InterruptedException e) {
-                if (!e.toString().equals(lastFailure)) {
-                    lastFailure = e.toString();
-                    LOG.atWarn()
-                            .addKeyValue("error", lastFailure)
-                            .log("can't update passwords or the container's files; trying again");
-                }
-            }
-        });
+        worker.startSoon(() -> work(s, config));
     }
 
     private void work(Situation s, PostgresConfig config)

@@ -139,7 +139,19 @@ public final class HaLoop {
 
     private void cutOffChanged() {
         publisher.publish();
-        cutOffListeners.forEach(companion -> companion.afterTurn(knowledge.now()));
+        cutOffListeners.forEach(companion -> run(companion, knowledge.now()));
+    }
+
+    /** A failure must keep neither the other companions nor the next turn from running. */
+    private void run(Companion companion, Situation s) {
+        try {
+            companion.afterTurn(s);
+        } catch (RuntimeException | OutOfMemoryError failure) {
+            LOG.atError()
+                    .addKeyValue("member", me)
+                    .setCause(failure)
+                    .log("work after a loop iteration failed, and the loop continues. Check this machine's limits on threads and memory, or report a defect");
+        }
     }
 
     private Companion whileRunning(Companion companion) {
@@ -243,7 +255,7 @@ public final class HaLoop {
         turn.run()
                 .onComplete(result -> {
                     if (running) {
-                        machines.afterTurn(knowledge.now());
+                        run(machines::afterTurn, knowledge.now());
                     }
                     turning = false;
                     meter.turned(clock.nanos() - begun);
@@ -274,7 +286,7 @@ public final class HaLoop {
 
     private void endTurn(Decision.Next next) {
         Situation s = knowledge.now();
-        companions.forEach(companion -> companion.afterTurn(s));
+        companions.forEach(companion -> run(companion, s));
         if (!running) {
             return;
         }

@@ -1,5 +1,7 @@
 package io.kumki.agent.passwords;
 
+import io.kumki.common.background.PeriodicWork;
+import io.kumki.common.background.Background;
 import io.kumki.agent.config.PasswordPair.InForce;
 import io.kumki.agent.config.PostgresConfig;
 import io.kumki.agent.config.PostgresConfig.Credentials;
@@ -36,8 +38,7 @@ public final class PasswordWatch implements Companion {
     private final Supplier<PostgresConfig> postgres;
     private final Consumer<List<Credentials>> onChange;
     private final LoopClock clock;
-    private boolean checking;
-    private long checkedNanos;
+    private final PeriodicWork checks = new PeriodicWork(Background.platform("password-watch"), LOG, "can't find out which passwords the roles have; trying again");
     private long checkedRevision = -1;
 
     public PasswordWatch(
@@ -53,26 +54,19 @@ public final class PasswordWatch implements Companion {
     public void afterTurn(Situation s) {
         PostgresConfig config = postgres.get();
         List<Credentials> before = config.rotatingRoles();
-        if (checking || before.isEmpty() || !isDue(s, before)) {
+        if (before.isEmpty()) {
             return;
         }
-        checking = true;
-        checkedNanos = s.nowNanos();
-        checkedRevision = s.cluster().procedures().modRevision();
-        Thread.ofPlatform()
-                .daemon()
-                .name("password-watch")
-                .start(() -> {
-                    try {
-                        List<Credentials> found = check(s, config);
-                        clock.execute(() -> report(before, found));
-                    } finally {
-                        clock.execute(() -> checking = false);
-                    }
-                });
+        boolean started = checks.startIfDue(interval(s, before), () -> {
+            List<Credentials> found = check(s, config);
+            clock.execute(() -> report(before, found));
+        });
+        if (started) {
+            checkedRevision = s.cluster().procedures().modRevision();
+        }
     }
 
-    private boolean isDue(Situation s, List<Credentials> roles) {
+    private Duration interval(Situation s, List<Credentials> roles) {
         boolean justSet =
                 s.cluster()
                         .procedures()
@@ -82,10 +76,10 @@ public final class PasswordWatch implements Companion {
         boolean unknown =
                 s.server().answer().isPresent()
                         && roles.stream().anyMatch(role -> role.has(InForce.UNKNOWN));
-        return checkedRevision < 0
-                || justSet && checkedRevision != s.cluster().procedures().modRevision()
-                || s.since(checkedNanos).compareTo(justSet || unknown ? URGENT_INTERVAL : INTERVAL)
-                        >= 0;
+        if (justSet && checkedRevision != s.cluster().procedures().modRevision()) {
+            return Duration.ZERO;
+        }
+        return justSet || unknown ? URGENT_INTERVAL : INTERVAL;
     }
 
     private void report(List<Credentials> before, List<Credentials> found) {

@@ -1,5 +1,9 @@
 package io.kumki.agent.pooler;
 
+import io.vertx.core.AsyncResult;
+import org.slf4j.LoggerFactory;
+import org.slf4j.Logger;
+import io.kumki.common.background.Background;
 import io.kumki.agent.config.PoolerSettings;
 import io.kumki.agent.config.PostgresConfig;
 import io.kumki.agent.ha.model.Situation;
@@ -14,6 +18,8 @@ import org.jspecify.annotations.Nullable;
  * Runs the updates of {@link SharedFiles} beside the loop, one at a time. On the loop's context.
  */
 final class FileUpdates {
+
+    private static final Logger LOG = LoggerFactory.getLogger(FileUpdates.class);
 
     private final Pooler.Parts parts;
     private final SharedFiles files;
@@ -54,17 +60,16 @@ final class FileUpdates {
         }
         running = true;
         SharedFiles.Inputs inputs = inputs(s, settings.get(), postgres);
-        Thread.ofVirtual()
-                .name("pooler-files")
-                .start(() -> {
-                    SharedFiles.Revision written = files.update(inputs, usage);
-                    parts.clock().execute(() -> ended(written));
-                });
+        Background.virtual("pooler-files").call(() -> files.update(inputs, usage), parts.clock()::execute).onComplete(this::ended);
     }
 
-    private void ended(SharedFiles.Revision written) {
+    private void ended(AsyncResult<SharedFiles.Revision> written) {
         running = false;
-        done.accept(written);
+        if (written.failed()) {
+            LOG.atError().setCause(written.cause()).log("can't update the pooler's files; the next loop iteration tries again");
+            return;
+        }
+        done.accept(written.result());
         if (next != null) {
             next.run();
         }

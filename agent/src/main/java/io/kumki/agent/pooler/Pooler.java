@@ -208,7 +208,7 @@ public final class Pooler implements Companion, RoleListener, ClientHold, Pooler
 
     @Override
     public Future<Integer> hold() {
-        return onLoop(() ->
+        return clock.onLoop(() ->
                 parts.node().get().pooler().isEmpty()
                         ? Future.succeededFuture(0)
                         : firstTurn
@@ -220,7 +220,7 @@ public final class Pooler implements Companion, RoleListener, ClientHold, Pooler
 
     @Override
     public Future<Reconnect> reconnect() {
-        return onLoop(() ->
+        return clock.onLoop(() ->
                 parts.node().get().pooler().isEmpty()
                         ? Future.succeededFuture(Reconnect.OFF)
                         : local.map(LocalPooler::reconnect)
@@ -230,7 +230,7 @@ public final class Pooler implements Companion, RoleListener, ClientHold, Pooler
 
     @Override
     public Future<Optional<Integer>> awaitServing() {
-        return onLoop(() ->
+        return clock.onLoop(() ->
                 serving.await().map(serves -> Optional.of(serving.timeline()).filter(_ -> serves)));
     }
 
@@ -246,7 +246,7 @@ public final class Pooler implements Companion, RoleListener, ClientHold, Pooler
                         .isPresent()) {
             return Future.succeededFuture();
         }
-        return onLoop(() ->
+        return clock.onLoop(() ->
                 within(STATUS_LIMIT, local.map(LocalPooler::steer).orElse(Future.succeededFuture()))
                         .andThen(_ ->
                                 snapshot =
@@ -288,11 +288,5 @@ public final class Pooler implements Companion, RoleListener, ClientHold, Pooler
 
     private Future<Void> within(Duration limit, Future<Void> work) {
         return Within.limit(work, limit, clock, TimeoutException::new).otherwiseEmpty();
-    }
-
-    private <T> Future<T> onLoop(Supplier<Future<T>> work) {
-        Promise<T> promise = Promise.promise();
-        clock.execute(() -> Future.succeededFuture().compose(_ -> work.get()).onComplete(promise));
-        return promise.future();
     }
 }

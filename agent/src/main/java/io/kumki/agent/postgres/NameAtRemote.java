@@ -1,5 +1,7 @@
 package io.kumki.agent.postgres;
 
+import io.kumki.common.background.PeriodicWork;
+import io.kumki.common.background.Background;
 import io.kumki.agent.config.PostgresConfig;
 import io.kumki.agent.config.PostgresConfig.Credentials;
 import io.kumki.agent.ha.model.Upstream;
@@ -49,8 +51,7 @@ final class NameAtRemote {
     private final Map<Upstream, String> chosen = new ConcurrentHashMap<>();
     private final Set<String> logged = ConcurrentHashMap.newKeySet();
     private @Nullable Upstream asked;
-    private @Nullable Thread check;
-    private Deadline nextCheck = Deadline.in(Duration.ZERO);
+    private PeriodicWork checks = newChecks();
 
     void membersAre(List<MemberName> names) {
         members = names;
@@ -76,18 +77,24 @@ final class NameAtRemote {
         }
         Optional<String> plain = used.filter(ApplicationNames.of(config.memberName())::equals);
         boolean first = !remote.equals(asked);
-        if (first || nextCheck.passed() && check != null && !check.isAlive()) {
+        if (first) {
+            // a check of the previous remote may still be waiting for it
             asked = remote;
-            nextCheck = Deadline.in(INTERVAL);
-            check = Thread.startVirtualThread(() -> ask(config, remote));
+            checks = newChecks();
+        }
+        if (checks.startIfDue(INTERVAL, () -> ask(config, remote))) {
             try {
-                check.join(first || used.isEmpty() ? FIRST_WAIT : Duration.ZERO);
+                checks.awaitEnd(first || used.isEmpty() ? FIRST_WAIT : Duration.ZERO);
             } catch (InterruptedException _) {
                 Thread.currentThread().interrupt();
             }
         }
         return chosen.getOrDefault(
                 remote, plain.orElse(ApplicationNames.atRemote("unchecked", config.memberName())));
+    }
+
+    private static PeriodicWork newChecks() {
+        return new PeriodicWork(Background.virtual("name-at-remote"), LOG, "can't check whether the remote has a member of this name; trying again");
     }
 
     private static String scoped(PostgresConfig config) {

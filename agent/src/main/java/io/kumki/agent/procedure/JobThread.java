@@ -1,5 +1,6 @@
 package io.kumki.agent.procedure;
 
+import io.kumki.common.background.Background;
 import io.kumki.agent.ha.procedure.JobResult;
 import java.io.IOException;
 import java.sql.SQLException;
@@ -34,32 +35,22 @@ public final class JobThread {
             Consumer<JobResult> ended,
             Supplier<Level> failureLevel) {
         String step = job.name().toLowerCase(Locale.ROOT);
-        // on a small machine, a virtual thread that works on files would delay the observations of
-        // the server
-        Thread.ofPlatform()
-                .daemon()
-                .name(procedure)
-                .start(() -> {
+        Background.platform(procedure)
+                .call(() -> {
                     LOG.atInfo()
                             .addKeyValue("operation", step)
                             .log("a step of the {} begins", procedure);
-                    JobResult result =
-                            JobResult.failed(
-                                    "the step ended with an error of the JVM; see the agent's log");
-                    try {
-                        result = perform(work);
-                        LOG.atLevel(result.ok() ? Level.INFO : failureLevel.get())
-                                .addKeyValue("operation", step)
-                                .addKeyValue(
-                                        result.ok() ? "outcome" : "error",
-                                        result.text().replace("\n", "; "))
-                                .log(
-                                        "a step of the {} {}",
-                                        procedure,
-                                        result.ok() ? "is complete" : "failed");
-                    } finally {
-                        ended.accept(result);
-                    }
+                    return perform(work);
+                })
+                .otherwise(error -> JobResult.failed("the step ended with an error of the JVM: " + error))
+                .onSuccess(result -> {
+                    LOG.atLevel(result.ok() ? Level.INFO : failureLevel.get())
+                            .addKeyValue("operation", step)
+                            .addKeyValue(
+                                    result.ok() ? "outcome" : "error",
+                                    result.text().replace("\n", "; "))
+                            .log("a step of the {} {}", procedure, result.ok() ? "is complete" : "failed");
+                    ended.accept(result);
                 });
     }
 

@@ -1,5 +1,6 @@
 package io.kumki.agent.roles;
 
+import io.kumki.common.background.Background;
 import io.kumki.agent.config.PostgresConfig;
 import io.kumki.agent.ha.model.Durations;
 import io.kumki.agent.ha.model.Moment;
@@ -106,18 +107,13 @@ public final class OpenTransactions implements Transactions {
 
     @Override
     public Future<List<Session>> open() {
-        Promise<List<Session>> result = Promise.promise();
-        Thread.startVirtualThread(() -> {
+        return Background.virtual("transactions").call(() -> {
             try (Connection connection = connect()) {
-                result.complete(
-                        read(connection).stream()
-                                .filter(one -> one.seconds() >= Moment.LONG_TRANSACTION.toSeconds())
-                                .toList());
-            } catch (SQLException e) {
-                result.fail(e);
+                return read(connection).stream()
+                        .filter(one -> one.seconds() >= Moment.LONG_TRANSACTION.toSeconds())
+                        .toList();
             }
         });
-        return result.future();
     }
 
     private Connection connect() throws SQLException {

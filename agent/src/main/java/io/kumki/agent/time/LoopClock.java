@@ -1,5 +1,8 @@
 package io.kumki.agent.time;
 
+import java.util.function.Supplier;
+import io.vertx.core.Promise;
+import io.vertx.core.Future;
 import java.time.Duration;
 import java.time.Instant;
 
@@ -17,6 +20,14 @@ public interface LoopClock {
 
     /** Runs {@code task} on the loop's context soon; from any thread. */
     void execute(Runnable task);
+
+    /** Begins {@code work} on the loop's context; from any thread. An exception that it throws fails the future. */
+    default <T> Future<T> onLoop(Supplier<Future<T>> work) {
+        Promise<Void> entered = Promise.promise();
+        Future<T> result = entered.future().compose(_ -> work.get());
+        execute(entered::complete);
+        return result;
+    }
 
     /** A scheduled task. */
     interface Timer {

@@ -1,5 +1,8 @@
 package io.kumki.agent.verify;
 
+import org.slf4j.LoggerFactory;
+import org.slf4j.Logger;
+import io.kumki.common.background.Background;
 import io.kumki.agent.backup.BackupRequests;
 import io.kumki.agent.config.BackupSettings;
 import io.kumki.agent.config.PostgresConfig;
@@ -28,6 +31,8 @@ import org.jspecify.annotations.Nullable;
  * one.
  */
 public final class Verifications implements VerificationControl {
+
+    private static final Logger LOG = LoggerFactory.getLogger(Verifications.class);
 
     /** So that a short absence of the usual member doesn't start a verification on the next one. */
     private static final Duration SETTLING = Duration.ofMinutes(10);
@@ -134,22 +139,17 @@ public final class Verifications implements VerificationControl {
                                 results.add(result, config, wanted.verify().directory())));
     }
 
-    /** On a platform thread, because a slow disk would block a carrier that a promotion needs. */
-    private void offLoop(Runnable task) {
+    private void offLoop(Background.Work task) {
         Promise<Void> ended = Promise.promise();
         work = ended.future();
-        Thread.ofPlatform()
-                .daemon()
-                .name("verify")
-                .start(() -> {
-                    try {
-                        task.run();
-                    } finally {
-                        clock.execute(() -> {
-                            running = Optional.empty();
-                            ended.complete();
-                        });
+        Background.platform("verify")
+                .run(task, clock::execute)
+                .onComplete(result -> {
+                    if (result.failed()) {
+                        LOG.atError().setCause(result.cause()).log("a verification, or the removal of its data, ended without a result");
                     }
+                    running = Optional.empty();
+                    ended.complete();
                 });
     }
 

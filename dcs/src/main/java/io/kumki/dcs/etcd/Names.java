@@ -1,5 +1,9 @@
 package io.kumki.dcs.etcd;
 
+import org.slf4j.LoggerFactory;
+import org.slf4j.Logger;
+import java.util.concurrent.Executor;
+import io.kumki.common.background.Background;
 import io.vertx.core.Context;
 import java.net.Inet6Address;
 import java.net.InetAddress;
@@ -15,6 +19,8 @@ import java.util.function.Consumer;
  * may hang for many seconds.
  */
 final class Names implements Hosts.Resolver {
+
+    private static final Logger LOG = LoggerFactory.getLogger(Names.class);
 
     private static final String NEGATIVE_TTL = "networkaddress.cache.negative.ttl";
 
@@ -42,17 +48,22 @@ final class Names implements Hosts.Resolver {
         } catch (IllegalArgumentException name) {
             // not an address, so it has to be looked up
         }
-        Thread.ofPlatform()
-                .daemon()
-                .name("etcd-names")
-                .start(() -> {
-                    List<InetAddress> found = lookUp(host);
-                    try {
-                        context.runOnContext(_ -> answer.accept(found));
-                    } catch (RejectedExecutionException closed) {
-                        // the process is ending, so the answer isn't needed
-                    }
-                });
+        Background.platform("etcd-names")
+                .call(() -> lookUp(host), on(context))
+                .onFailure(failure -> LOG.atWarn().addKeyValue("host", host).addKeyValue("error", failure.toString()).log("can't look up the address of an etcd server; trying again"))
+                .otherwise(List.of())
+                .onSuccess(answer::accept);
+    }
+
+    /** Delivers the answers of lookups to the store's context. */
+    static Executor on(Context context) {
+        return answer -> {
+            try {
+                context.runOnContext(_ -> answer.run());
+            } catch (RejectedExecutionException closed) {
+                // the process is ending, so the answer isn't needed
+            }
+        };
     }
 
     private static List<InetAddress> lookUp(String host) {

@@ -1,5 +1,6 @@
 package io.kumki.dcs.etcd;
 
+import io.kumki.common.background.Background;
 import io.kumki.dcs.etcd.EtcdConfig.Srv;
 import io.vertx.core.Context;
 import java.net.URI;
@@ -41,28 +42,17 @@ final class ServiceDiscovery {
             return;
         }
         running = true;
-        Thread.ofPlatform().daemon().name("etcd-srv").start(this::find);
-    }
-
-    /** On a thread of its own: a name server may take long. */
-    private void find() {
-        Runnable result;
-        try {
-            List<URI> found = ServiceRecords.find(srv);
-            result = () -> found(found);
-        } catch (NamingException | IllegalArgumentException e) {
-            result = () -> failed(String.valueOf(e.getMessage()));
-        }
-        Runnable told = result;
-        try {
-            context.runOnContext(_ -> {
-                running = false;
-                endedNanos = nanoClock.getAsLong();
-                told.run();
-            });
-        } catch (RejectedExecutionException closed) {
-            // the process is ending, so the answer isn't needed
-        }
+        Background.platform("etcd-srv")
+                .call(() -> ServiceRecords.find(srv), Names.on(context))
+                .onComplete(result -> {
+                    running = false;
+                    endedNanos = nanoClock.getAsLong();
+                    if (result.succeeded()) {
+                        found(result.result());
+                    } else {
+                        failed(EtcdCalls.text(result.cause()));
+                    }
+                });
     }
 
     private void found(List<URI> found) {

@@ -89,7 +89,7 @@ final class SelfProbe implements AutoCloseable {
                 failures = 0;
                 unresponsive.accept(failure.orElse(""));
             }
-        } catch (RuntimeException e) {
+        } catch (RuntimeException | Error e) {
             LOG.atError().setCause(e).log("the REST API's self-check failed");
         }
     }

@@ -1,5 +1,7 @@
 package io.kumki.agent.postgres.health;
 
+import io.kumki.common.background.PeriodicWork;
+import io.kumki.common.background.Background;
 import io.kumki.agent.postgres.files.ProcessIdentity;
 import io.kumki.agent.postgres.settings.Installation;
 import io.kumki.agent.postgres.sql.LocalAddress;
@@ -27,7 +29,7 @@ final class AcceptWatch {
     /** Even an overloaded server starts a process in this time. */
     private static final Duration PATIENCE = Duration.ofSeconds(15);
 
-    private record Probe(ProcessIdentity server, Thread thread, Deadline limit) {}
+    private record Probe(ProcessIdentity server, PeriodicWork connections) {}
 
     private final Installation installation;
     private @Nullable Probe probe;
@@ -38,19 +40,11 @@ final class AcceptWatch {
 
     /** Doesn't block. */
     synchronized boolean hangs(ProcessIdentity server) {
-        Probe last = probe;
-        boolean same = last != null && last.server().equals(server);
-        if (last != null && same && last.thread().isAlive()) {
-            return last.limit().passed();
+        if (probe == null || !probe.server().equals(server)) {
+            probe = new Probe(server, new PeriodicWork(Background.virtual("accept-watch"), LOG, "can't check whether the server accepts connections; trying again"));
         }
-        if (last == null || !same || last.limit().elapsed().compareTo(INTERVAL) > 0) {
-            probe =
-                    new Probe(
-                            server,
-                            Thread.startVirtualThread(this::connect),
-                            Deadline.in(PATIENCE));
-        }
-        return false;
+        probe.connections().startIfDue(INTERVAL, this::connect);
+        return probe.connections().hasRunFor(PATIENCE);
     }
 
     /** Returns when the server reacts or ends. */

@@ -1,5 +1,6 @@
 package io.kumki.agent.postgres.process;
 
+import io.kumki.common.background.Background;
 import io.kumki.agent.config.PostgresConfig;
 import io.kumki.agent.postgres.programs.Cancellation;
 import io.kumki.agent.postgres.programs.ProgramCall;
@@ -95,24 +96,24 @@ public final class Callbacks implements AutoCloseable {
                         config.get().clusterName()));
         Call mine = Call.begin();
         Call earlier = (name.equals(RELOAD) ? reloading : running).getAndSet(mine);
-        Thread.ofVirtual()
-                .name("callback-" + name)
-                .start(() -> {
-                    try {
-                        if (sameStart) {
-                            mine.cancellation().onCancel(earlier.cancellation()::cancel);
-                            earlier.end()
-                                    .copy()
-                                    .completeOnTimeout(
-                                            null, START_LIMIT.toSeconds(), TimeUnit.SECONDS)
-                                    .join();
-                        }
-                        earlier.cancellation().cancel();
-                        earlier.end().join();
-                        run(name, words, mine.cancellation());
-                    } finally {
-                        mine.end().complete(null);
+        Background.virtual("callback-" + name)
+                .run(() -> {
+                    if (sameStart) {
+                        mine.cancellation().onCancel(earlier.cancellation()::cancel);
+                        earlier.end()
+                                .copy()
+                                .completeOnTimeout(null, START_LIMIT.toSeconds(), TimeUnit.SECONDS)
+                                .join();
                     }
+                    earlier.cancellation().cancel();
+                    earlier.end().join();
+                    run(name, words, mine.cancellation());
+                })
+                .onFailure(failure -> LOG.atError().addKeyValue("callback", name).setCause(failure).log("the callback didn't run"))
+                .onComplete(_ -> {
+                    // a call that didn't run still replaces the earlier one
+                    earlier.cancellation().cancel();
+                    var _ = earlier.end().thenRun(() -> mine.end().complete(null));
                 });
     }
 

@@ -1,5 +1,6 @@
 package io.kumki.agent.postgres.programs;
 
+import io.kumki.common.background.Background;
 import java.io.IOException;
 import java.sql.SQLException;
 import java.util.Optional;
@@ -21,19 +22,16 @@ public final class RepeatedStep implements AutoCloseable {
     }
 
     public RepeatedStep(Step step, Consumer<Exception> onFailure) {
-        Thread.ofPlatform()
-                .daemon()
-                .name("meanwhile")
-                .start(() -> {
-                    try {
-                        while (!closed.await(PAUSE_MILLIS, TimeUnit.MILLISECONDS)) {
-                            step.run();
-                        }
-                        ended.complete(Optional.empty());
-                    } catch (Exception e) {
-                        ended.complete(Optional.of(e));
-                        onFailure.accept(e);
+        Background.platform("repeated-step")
+                .run(() -> {
+                    while (!closed.await(PAUSE_MILLIS, TimeUnit.MILLISECONDS)) {
+                        step.run();
                     }
+                })
+                .onComplete(result -> {
+                    Optional<Exception> failure = Optional.ofNullable(result.cause()).map(cause -> cause instanceof Exception known ? known : new IOException(cause));
+                    ended.complete(failure);
+                    failure.ifPresent(onFailure);
                 });
     }
 

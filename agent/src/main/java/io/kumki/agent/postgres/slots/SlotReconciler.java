@@ -1,5 +1,6 @@
 package io.kumki.agent.postgres.slots;
 
+import io.kumki.common.background.Background;
 import io.kumki.agent.ha.model.SlotChange;
 import io.kumki.agent.postgres.files.ProcessIdentity;
 import io.kumki.agent.postgres.process.Heartbeat;
@@ -295,15 +296,10 @@ public final class SlotReconciler {
             if (advancing.size() >= ADVANCED_AT_ONCE || !advancing.add(slot.name())) {
                 continue;
             }
-            Thread.ofVirtual()
-                    .name("advance-logical-slot")
-                    .start(() -> {
-                        try {
-                            advance(slot);
-                        } finally {
-                            advancing.remove(slot.name());
-                        }
-                    });
+            Background.virtual("advance-logical-slot")
+                    .run(() -> advance(slot))
+                    .onFailure(failure -> LOG.atError().addKeyValue("slot", slot.name()).setCause(failure).log("can't advance a logical slot; trying again"))
+                    .onComplete(_ -> advancing.remove(slot.name()));
         }
     }
 

@@ -1,5 +1,7 @@
 package io.kumki.agent.postgres.rejoin.archive;
 
+import io.kumki.common.background.PeriodicWork;
+import io.kumki.common.background.Background;
 import io.kumki.agent.config.PostgresConfig;
 import io.kumki.agent.ha.model.LocalServer;
 import io.kumki.agent.postgres.files.ArchiveBacklog;
@@ -36,6 +38,7 @@ public final class BacklogArchiver {
 
     private final Supplier<PostgresConfig> config;
     private final PgPrograms programs;
+    private final PeriodicWork tries = new PeriodicWork(Background.virtual("archive-backlog"), LOG, "can't archive the WAL that this member wrote as a primary; trying again");
     private final ReentrantLock working = new ReentrantLock();
     private volatile Cancellation cancellation = new Cancellation();
     private volatile Deadline nextTry = Deadline.in(Duration.ZERO);
@@ -55,7 +58,7 @@ public final class BacklogArchiver {
                 server.answer().get() instanceof LocalServer.Answer.Standby standby
                         && standby.receiver().filter(LocalServer.Receiver::streaming).isPresent();
         Cancellation mine = cancellation;
-        Thread.startVirtualThread(() -> tryOnce(streams, mine));
+        tries.startIfDue(Duration.ZERO, () -> tryOnce(streams, mine));
     }
 
     /** Ends the running try, and leaves the rest to the rewind or copy of the stopped server. */

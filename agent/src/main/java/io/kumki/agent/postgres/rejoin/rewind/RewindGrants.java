@@ -1,5 +1,7 @@
 package io.kumki.agent.postgres.rejoin.rewind;
 
+import io.kumki.common.background.PeriodicWork;
+import io.kumki.common.background.Background;
 import io.kumki.agent.config.PostgresConfig;
 import io.kumki.agent.ha.model.Situation;
 import io.kumki.agent.node.Companion;
@@ -22,8 +24,7 @@ public final class RewindGrants {
     private static final Duration INTERVAL = Duration.ofMinutes(1);
 
     private final Supplier<PostgresConfig> configuration;
-    private Optional<Long> checkedNanos = Optional.empty();
-    private volatile String lastFailure = "";
+    private final PeriodicWork checks = new PeriodicWork(Background.virtual("rewind-grants"), LOG, "the rewind role's grants can't be checked, so a rewind may fail; the role in postgresql.authentication.rewind must exist");
 
     /**
      * @param configuration called on the loop's context
@@ -42,32 +43,18 @@ public final class RewindGrants {
                         && !role.equals(config.superuser().username());
         boolean leads =
                 s.iHoldKey() && s.server().primary() && s.ongoing().isEmpty() && !s.paused();
-        if (!needed || !leads) {
-            checkedNanos = Optional.empty();
-        } else if (checkedNanos.isEmpty()
-                || s.nowNanos() - checkedNanos.get() >= INTERVAL.toNanos()) {
-            checkedNanos = Optional.of(s.nowNanos());
-            Thread.ofVirtual().name("rewind-grants").start(() -> grant(config, role.get()));
+        if (needed && leads) {
+            checks.startIfDue(INTERVAL, () -> grant(config, role.get()));
+        } else {
+            checks.makeDue();
         }
     }
 
-    private void grant(PostgresConfig config, String role) {
-        try {
-            if (ConfiguredRoles.completeRewindGrants(config, role)) {
-                LOG.atInfo()
-                        .addKeyValue("role", role)
-                        .log("granted the rewind role the functions that pg_rewind calls");
-            }
-            lastFailure = "";
-        } catch (SQLException e) {
-            if (!lastFailure.equals(e.toString())) {
-                lastFailure = e.toString();
-                LOG.atWarn()
-                        .addKeyValue("role", role)
-                        .addKeyValue("error", e.getMessage())
-                        .log(
-                                "the rewind role's grants can't be checked, so a rewind may fail; the role in postgresql.authentication.rewind must exist");
-            }
+    private static void grant(PostgresConfig config, String role) throws SQLException {
+        if (ConfiguredRoles.completeRewindGrants(config, role)) {
+            LOG.atInfo()
+                    .addKeyValue("role", role)
+                    .log("granted the rewind role the functions that pg_rewind calls");
         }
     }
 }
