@@ -2,7 +2,7 @@ package io.kumki.config.schema;
 
 import static io.kumki.config.schema.Setting.key;
 
-/** The section {@code bootstrap}. {@link ClusterKey} has the keys of {@code bootstrap.dcs}. */
+/** The section {@code bootstrap}. {@link ClusterSchema} has the keys of {@code bootstrap.dcs}. */
 @SuppressWarnings("ImmutableEnumChecker") // a Setting never changes
 public enum BootstrapKey implements Key {
     SECTION(key("bootstrap", Form.MAPPING)),

@@ -87,7 +87,7 @@ public final class KnownKeys {
         }
         Settings.ALL.stream().filter(Setting::open).map(Setting::path).forEach(map::remove);
         map.put("etcd", Objects.requireNonNull(map.get("etcd3")));
-        map.put("bootstrap.dcs.postgresql", Set.of(DynamicKeys.POSTGRESQL.split(" ", -1)));
+        map.put("bootstrap.dcs.postgresql", Set.copyOf(DynamicKeys.POSTGRESQL));
         return map;
     }
 }

@@ -40,7 +40,7 @@ public final class Settings {
     private static Stream<Setting> inside(Key holder) {
         Setting section = holder.setting();
         if (holder == BootstrapKey.DCS) {
-            return Stream.of(ClusterKey.values()).map(key -> key.setting().below(section));
+            return ClusterSchema.settings().map(setting -> setting.below(section));
         }
         if (section.parent().equals(PostgresKey.AUTHENTICATION.setting().path())) {
             String role = section.name().toUpperCase(Locale.ROOT);

@@ -1,12 +1,12 @@
 package io.kumki.dcs.cluster;
 
+import org.jspecify.annotations.Nullable;
 import java.time.Duration;
 import java.util.Map;
 import java.util.Optional;
 
 /**
- * The settings of the dynamic configuration that steer the HA loop, read leniently: an invalid
- * value gives the default.
+ * The settings of the dynamic configuration that steer the HA loop, as members use them. {@link ClusterSetting} describes each.
  *
  * @param timing lease length, turn length, budget of one store operation; already adjusted to their
  *     rule
@@ -43,9 +43,7 @@ public record ClusterSettings(
      *
      * @param crashes 0: crashes are never counted
      */
-    public record CrashLoop(int crashes, Duration window) {
-        public static final CrashLoop DEFAULT = new CrashLoop(3, Duration.ofMinutes(10));
-    }
+    public record CrashLoop(int crashes, Duration window) {}
 
     /** Whether commits wait for standbys, and for which. */
     public enum SynchronousMode {
@@ -59,8 +57,21 @@ public record ClusterSettings(
      * <= ttl}.
      */
     public record Timing(Duration ttl, Duration loopWait, Duration retryTimeout) {
-        public static final Timing DEFAULT =
-                new Timing(Duration.ofSeconds(30), Duration.ofSeconds(10), Duration.ofSeconds(10));
+        public static final Timing DEFAULT = of(Map.of());
+
+        /** Adjusts the times to their rule. A turn may need one timeout to read and one to renew before the previous lease expires. */
+        static Timing of(Map<String, ? extends @Nullable Object> values) {
+            long ttl = ClusterSetting.TTL.duration(values).toSeconds();
+            long loopWait = ClusterSetting.LOOP_WAIT.duration(values).toSeconds();
+            long retry = ClusterSetting.RETRY_TIMEOUT.duration(values).toSeconds();
+            if (1 + 2 * retry > ttl) {
+                loopWait = 1;
+                retry = (ttl - 1) / 2;
+            } else if (loopWait + 2 * retry > ttl) {
+                loopWait = ttl - 2 * retry;
+            }
+            return new Timing(Duration.ofSeconds(ttl), Duration.ofSeconds(loopWait), Duration.ofSeconds(retry));
+        }
     }
 
     /**
@@ -99,6 +110,24 @@ public record ClusterSettings(
 
     /** Reads the settings of a dynamic configuration given as nested maps; never fails. */
     public static ClusterSettings of(Map<String, ?> values) {
-        return ClusterSettingsReader.read(values);
+        Optional<StandbyCluster> standbyCluster = StandbySection.read(values.get(StandbySection.KEY));
+        boolean strict = ClusterSetting.SYNCHRONOUS_MODE_STRICT.flag(values);
+        return new ClusterSettings(
+                Timing.of(values),
+                ClusterSetting.MAXIMUM_LAG_ON_FAILOVER.number(values),
+                ClusterSetting.MAXIMUM_LAG_ON_SYNCNODE.number(values),
+                ClusterSetting.MAX_TIMELINES_HISTORY.count(values),
+                ClusterSetting.PRIMARY_START_TIMEOUT.duration(values),
+                ClusterSetting.PRIMARY_STOP_TIMEOUT.duration(values),
+                ClusterSetting.CHECK_TIMELINE.flag(values),
+                ClusterSetting.FAILSAFE_MODE.flag(values),
+                ClusterSetting.FAST_FAILOVER.flag(values),
+                ClusterSetting.PAUSE.flag(values),
+                standbyCluster.isPresent() ? SynchronousMode.OFF : (SynchronousMode) ClusterSetting.SYNCHRONOUS_MODE.read(values),
+                strict,
+                Math.max(ClusterSetting.SYNCHRONOUS_NODE_COUNT.count(values), strict ? 1 : 0),
+                standbyCluster,
+                ClusterSetting.MEMBER_SLOTS_TTL.duration(values),
+                new CrashLoop(ClusterSetting.CRASH_LOOP_LIMIT.count(values), ClusterSetting.CRASH_LOOP_WINDOW.duration(values)));
     }
 }

@@ -1,5 +1,6 @@
 package io.kumki.dcs.cluster;
 
+import java.util.stream.Stream;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -9,20 +10,11 @@ import org.jspecify.annotations.Nullable;
 /** The keys of the dynamic configuration that have a meaning for Kumki or Patroni. */
 public final class DynamicKeys {
 
-    /** Separated by blanks. */
-    public static final String TOP_LEVEL =
-            "ttl loop_wait retry_timeout maximum_lag_on_failover maximum_lag_on_syncnode"
-                    + " max_timelines_history primary_start_timeout master_start_timeout"
-                    + " primary_stop_timeout master_stop_timeout synchronous_mode"
-                    + " synchronous_mode_strict synchronous_node_count failsafe_mode"
-                    + " check_timeline pause standby_cluster slots permanent_replication_slots"
-                    + " permanent_slots ignore_slots member_slots_ttl postgresql"
-                    + " crash_loop_limit crash_loop_window fast_failover"
-                    + " primary_race_backoff";
+    private static final List<String> TOP_LEVEL = Stream.of(ClusterSetting.values()).flatMap(ClusterSetting::keys).toList();
 
-    /** The keys of the section {@code postgresql}, separated by blanks. */
-    public static final String POSTGRESQL =
-            "bin_dir bin_name database config_base_name custom_conf parameters pg_hba pg_ident"
+    /** The keys of the section {@code postgresql}. */
+    public static final List<String> POSTGRESQL =
+            List.of(("bin_dir bin_name database config_base_name custom_conf parameters pg_hba pg_ident"
                     + " recovery_conf use_slots use_pg_rewind"
                     + " remove_data_directory_on_rewind_failure"
                     + " remove_data_directory_on_diverged_timelines create_replica_methods"
@@ -30,7 +22,7 @@ public final class DynamicKeys {
                     + " pg_ctl_timeout use_unix_socket use_unix_socket_repl krbsrvname rewind"
                     + " parameters_primary parameters_replica parameters_standby_leader"
                     + " pg_hba_primary pg_hba_replica pg_hba_standby_leader pg_ident_primary"
-                    + " pg_ident_replica pg_ident_standby_leader";
+                    + " pg_ident_replica pg_ident_standby_leader").split(" ", -1));
 
     private DynamicKeys() {}
 
@@ -74,8 +66,7 @@ public final class DynamicKeys {
         return findings;
     }
 
-    private static Optional<String> check(String prefix, String key, String names) {
-        List<String> known = List.of(names.split(" ", -1));
+    private static Optional<String> check(String prefix, String key, List<String> known) {
         if (known.contains(key)) {
             return Optional.empty();
         }

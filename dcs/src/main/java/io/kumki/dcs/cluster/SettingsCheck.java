@@ -1,18 +1,13 @@
 package io.kumki.dcs.cluster;
 
-import static io.kumki.dcs.cluster.ClusterSettingsReader.MAX_CRASHES;
-import static io.kumki.dcs.cluster.ClusterSettingsReader.MAX_SECONDS;
-import static io.kumki.dcs.cluster.ClusterSettingsReader.MIN_LOOP_WAIT_SECONDS;
-import static io.kumki.dcs.cluster.ClusterSettingsReader.MIN_RETRY_TIMEOUT_SECONDS;
-import static io.kumki.dcs.cluster.ClusterSettingsReader.MIN_TTL_SECONDS;
-
 import io.kumki.dcs.cluster.ClusterSettings.Timing;
-import java.time.Duration;
+import io.kumki.dcs.cluster.SettingType.LoopTime;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
-import java.util.OptionalLong;
+import java.util.function.Predicate;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -22,45 +17,29 @@ import org.jspecify.annotations.Nullable;
  */
 public final class SettingsCheck {
 
-    /** What a member does with a value of the wrong type or outside its range. */
-    private enum Remedy {
-        WHOLE_REFUSED("members refuse the whole new configuration and keep the previous one"),
-        RAISED("members take the smallest allowed"),
-        LOWERED("members take the largest allowed"),
-        DEFAULT("members take the default");
-
-        private final String text;
-
-        Remedy(String text) {
-            this.text = text;
-        }
-    }
-
-    private final Map<String, ? extends @Nullable Object> values;
-    private final List<String> findings = new ArrayList<>();
-
-    private SettingsCheck(Map<String, ? extends @Nullable Object> values) {
-        this.values = values;
-    }
+    private SettingsCheck() {}
 
     /**
      * @param values a whole dynamic configuration as nested maps
      * @return one line per finding, with the key, the value, what is allowed, and what members do
      */
     public static List<String> findings(Map<String, ? extends @Nullable Object> values) {
-        SettingsCheck check = new SettingsCheck(values);
-        check.time("ttl", MIN_TTL_SECONDS);
-        check.time("loop_wait", MIN_LOOP_WAIT_SECONDS);
-        check.time("retry_timeout", MIN_RETRY_TIMEOUT_SECONDS);
-        check.timing();
-        check.loop();
-        check.parameters();
-        check.findings.addAll(SlotChecks.findings(values));
-        if (values.get("postgresql") instanceof Map<?, ?> section
-                && section.get("pg_hba") instanceof List<?> rules) {
-            check.findings.addAll(new HbaRules(rules).findings());
+        List<String> findings = deviations(values, LoopTime.class::isInstance);
+        // an invalid time has its own finding
+        if (findings.isEmpty()) {
+            timing(values).ifPresent(findings::add);
         }
-        return List.copyOf(check.findings);
+        findings.addAll(findingsOfLoop(values));
+        Map<?, ?> postgresql = values.get("postgresql") instanceof Map<?, ?> section ? section : Map.of();
+        deviation(new SettingType.Mapping(SettingType.REFUSED), "postgresql.parameters", postgresql.get("parameters")).ifPresent(findings::add);
+        if (postgresql.get("parameters") instanceof Map<?, ?> parameters) {
+            findings.addAll(ControlledParameters.findings(parameters));
+        }
+        findings.addAll(SlotChecks.findings(values));
+        if (postgresql.get("pg_hba") instanceof List<?> rules) {
+            findings.addAll(new HbaRules(rules).findings());
+        }
+        return List.copyOf(findings);
     }
 
     /**
@@ -68,199 +47,39 @@ public final class SettingsCheck {
      *     separately
      */
     public static List<String> findingsOfLoop(Map<String, ? extends @Nullable Object> values) {
-        SettingsCheck check = new SettingsCheck(values);
-        check.loop();
-        return List.copyOf(check.findings);
-    }
-
-    private void loop() {
-        integers();
-        switches();
-        mappings();
-        findings.addAll(DynamicKeys.unsupported(values));
-    }
-
-    private void time(String key, long minimum) {
-        Object value = values.get(key);
-        if (value == null) {
-            return;
-        }
-        String allowed = "a whole number of seconds, at least " + minimum;
-        OptionalLong seconds = LenientValues.integer(value);
-        if (seconds.isEmpty()) {
-            find(key, value, allowed, Remedy.WHOLE_REFUSED.text);
-        } else if (seconds.getAsLong() < minimum) {
-            find(key, value, allowed, Remedy.RAISED.text);
-        } else {
-            notTooLong(key, value, seconds.getAsLong());
-        }
-    }
-
-    private void notTooLong(String key, Object value, long seconds) {
-        if (seconds > MAX_SECONDS) {
-            find(key, value, "at most %d seconds".formatted(MAX_SECONDS), Remedy.LOWERED.text);
-        }
-    }
-
-    /** Checked only if each of the three is valid, since an invalid one has its own finding. */
-    private void timing() {
-        if (!findings.isEmpty()) {
-            return;
-        }
-        Timing taken = ClusterSettingsReader.timing(values);
-        long ttl = taken.ttl().toSeconds();
-        long loopWait = LenientValues.integer(values.get("loop_wait")).orElse(10);
-        long retry = LenientValues.integer(values.get("retry_timeout")).orElse(10);
-        if (loopWait + 2 * retry > ttl) {
-            findings.add(
-                    ("loop_wait: %d, retry_timeout: %d, ttl: %d (allowed: loop_wait + 2 *"
-                                    + " retry_timeout <= ttl): members take loop_wait %d and"
-                                    + " retry_timeout %d")
-                            .formatted(
-                                    loopWait,
-                                    retry,
-                                    ttl,
-                                    taken.loopWait().toSeconds(),
-                                    taken.retryTimeout().toSeconds()));
-        }
-    }
-
-    private void integers() {
-        for (String key :
-                List.of(
-                        "maximum_lag_on_failover",
-                        "max_timelines_history",
-                        "primary_start_timeout",
-                        "master_start_timeout",
-                        "synchronous_node_count")) {
-            integer(key, "a whole number, at least 0", 0);
-        }
-        for (String key :
-                List.of("maximum_lag_on_syncnode", "primary_stop_timeout", "master_stop_timeout")) {
-            integer(key, "a whole number", Long.MIN_VALUE);
-        }
-        for (String key :
-                List.of(
-                        "primary_start_timeout",
-                        "master_start_timeout",
-                        "primary_stop_timeout",
-                        "master_stop_timeout")) {
-            Object value = values.get(key);
-            if (value != null) {
-                LenientValues.integer(value).ifPresent(seconds -> notTooLong(key, value, seconds));
-            }
-        }
-        crashLoop();
-        Object slots = values.get("member_slots_ttl");
-        if (slots != null) {
-            Optional<Duration> kept = LenientValues.seconds(slots).filter(ttl -> !ttl.isNegative());
-            kept.ifPresent(ttl -> notTooLong("member_slots_ttl", slots, ttl.toSeconds()));
-            if (kept.isEmpty()) {
-                find(
-                        "member_slots_ttl",
-                        slots,
-                        "seconds, or a number with s, min, h or d, at least 0",
-                        Remedy.DEFAULT.text);
-            }
-        }
-    }
-
-    private void crashLoop() {
-        Object limit = values.get("crash_loop_limit");
-        OptionalLong crashes = LenientValues.integer(limit);
-        String allowed = "a whole number from 0 (off) to " + MAX_CRASHES;
-        if (limit != null && crashes.isEmpty()) {
-            find("crash_loop_limit", limit, allowed, Remedy.DEFAULT.text);
-        } else if (limit != null
-                && (crashes.getAsLong() < 0 || crashes.getAsLong() > MAX_CRASHES)) {
-            find("crash_loop_limit", limit, allowed, "members take the nearest allowed");
-        }
-        Object window = values.get("crash_loop_window");
-        if (window == null) {
-            return;
-        }
-        Optional<Duration> length = LenientValues.seconds(window).filter(Duration::isPositive);
-        length.ifPresent(time -> notTooLong("crash_loop_window", window, time.toSeconds()));
-        if (length.isEmpty()) {
-            find(
-                    "crash_loop_window",
-                    window,
-                    "seconds, or a number with s, min, h or d, more than 0",
-                    Remedy.DEFAULT.text);
-        }
-    }
-
-    private void integer(String key, String allowed, long minimum) {
-        Object value = values.get(key);
-        if (value == null) {
-            return;
-        }
-        OptionalLong number = LenientValues.integer(value);
-        if (number.isEmpty()) {
-            find(key, value, allowed, Remedy.DEFAULT.text);
-        } else if (number.getAsLong() < minimum) {
-            find(key, value, allowed, "members take 0");
-        }
-    }
-
-    private void switches() {
-        String allowed = "true or false (on, off, yes, no, 1, 0)";
-        for (String key :
-                List.of(
-                        "pause",
-                        "failsafe_mode",
-                        "fast_failover",
-                        "check_timeline",
-                        "synchronous_mode_strict")) {
-            Object value = values.get(key);
-            if (value != null && LenientValues.bool(value).isEmpty()) {
-                find(key, value, allowed, "members treat it as false");
-            }
-        }
-        Object synchronous = values.get("synchronous_mode");
-        if (synchronous != null
-                && LenientValues.bool(synchronous).isEmpty()
-                && !synchronous.toString().equalsIgnoreCase("quorum")) {
-            find("synchronous_mode", synchronous, allowed + ", or quorum", "members take false");
-        }
-    }
-
-    private void mappings() {
-        mapping(
-                "postgresql",
-                Optional.ofNullable(values.get("postgresql")),
-                Remedy.WHOLE_REFUSED.text);
-        for (String key : List.of("slots", "permanent_slots", "permanent_replication_slots")) {
-            mapping(key, Optional.ofNullable(values.get(key)), "members ignore it");
-        }
+        List<String> findings = deviations(values, type -> !(type instanceof LoopTime));
         StandbySection.mistake(values)
-                .ifPresent(mistake ->
-                        findings.add(
-                                mistake.text() + ": members keep the previous standby_cluster"));
-        Object ignored = values.get("ignore_slots");
-        if (ignored != null && !(ignored instanceof List)) {
-            find("ignore_slots", ignored, "a list of mappings", "members ignore it");
-        }
+                .ifPresent(mistake -> findings.add(mistake.text() + ": members keep the previous standby_cluster"));
+        findings.addAll(DynamicKeys.unsupported(values));
+        return List.copyOf(findings);
     }
 
-    private void parameters() {
-        if (values.get("postgresql") instanceof Map<?, ?> postgresql) {
-            mapping(
-                    "postgresql.parameters",
-                    Optional.ofNullable(postgresql.get("parameters")),
-                    Remedy.WHOLE_REFUSED.text);
-            if (postgresql.get("parameters") instanceof Map<?, ?> parameters) {
-                findings.addAll(ControlledParameters.findings(parameters));
+    private static List<String> deviations(Map<String, ? extends @Nullable Object> values, Predicate<SettingType> types) {
+        List<String> findings = new ArrayList<>();
+        for (ClusterSetting setting : ClusterSetting.values()) {
+            if (types.test(setting.type())) {
+                setting.keys().forEach(key -> deviation(setting.type(), key, values.get(key)).ifPresent(findings::add));
             }
         }
+        return findings;
     }
 
-    private void mapping(String key, Optional<Object> value, String consequence) {
-        value.filter(present -> !(present instanceof Map))
-                .ifPresent(wrong -> find(key, wrong, "a mapping", consequence));
+    private static Optional<String> deviation(SettingType type, String key, @Nullable Object value) {
+        return value == null ? Optional.empty() : type.deviation(value).map(found -> found.text(key, value));
     }
 
-    private void find(String key, Object value, String allowed, String consequence) {
-        findings.add("%s: %s (allowed: %s): %s".formatted(key, value, allowed, consequence));
+    private static Optional<String> timing(Map<String, ? extends @Nullable Object> values) {
+        Timing taken = Timing.of(values);
+        long ttl = taken.ttl().toSeconds();
+        long loopWait = ClusterSetting.LOOP_WAIT.duration(values).toSeconds();
+        long retry = ClusterSetting.RETRY_TIMEOUT.duration(values).toSeconds();
+        if (loopWait + 2 * retry <= ttl) {
+            return Optional.empty();
+        }
+        return Optional.of(
+                ("loop_wait: %d, retry_timeout: %d, ttl: %d (allowed: loop_wait + 2 *"
+                                + " retry_timeout <= ttl): members take loop_wait %d and"
+                                + " retry_timeout %d")
+                        .formatted(loopWait, retry, ttl, taken.loopWait().toSeconds(), taken.retryTimeout().toSeconds()));
     }
 }

@@ -1,5 +1,7 @@
 package io.kumki.agent.config.merge;
 
+import io.kumki.dcs.cluster.SettingType;
+import io.kumki.dcs.cluster.ClusterSetting;
 import io.kumki.agent.config.ImageSetup;
 import io.kumki.agent.config.NodeConfig;
 import io.kumki.agent.config.PostgresConfig;
@@ -150,25 +152,17 @@ public final class ResultingConfig {
         parameters
                 .keySet()
                 .removeAll(Section.of(node.postgresql().get("parameters")).values().keySet());
-        ClusterSettings settings = effective.settings();
         Map<String, Object> section = new LinkedHashMap<>();
-        section.put("ttl", settings.timing().ttl().toSeconds());
-        section.put("loop_wait", settings.timing().loopWait().toSeconds());
-        section.put("retry_timeout", settings.timing().retryTimeout().toSeconds());
-        section.put("maximum_lag_on_failover", settings.maximumLagOnFailover());
-        section.put("maximum_lag_on_syncnode", settings.maximumLagOnSyncnode());
-        section.put("max_timelines_history", settings.maxTimelinesHistory());
-        section.put("primary_start_timeout", settings.primaryStartTimeout().toSeconds());
-        section.put("primary_stop_timeout", settings.primaryStopTimeout().toSeconds());
-        section.put("check_timeline", settings.checkTimeline());
-        section.put("failsafe_mode", settings.failsafeMode());
-        section.put("fast_failover", settings.fastFailover());
-        section.put("synchronous_mode", lower(settings.synchronousMode()));
-        section.put("synchronous_mode_strict", settings.synchronousModeStrict());
-        section.put("synchronous_node_count", settings.synchronousNodeCount());
-        section.put("member_slots_ttl", settings.memberSlotsTtl().toSeconds());
-        section.put("crash_loop_limit", settings.crashLoop().crashes());
-        section.put("crash_loop_window", settings.crashLoop().window().toSeconds());
+        for (ClusterSetting setting : ClusterSetting.values()) {
+            // maintenance mode is a state, and no file should carry it
+            if (setting.type() instanceof SettingType.Scalar && setting != ClusterSetting.PAUSE) {
+                section.put(setting.key(), setting.plainValue(node.bootstrap().dcs()));
+            }
+        }
+        // these two are adjusted to the ttl
+        ClusterSettings.Timing timing = effective.settings().timing();
+        section.put(ClusterSetting.LOOP_WAIT.key(), timing.loopWait().toSeconds());
+        section.put(ClusterSetting.RETRY_TIMEOUT.key(), timing.retryTimeout().toSeconds());
         PostgresConfig.Rejoin rejoin = effective.postgres().rejoin();
         section.put(
                 "postgresql",
@@ -184,9 +178,5 @@ public final class ResultingConfig {
                         "parameters",
                         parameters));
         return section;
-    }
-
-    private static String lower(Enum<?> value) {
-        return value.name().toLowerCase(java.util.Locale.ROOT);
     }
 }

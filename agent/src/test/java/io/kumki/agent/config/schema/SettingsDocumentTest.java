@@ -66,10 +66,8 @@ class SettingsDocumentTest {
 
     @Test
     void theDynamicKeysThatTheClientAcceptsAreDescribed() {
-        assertThat(KnownKeys.SECTIONS.get("bootstrap.dcs"))
-                .containsExactlyInAnyOrder(DynamicKeys.TOP_LEVEL.split(" ", -1));
         assertThat(KnownKeys.SECTIONS.get("postgresql"))
-                .contains(DynamicKeys.POSTGRESQL.split(" ", -1));
+                .containsAll(DynamicKeys.POSTGRESQL);
     }
 
     @Test

@@ -47,7 +47,7 @@ final class SettingsPage {
         return switch (path[0]) {
             case "bootstrap" -> setting.path().startsWith(DYNAMIC) ? "The cluster" : "Bootstrap";
             case "postgresql" ->
-                    List.of(DynamicKeys.POSTGRESQL.split(" ", -1)).contains(path[1])
+                    DynamicKeys.POSTGRESQL.contains(path[1])
                             ? "PostgreSQL on one node or on all"
                             : "PostgreSQL on this node";
             case "etcd3" -> "etcd";
