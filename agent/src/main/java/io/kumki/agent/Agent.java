@@ -1,9 +1,6 @@
 package io.kumki.agent;
 
 import io.kumki.agent.api.AgentControl;
-import io.kumki.agent.start.JoinCheck;
-import io.kumki.agent.start.UnprovenPrimary;
-import io.kumki.agent.start.StartChecks;
 import io.kumki.agent.api.AgentView;
 import io.kumki.agent.certificates.CertificateWatch;
 import io.kumki.agent.citus.CitusNode;
@@ -20,6 +17,9 @@ import io.kumki.agent.host.ServiceManager;
 import io.kumki.agent.image.LastStop;
 import io.kumki.agent.kubernetes.EndpointSlices;
 import io.kumki.agent.peers.PeerTls;
+import io.kumki.agent.start.JoinCheck;
+import io.kumki.agent.start.StartChecks;
+import io.kumki.agent.start.UnprovenPrimary;
 import io.kumki.agent.time.LagMeter;
 import io.kumki.agent.time.Within;
 import io.kumki.config.InvalidConfigException;

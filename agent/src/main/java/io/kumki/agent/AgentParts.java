@@ -1,10 +1,5 @@
 package io.kumki.agent;
 
-import io.kumki.agent.start.JoinCheck;
-import io.kumki.agent.node.NameWarnings;
-import io.kumki.agent.start.StartChecks;
-import io.kumki.agent.settings.AgentConfiguration;
-import io.kumki.agent.postgres.rejoin.rewind.RewindGrants;
 import io.kumki.agent.backup.Backups;
 import io.kumki.agent.changes.LeaderChangeRecorder;
 import io.kumki.agent.citus.CitusNode;
@@ -32,18 +27,23 @@ import io.kumki.agent.lease.LeaseFile;
 import io.kumki.agent.lease.LeaseGuard;
 import io.kumki.agent.node.HaLoop;
 import io.kumki.agent.node.LoopParts;
+import io.kumki.agent.node.NameWarnings;
 import io.kumki.agent.peers.HttpPeers;
 import io.kumki.agent.peers.PeerTls;
 import io.kumki.agent.pooler.Pooler;
 import io.kumki.agent.postgres.LocalPostgres;
 import io.kumki.agent.postgres.files.VolumeLock;
 import io.kumki.agent.postgres.process.ServerHooks;
+import io.kumki.agent.postgres.rejoin.rewind.RewindGrants;
 import io.kumki.agent.recover.MemberRepository;
 import io.kumki.agent.restore.Restorer;
 import io.kumki.agent.roles.ClientHold;
 import io.kumki.agent.roles.OpenTransactions;
 import io.kumki.agent.roles.RoleAnnouncer;
 import io.kumki.agent.roles.RoleListener;
+import io.kumki.agent.settings.AgentConfiguration;
+import io.kumki.agent.start.JoinCheck;
+import io.kumki.agent.start.StartChecks;
 import io.kumki.agent.time.LoopClock;
 import io.kumki.agent.time.VertxClock;
 import io.kumki.agent.upgrade.UpgradeShelf;
@@ -110,8 +110,7 @@ final class AgentParts {
         this.node = node;
         Context context = vertx.getOrCreateContext();
         this.clock = new VertxClock(vertx, context);
-        this.configuration =
-                new AgentConfiguration(node, node.rest().advertisedUrl());
+        this.configuration = new AgentConfiguration(node, node.rest().advertisedUrl());
         this.lock = StartChecks.lock(configuration.postgres().files().dataDir());
         StartChecks.refuseUnfit(configuration);
         if (node.citus().isPresent()) {
@@ -293,8 +292,7 @@ final class AgentParts {
     }
 
     private OperatorStore openEtcd() {
-        EtcdClusterStore etcd =
-                Stores.etcd(vertx, node, clock::nanos);
+        EtcdClusterStore etcd = Stores.etcd(vertx, node, clock::nanos);
         etcd.limitMembers(new MemberName(node.name()));
         etcd.refuseTooLargeConfig(configuration.previousDynamicConfig());
         return etcd;

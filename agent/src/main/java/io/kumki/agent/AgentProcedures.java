@@ -11,7 +11,6 @@ import io.kumki.dcs.cluster.ProcedureState;
 import io.kumki.restapi.ProcedureControl;
 import io.kumki.restapi.RestoreControl;
 import io.vertx.core.Future;
-import io.vertx.core.Promise;
 import io.vertx.core.Vertx;
 import io.vertx.core.buffer.Buffer;
 import java.time.Duration;

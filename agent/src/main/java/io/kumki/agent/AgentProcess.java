@@ -1,6 +1,5 @@
 package io.kumki.agent;
 
-import io.kumki.agent.start.UpgradeAtStart;
 import io.kumki.agent.config.NodeConfig;
 import io.kumki.agent.config.RefusedConfigException;
 import io.kumki.agent.config.reader.NodeConfigReader;
@@ -8,6 +7,7 @@ import io.kumki.agent.config.source.LocalConfigLoader;
 import io.kumki.agent.host.LogOutput;
 import io.kumki.agent.host.Signals;
 import io.kumki.agent.linux.SystemCalls;
+import io.kumki.agent.start.UpgradeAtStart;
 import io.vertx.core.Vertx;
 import io.vertx.core.VertxOptions;
 import io.vertx.core.file.FileSystemOptions;

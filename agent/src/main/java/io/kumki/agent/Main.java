@@ -1,7 +1,5 @@
 package io.kumki.agent;
 
-import io.kumki.agent.start.ConfigTrial;
-import io.kumki.agent.start.UpgradeAtStart;
 import io.kumki.agent.config.RefusedConfigException;
 import io.kumki.agent.config.check.StrictValidator;
 import io.kumki.agent.config.merge.ResultingConfig;
@@ -9,6 +7,8 @@ import io.kumki.agent.config.reader.NodeConfigReader;
 import io.kumki.agent.config.source.LocalConfig;
 import io.kumki.agent.config.source.LocalConfigLoader;
 import io.kumki.agent.image.ImageConventions;
+import io.kumki.agent.start.ConfigTrial;
+import io.kumki.agent.start.UpgradeAtStart;
 import io.kumki.common.logging.FieldLogging;
 import io.kumki.config.InvalidConfigException;
 import io.kumki.config.Problem;
@@ -132,7 +132,8 @@ public final class Main {
                 new ConfigTrial(
                         local,
                         StrictValidator.validate(
-                                local, ignorePorts, System.getenv().getOrDefault("PATH", "")), Stores::tryEtcd);
+                                local, ignorePorts, System.getenv().getOrDefault("PATH", "")),
+                        Stores::tryEtcd);
         if (!trial.mistakes().isEmpty()) {
             trial.mistakes().stream().map(Problem::line).forEach(System.err::println);
             return 1;

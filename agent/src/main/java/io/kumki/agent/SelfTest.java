@@ -2,7 +2,6 @@ package io.kumki.agent;
 
 import io.kumki.agent.api.AgentControl;
 import io.kumki.agent.api.AgentView;
-import io.kumki.agent.settings.AgentConfiguration;
 import io.kumki.agent.config.NodeConfig;
 import io.kumki.agent.config.RefusedConfigException;
 import io.kumki.agent.config.reader.NodeConfigReader;
@@ -14,6 +13,7 @@ import io.kumki.agent.node.HaLoop;
 import io.kumki.agent.node.LoopParts;
 import io.kumki.agent.peers.HttpPeers;
 import io.kumki.agent.postgres.LocalPostgres;
+import io.kumki.agent.settings.AgentConfiguration;
 import io.kumki.agent.time.LoopClock;
 import io.kumki.agent.time.VertxClock;
 import io.kumki.config.InvalidConfigException;
@@ -118,8 +118,7 @@ final class SelfTest {
         try {
             AgentConfiguration configuration =
                     new AgentConfiguration(node, node.rest().advertisedUrl());
-            EtcdClusterStore store =
-                    Stores.etcd(vertx, node, clock::nanos);
+            EtcdClusterStore store = Stores.etcd(vertx, node, clock::nanos);
             LocalPostgres server = new LocalPostgres(configuration.postgres());
             LoopParts parts =
                     new LoopParts(

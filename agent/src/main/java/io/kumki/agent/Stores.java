@@ -1,10 +1,10 @@
 package io.kumki.agent;
 
-import java.util.Optional;
 import io.kumki.agent.config.NodeConfig;
 import io.kumki.dcs.etcd.ClusterPath;
 import io.kumki.dcs.etcd.EtcdClusterStore;
 import io.vertx.core.Vertx;
+import java.util.Optional;
 import java.util.function.LongSupplier;
 
 /** Opens the store that a node's configuration names. */

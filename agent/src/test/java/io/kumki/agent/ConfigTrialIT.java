@@ -1,11 +1,11 @@
 package io.kumki.agent;
 
-import io.kumki.agent.start.ConfigTrial;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.kumki.agent.config.source.LocalConfigLoader;
 import io.kumki.agent.image.ImageConventions;
 import io.kumki.agent.postgres.TestKeys;
+import io.kumki.agent.start.ConfigTrial;
 import io.kumki.config.Problem;
 import io.kumki.dcs.etcd.EtcdProcess;
 import java.nio.file.Files;
@@ -72,6 +72,7 @@ class ConfigTrialIT {
         return new ConfigTrial(
                 new LocalConfigLoader(Optional.of(file), Map.of(), new ImageConventions(Map.of()))
                         .load(),
-                List.of(), Stores::tryEtcd);
+                List.of(),
+                Stores::tryEtcd);
     }
 }

@@ -124,7 +124,8 @@ public record RestConfig(
             SortedMap<String, String> httpsHeaders,
             ServerTokens serverTokens) {
 
-        public static final String HEADER_RULE = "can't be sent as an HTTP header: its name must be a token, its value one line of Latin-1 text";
+        public static final String HEADER_RULE =
+                "can't be sent as an HTTP header: its name must be a token, its value one line of Latin-1 text";
 
         public static final Appearance DEFAULT =
                 new Appearance(new TreeMap<>(), new TreeMap<>(), ServerTokens.ORIGINAL);

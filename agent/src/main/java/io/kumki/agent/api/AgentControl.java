@@ -25,7 +25,6 @@ import io.kumki.restapi.NodeControl;
 import io.kumki.restapi.ProcedureControl;
 import io.kumki.restapi.Transactions;
 import io.vertx.core.Future;
-import io.vertx.core.Promise;
 import java.time.Duration;
 import java.util.Collection;
 import java.util.List;
@@ -33,7 +32,6 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.SortedMap;
-import java.util.function.Supplier;
 import java.util.stream.Stream;
 
 /** Lets the REST API act on the loop; everything happens on the loop's context. */

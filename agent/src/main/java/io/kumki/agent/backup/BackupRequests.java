@@ -4,7 +4,6 @@ import io.kumki.agent.config.BackupSettings;
 import io.kumki.agent.time.LoopClock;
 import io.kumki.restapi.BackupControl.Refused;
 import io.vertx.core.Future;
-import io.vertx.core.Promise;
 import java.util.Optional;
 import java.util.function.Function;
 import java.util.function.Supplier;
@@ -18,6 +17,8 @@ public record BackupRequests(Supplier<Optional<BackupSettings>> settings, LoopCl
 
     /** Any thread may call it. */
     public <T> Future<T> onLoop(Function<BackupSettings, T> step) {
-        return clock.onLoop(() -> Future.succeededFuture(step.apply(settings.get().orElseThrow(Refused::backupsAreOff))));
+        return clock.onLoop(() ->
+                Future.succeededFuture(
+                        step.apply(settings.get().orElseThrow(Refused::backupsAreOff))));
     }
 }

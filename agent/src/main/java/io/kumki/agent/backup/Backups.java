@@ -1,6 +1,5 @@
 package io.kumki.agent.backup;
 
-import io.kumki.common.background.Background;
 import io.kumki.agent.backup.Attempt.Order;
 import io.kumki.agent.backup.Attempt.Outcome;
 import io.kumki.agent.config.BackupSettings;
@@ -8,12 +7,12 @@ import io.kumki.agent.config.PostgresConfig;
 import io.kumki.agent.ha.model.Situation;
 import io.kumki.agent.postgres.programs.Cancellation;
 import io.kumki.agent.time.LoopClock;
+import io.kumki.common.background.Background;
 import io.kumki.health.Finding;
 import io.kumki.restapi.BackupControl;
 import io.kumki.restapi.BackupStatus;
 import io.kumki.restapi.VerificationControl;
 import io.vertx.core.Future;
-import io.vertx.core.Promise;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
@@ -129,16 +128,16 @@ public final class Backups implements BackupControl {
                 .call(() -> next.run(order, createsStanza), clock::execute)
                 .otherwise(failure -> new Outcome.Failed(failure.toString()))
                 .onSuccess(outcome -> {
-                        attempt = null;
-                        newest = next.newest();
-                        log(outcome);
-                        timetable.ended(outcome, clock.nanos());
-                        if (duty == null || !duty.settings().equals(current.settings())) {
-                            timetable.reset();
-                        } else if (!duty.equals(current)) {
-                            timetable.hurry();
-                        }
-                        serveRequest(order, outcome);
+                    attempt = null;
+                    newest = next.newest();
+                    log(outcome);
+                    timetable.ended(outcome, clock.nanos());
+                    if (duty == null || !duty.settings().equals(current.settings())) {
+                        timetable.reset();
+                    } else if (!duty.equals(current)) {
+                        timetable.hurry();
+                    }
+                    serveRequest(order, outcome);
                 });
     }
 

@@ -1,7 +1,5 @@
 package io.kumki.agent.certificates;
 
-import io.kumki.common.background.PeriodicWork;
-import io.kumki.common.background.Background;
 import io.kumki.agent.config.NodeConfig;
 import io.kumki.agent.config.PostgresConfig;
 import io.kumki.agent.ha.model.LocalServer;
@@ -9,6 +7,8 @@ import io.kumki.agent.ha.model.Situation;
 import io.kumki.agent.node.Companion;
 import io.kumki.agent.postgres.sql.PgConnections;
 import io.kumki.agent.time.Deadline;
+import io.kumki.common.background.Background;
+import io.kumki.common.background.PeriodicWork;
 import io.kumki.common.tls.CertificateReport;
 import io.kumki.common.tls.CertificateUse;
 import io.kumki.common.tls.ServedChain;
@@ -54,7 +54,9 @@ public final class CertificateWatch implements Companion {
     private final CertificateWarnings warnings = new CertificateWarnings();
     private volatile CertificateReport report = CertificateReport.NONE.outdated();
 
-    private final PeriodicWork checks = new PeriodicWork(Background.virtual("certificates"), LOG, "can't check the certificates");
+    private final PeriodicWork checks =
+            new PeriodicWork(
+                    Background.virtual("certificates"), LOG, "can't check the certificates");
 
     // during a check, these fields belong to its thread, and otherwise to the loop
     private @Nullable Inputs last;

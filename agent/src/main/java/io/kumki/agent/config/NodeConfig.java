@@ -1,9 +1,9 @@
 package io.kumki.agent.config;
 
-import io.kumki.restapi.RestConfig;
 import io.kumki.config.EtcdSettings;
 import io.kumki.config.Section;
 import io.kumki.dcs.cluster.Tags;
+import io.kumki.restapi.RestConfig;
 import java.util.Map;
 import java.util.Optional;
 import org.jspecify.annotations.Nullable;

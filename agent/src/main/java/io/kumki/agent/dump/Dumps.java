@@ -1,18 +1,17 @@
 package io.kumki.agent.dump;
 
-import io.kumki.common.background.Background;
 import io.kumki.agent.config.DumpSettings;
 import io.kumki.agent.config.NodeConfig;
 import io.kumki.agent.config.PostgresConfig;
 import io.kumki.agent.ha.model.Situation;
 import io.kumki.agent.postgres.programs.Cancellation;
 import io.kumki.agent.time.LoopClock;
+import io.kumki.common.background.Background;
 import io.kumki.dcs.cluster.Member;
 import io.kumki.restapi.BackupControl.Refused;
 import io.kumki.restapi.DumpControl;
 import io.kumki.restapi.DumpStatus;
 import io.vertx.core.Future;
-import io.vertx.core.Promise;
 import java.nio.file.FileSystemException;
 import java.nio.file.Path;
 import java.util.List;
@@ -365,7 +364,8 @@ public final class Dumps implements DumpControl {
     }
 
     private <T> Future<T> onLoop(Function<Current, Future<T>> step) {
-        return clock.onLoop(() -> current == null ? Future.failedFuture(DumpControl.off()) : step.apply(current));
+        return clock.onLoop(() ->
+                current == null ? Future.failedFuture(DumpControl.off()) : step.apply(current));
     }
 
     /** Completes on the loop's context. */

@@ -3,14 +3,13 @@ package io.kumki.agent.health;
 import io.kumki.agent.config.CtlSettings;
 import io.kumki.agent.config.NodeConfig;
 import io.kumki.agent.config.PostgresConfig;
-import io.kumki.restapi.RestConfig;
-import io.kumki.agent.config.UserPassword;
 import io.kumki.common.sql.Sql;
 import io.kumki.common.tls.PemFile;
 import io.kumki.config.EtcdSettings;
 import io.kumki.config.HostPort;
 import io.kumki.health.Finding;
 import io.kumki.health.Finding.Check;
+import io.kumki.restapi.RestConfig;
 import java.security.cert.X509Certificate;
 import java.sql.Connection;
 import java.sql.SQLException;
@@ -71,7 +70,9 @@ final class SecurityChecks {
         if (rest.authentication().isEmpty()
                 && rest.allowlist().entries().isEmpty()
                 && !rest.allowlist().includeMembers()
-                && rest.tls().map(tls -> tls.verifyClient() == RestConfig.VerifyClient.NONE).orElse(true)) {
+                && rest.tls()
+                        .map(tls -> tls.verifyClient() == RestConfig.VerifyClient.NONE)
+                        .orElse(true)) {
             findings.add(
                     warning(
                             "every client that reaches its REST port can control the cluster",

@@ -2,7 +2,6 @@ package io.kumki.agent.health;
 
 import io.kumki.common.background.Background;
 import io.vertx.core.Future;
-import io.vertx.core.Promise;
 import java.time.Duration;
 import java.util.Optional;
 import java.util.concurrent.Callable;

@@ -1,7 +1,5 @@
 package io.kumki.agent.image;
 
-import io.kumki.common.background.PeriodicWork;
-import io.kumki.common.background.Background;
 import io.kumki.agent.config.ImageSetup;
 import io.kumki.agent.config.PostgresConfig;
 import io.kumki.agent.ha.model.LifecycleMemory;
@@ -12,6 +10,8 @@ import io.kumki.agent.postgres.programs.ProgramRun;
 import io.kumki.agent.postgres.programs.Programs;
 import io.kumki.agent.postgres.sql.ConfiguredRoles;
 import io.kumki.agent.upgrade.VolumeShelf;
+import io.kumki.common.background.Background;
+import io.kumki.common.background.PeriodicWork;
 import io.kumki.config.environment.ImageFiles;
 import io.kumki.dcs.cluster.MajorUpgrade;
 import java.io.IOException;
@@ -21,10 +21,6 @@ import java.sql.SQLException;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
-import java.util.concurrent.ArrayBlockingQueue;
-import java.util.concurrent.ExecutorService;
-import java.util.concurrent.ThreadPoolExecutor;
-import java.util.concurrent.TimeUnit;
 import java.util.function.Supplier;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -46,7 +42,11 @@ public final class ImageDuties {
     /** While this file exists, {@code kumki healthcheck} fails with its text. */
     private final Path starting;
 
-    private final PeriodicWork worker = new PeriodicWork(Background.virtual("image"), LOG, "can't update passwords or the container's files; trying again");
+    private final PeriodicWork worker =
+            new PeriodicWork(
+                    Background.virtual("image"),
+                    LOG,
+                    "can't update passwords or the container's files; trying again");
 
     // the worker's thread only
     private boolean scriptsDue;

@@ -150,7 +150,8 @@ public final class HaLoop {
             LOG.atError()
                     .addKeyValue("member", me)
                     .setCause(failure)
-                    .log("work after a loop iteration failed, and the loop continues. Check this machine's limits on threads and memory, or report a defect");
+                    .log(
+                            "work after a loop iteration failed, and the loop continues. Check this machine's limits on threads and memory, or report a defect");
         }
     }
 

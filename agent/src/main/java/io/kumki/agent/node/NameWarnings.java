@@ -3,7 +3,6 @@ package io.kumki.agent.node;
 import io.kumki.agent.ha.model.LocalServer.Answer;
 import io.kumki.agent.ha.model.Situation;
 import io.kumki.agent.ha.sync.SyncStandbys;
-import io.kumki.agent.node.Companion;
 import java.util.List;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;

@@ -1,7 +1,5 @@
 package io.kumki.agent.passwords;
 
-import io.kumki.common.background.PeriodicWork;
-import io.kumki.common.background.Background;
 import io.kumki.agent.config.PasswordPair.InForce;
 import io.kumki.agent.config.PostgresConfig;
 import io.kumki.agent.config.PostgresConfig.Credentials;
@@ -11,6 +9,8 @@ import io.kumki.agent.ha.procedure.Runs;
 import io.kumki.agent.node.Companion;
 import io.kumki.agent.postgres.sql.PgConnections;
 import io.kumki.agent.time.LoopClock;
+import io.kumki.common.background.Background;
+import io.kumki.common.background.PeriodicWork;
 import io.kumki.dcs.cluster.ProcedureKind;
 import java.sql.Connection;
 import java.sql.SQLException;
@@ -38,7 +38,11 @@ public final class PasswordWatch implements Companion {
     private final Supplier<PostgresConfig> postgres;
     private final Consumer<List<Credentials>> onChange;
     private final LoopClock clock;
-    private final PeriodicWork checks = new PeriodicWork(Background.platform("password-watch"), LOG, "can't find out which passwords the roles have; trying again");
+    private final PeriodicWork checks =
+            new PeriodicWork(
+                    Background.platform("password-watch"),
+                    LOG,
+                    "can't find out which passwords the roles have; trying again");
     private long checkedRevision = -1;
 
     public PasswordWatch(
@@ -57,10 +61,13 @@ public final class PasswordWatch implements Companion {
         if (before.isEmpty()) {
             return;
         }
-        boolean started = checks.startIfDue(interval(s, before), () -> {
-            List<Credentials> found = check(s, config);
-            clock.execute(() -> report(before, found));
-        });
+        boolean started =
+                checks.startIfDue(
+                        interval(s, before),
+                        () -> {
+                            List<Credentials> found = check(s, config);
+                            clock.execute(() -> report(before, found));
+                        });
         if (started) {
             checkedRevision = s.cluster().procedures().modRevision();
         }

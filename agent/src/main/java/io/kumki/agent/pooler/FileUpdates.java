@@ -1,18 +1,18 @@
 package io.kumki.agent.pooler;
 
-import io.vertx.core.AsyncResult;
-import org.slf4j.LoggerFactory;
-import org.slf4j.Logger;
-import io.kumki.common.background.Background;
 import io.kumki.agent.config.PoolerSettings;
 import io.kumki.agent.config.PostgresConfig;
 import io.kumki.agent.ha.model.Situation;
 import io.kumki.agent.ha.procedure.Runs;
+import io.kumki.common.background.Background;
 import io.kumki.dcs.cluster.ProcedureKind;
 import io.kumki.dcs.cluster.ProcedureRun;
+import io.vertx.core.AsyncResult;
 import java.util.Optional;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /**
  * Runs the updates of {@link SharedFiles} beside the loop, one at a time. On the loop's context.
@@ -60,13 +60,17 @@ final class FileUpdates {
         }
         running = true;
         SharedFiles.Inputs inputs = inputs(s, settings.get(), postgres);
-        Background.virtual("pooler-files").call(() -> files.update(inputs, usage), parts.clock()::execute).onComplete(this::ended);
+        Background.virtual("pooler-files")
+                .call(() -> files.update(inputs, usage), parts.clock()::execute)
+                .onComplete(this::ended);
     }
 
     private void ended(AsyncResult<SharedFiles.Revision> written) {
         running = false;
         if (written.failed()) {
-            LOG.atError().setCause(written.cause()).log("can't update the pooler's files; the next loop iteration tries again");
+            LOG.atError()
+                    .setCause(written.cause())
+                    .log("can't update the pooler's files; the next loop iteration tries again");
             return;
         }
         done.accept(written.result());

@@ -278,7 +278,8 @@ final class LocalPooler {
         search.reset();
     }
 
-    private PoolerDriver.Goal goal(PoolerSettings settings, HostPort listen, Route route, String hold) {
+    private PoolerDriver.Goal goal(
+            PoolerSettings settings, HostPort listen, Route route, String hold) {
         long heldUntil = holds.untilNanos(hold);
         // counted from the last turn, so that a loop that hangs is no better than a missing agent
         long end = Math.max(heldUntil, last.nowNanos()) + last.settings().timing().ttl().toNanos();

@@ -1,7 +1,5 @@
 package io.kumki.agent.postgres;
 
-import io.kumki.common.background.PeriodicWork;
-import io.kumki.common.background.Background;
 import io.kumki.agent.config.PostgresConfig;
 import io.kumki.agent.config.PostgresConfig.Credentials;
 import io.kumki.agent.ha.model.Upstream;
@@ -9,7 +7,8 @@ import io.kumki.agent.postgres.process.Heartbeat;
 import io.kumki.agent.postgres.sql.ConnInfo;
 import io.kumki.agent.postgres.sql.PgConnections;
 import io.kumki.agent.postgres.sql.RoleSql;
-import io.kumki.agent.time.Deadline;
+import io.kumki.common.background.Background;
+import io.kumki.common.background.PeriodicWork;
 import io.kumki.dcs.cluster.ApplicationNames;
 import io.kumki.dcs.cluster.MemberName;
 import io.kumki.dcs.cluster.SlotNames;
@@ -94,7 +93,10 @@ final class NameAtRemote {
     }
 
     private static PeriodicWork newChecks() {
-        return new PeriodicWork(Background.virtual("name-at-remote"), LOG, "can't check whether the remote has a member of this name; trying again");
+        return new PeriodicWork(
+                Background.virtual("name-at-remote"),
+                LOG,
+                "can't check whether the remote has a member of this name; trying again");
     }
 
     private static String scoped(PostgresConfig config) {

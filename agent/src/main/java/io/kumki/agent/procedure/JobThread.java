@@ -1,7 +1,7 @@
 package io.kumki.agent.procedure;
 
-import io.kumki.common.background.Background;
 import io.kumki.agent.ha.procedure.JobResult;
+import io.kumki.common.background.Background;
 import java.io.IOException;
 import java.sql.SQLException;
 import java.util.Locale;
@@ -42,14 +42,18 @@ public final class JobThread {
                             .log("a step of the {} begins", procedure);
                     return perform(work);
                 })
-                .otherwise(error -> JobResult.failed("the step ended with an error of the JVM: " + error))
+                .otherwise(error ->
+                        JobResult.failed("the step ended with an error of the JVM: " + error))
                 .onSuccess(result -> {
                     LOG.atLevel(result.ok() ? Level.INFO : failureLevel.get())
                             .addKeyValue("operation", step)
                             .addKeyValue(
                                     result.ok() ? "outcome" : "error",
                                     result.text().replace("\n", "; "))
-                            .log("a step of the {} {}", procedure, result.ok() ? "is complete" : "failed");
+                            .log(
+                                    "a step of the {} {}",
+                                    procedure,
+                                    result.ok() ? "is complete" : "failed");
                     ended.accept(result);
                 });
     }

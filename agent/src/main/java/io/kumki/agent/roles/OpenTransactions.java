@@ -1,15 +1,14 @@
 package io.kumki.agent.roles;
 
-import io.kumki.common.background.Background;
 import io.kumki.agent.config.PostgresConfig;
 import io.kumki.agent.ha.model.Durations;
 import io.kumki.agent.ha.model.Moment;
 import io.kumki.agent.postgres.health.MonitoringQuery;
 import io.kumki.agent.postgres.sql.PgConnections;
 import io.kumki.agent.time.Deadline;
+import io.kumki.common.background.Background;
 import io.kumki.restapi.Transactions;
 import io.vertx.core.Future;
-import io.vertx.core.Promise;
 import java.sql.Connection;
 import java.sql.ResultSet;
 import java.sql.SQLException;
@@ -107,13 +106,14 @@ public final class OpenTransactions implements Transactions {
 
     @Override
     public Future<List<Session>> open() {
-        return Background.virtual("transactions").call(() -> {
-            try (Connection connection = connect()) {
-                return read(connection).stream()
-                        .filter(one -> one.seconds() >= Moment.LONG_TRANSACTION.toSeconds())
-                        .toList();
-            }
-        });
+        return Background.virtual("transactions")
+                .call(() -> {
+                    try (Connection connection = connect()) {
+                        return read(connection).stream()
+                                .filter(one -> one.seconds() >= Moment.LONG_TRANSACTION.toSeconds())
+                                .toList();
+                    }
+                });
     }
 
     private Connection connect() throws SQLException {

@@ -1,8 +1,5 @@
 package io.kumki.agent.start;
 
-import java.util.function.Function;
-import io.kumki.agent.Stores;
-import io.kumki.agent.AgentProcess;
 import io.kumki.agent.certificates.CertificateFile;
 import io.kumki.agent.certificates.TlsSetup;
 import io.kumki.agent.config.NodeConfig;
@@ -19,8 +16,6 @@ import io.kumki.config.EtcdSettings;
 import io.kumki.config.HostPort;
 import io.kumki.config.InvalidConfigException;
 import io.kumki.config.Problem;
-import io.kumki.dcs.etcd.EtcdClusterStore;
-import io.vertx.core.Vertx;
 import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.net.Socket;
@@ -32,6 +27,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.function.Function;
 
 /**
  * The part of {@code --validate-config} that loads the TLS files and reads from etcd. It blocks.
@@ -47,7 +43,8 @@ public final class ConfigTrial {
      * @param found the mistakes that are known already
      * @param etcd reads from a node's etcd, and returns why that failed
      */
-    public ConfigTrial(LocalConfig local, List<Problem> found, Function<NodeConfig, Optional<String>> etcd)
+    public ConfigTrial(
+            LocalConfig local, List<Problem> found, Function<NodeConfig, Optional<String>> etcd)
             throws InvalidConfigException, RefusedConfigException {
         mistakes = new ArrayList<>(found);
         examplePasswords("", local.tree());

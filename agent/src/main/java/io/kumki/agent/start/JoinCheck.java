@@ -1,24 +1,23 @@
 package io.kumki.agent.start;
 
-import io.kumki.agent.time.LoopClock;
-import io.kumki.agent.postgres.PostgresServer;
-import io.kumki.dcs.OperatorStore;
-import io.kumki.agent.settings.AgentConfiguration;
-import io.vertx.core.net.ClientSSLOptions;
-import io.kumki.agent.config.NodeConfig;
-import java.util.function.Supplier;
-import io.kumki.agent.AgentParts;
 import io.kumki.agent.citus.GroupCheck;
+import io.kumki.agent.config.NodeConfig;
 import io.kumki.agent.peers.NameCheck;
+import io.kumki.agent.postgres.PostgresServer;
+import io.kumki.agent.settings.AgentConfiguration;
+import io.kumki.agent.time.LoopClock;
+import io.kumki.dcs.OperatorStore;
 import io.kumki.dcs.cluster.ClusterView;
 import io.kumki.dcs.cluster.Member;
 import io.kumki.dcs.cluster.MemberName;
 import io.vertx.core.Future;
 import io.vertx.core.Promise;
 import io.vertx.core.Vertx;
+import io.vertx.core.net.ClientSSLOptions;
 import java.time.Duration;
 import java.util.Optional;
 import java.util.function.BooleanSupplier;
+import java.util.function.Supplier;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -39,7 +38,13 @@ public final class JoinCheck {
     private final Promise<ClusterView> result = Promise.promise();
 
     /** The suppliers follow a reload of the configuration. */
-    public record Parts(Supplier<NodeConfig> node, Supplier<ClientSSLOptions> peerTls, AgentConfiguration configuration, OperatorStore store, PostgresServer server, LoopClock clock) {}
+    public record Parts(
+            Supplier<NodeConfig> node,
+            Supplier<ClientSSLOptions> peerTls,
+            AgentConfiguration configuration,
+            OperatorStore store,
+            PostgresServer server,
+            LoopClock clock) {}
 
     public JoinCheck(Vertx vertx, Parts parts, BooleanSupplier ending) {
         this.vertx = vertx;
@@ -78,8 +83,10 @@ public final class JoinCheck {
                     UnprovenPrimary.stop(
                                     parts.server(), parts.configuration().initialSettings().pause())
                             .onComplete(_ ->
-                                    parts.clock().schedule(
-                                            STORE_RETRY, () -> reachStoreAgain(attempt + 1)));
+                                    parts.clock()
+                                            .schedule(
+                                                    STORE_RETRY,
+                                                    () -> reachStoreAgain(attempt + 1)));
                 });
     }
 
@@ -92,7 +99,8 @@ public final class JoinCheck {
                         StartChecks.systemIdentifier(parts.configuration().postgres()).orElse(null))
                 .compose(identifier ->
                         identifier != null
-                                ? GroupCheck.refusal(parts.store(), parts.node().get().citus(), identifier)
+                                ? GroupCheck.refusal(
+                                        parts.store(), parts.node().get().citus(), identifier)
                                 : Future.succeededFuture(Optional.empty()));
     }
 

@@ -1,7 +1,5 @@
 package io.kumki.agent.start;
 
-import io.kumki.dcs.cluster.ClusterSize;
-import io.kumki.agent.settings.AgentConfiguration;
 import io.kumki.agent.config.NodeConfig;
 import io.kumki.agent.config.PostgresConfig;
 import io.kumki.agent.config.RefusedConfigException;
@@ -13,10 +11,11 @@ import io.kumki.agent.postgres.files.DataDirectoryCheck;
 import io.kumki.agent.postgres.files.VolumeLock;
 import io.kumki.agent.postgres.parameters.SessionLibraries;
 import io.kumki.agent.postgres.programs.PgPrograms;
+import io.kumki.agent.settings.AgentConfiguration;
 import io.kumki.config.environment.OwnVariables;
+import io.kumki.dcs.cluster.ClusterSize;
 import io.kumki.dcs.cluster.ClusterView;
 import io.kumki.dcs.cluster.MemberName;
-import io.kumki.dcs.etcd.MemberLimit;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;

@@ -1,6 +1,5 @@
 package io.kumki.agent.start;
 
-import io.kumki.agent.settings.AgentConfiguration;
 import io.kumki.agent.config.ImageSetup;
 import io.kumki.agent.config.ImageSetup.Upgrade;
 import io.kumki.agent.config.NodeConfig;
@@ -13,6 +12,7 @@ import io.kumki.agent.postgres.files.DataDirectories;
 import io.kumki.agent.postgres.files.VolumeLock;
 import io.kumki.agent.postgres.programs.Cancellation;
 import io.kumki.agent.restore.UnconfirmedRestore;
+import io.kumki.agent.settings.AgentConfiguration;
 import io.kumki.agent.upgrade.VolumeShelf;
 import io.kumki.agent.upgrade.VolumeUpgrade;
 import java.io.IOException;

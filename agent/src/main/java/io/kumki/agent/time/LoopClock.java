@@ -1,10 +1,10 @@
 package io.kumki.agent.time;
 
-import java.util.function.Supplier;
-import io.vertx.core.Promise;
 import io.vertx.core.Future;
+import io.vertx.core.Promise;
 import java.time.Duration;
 import java.time.Instant;
+import java.util.function.Supplier;
 
 /** Time, as the loop sees it. Everything runs on the loop's one context. */
 public interface LoopClock {
@@ -21,7 +21,10 @@ public interface LoopClock {
     /** Runs {@code task} on the loop's context soon; from any thread. */
     void execute(Runnable task);
 
-    /** Begins {@code work} on the loop's context; from any thread. An exception that it throws fails the future. */
+    /**
+     * Begins {@code work} on the loop's context; from any thread. An exception that it throws fails
+     * the future.
+     */
     default <T> Future<T> onLoop(Supplier<Future<T>> work) {
         Promise<Void> entered = Promise.promise();
         Future<T> result = entered.future().compose(_ -> work.get());

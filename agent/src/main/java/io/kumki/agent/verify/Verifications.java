@@ -1,14 +1,12 @@
 package io.kumki.agent.verify;
 
-import org.slf4j.LoggerFactory;
-import org.slf4j.Logger;
-import io.kumki.common.background.Background;
 import io.kumki.agent.backup.BackupRequests;
 import io.kumki.agent.config.BackupSettings;
 import io.kumki.agent.config.PostgresConfig;
 import io.kumki.agent.ha.model.Situation;
 import io.kumki.agent.time.LoopClock;
 import io.kumki.agent.time.Within;
+import io.kumki.common.background.Background;
 import io.kumki.dcs.cluster.MemberName;
 import io.kumki.restapi.BackupControl.Refused;
 import io.kumki.restapi.VerificationControl;
@@ -25,6 +23,8 @@ import java.util.UUID;
 import java.util.concurrent.TimeoutException;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /**
  * Starts the scheduled and the requested verifications, one at a time. The loop never waits for
@@ -146,7 +146,10 @@ public final class Verifications implements VerificationControl {
                 .run(task, clock::execute)
                 .onComplete(result -> {
                     if (result.failed()) {
-                        LOG.atError().setCause(result.cause()).log("a verification, or the removal of its data, ended without a result");
+                        LOG.atError()
+                                .setCause(result.cause())
+                                .log(
+                                        "a verification, or the removal of its data, ended without a result");
                     }
                     running = Optional.empty();
                     ended.complete();

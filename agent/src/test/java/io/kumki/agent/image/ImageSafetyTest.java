@@ -4,9 +4,9 @@ import static io.kumki.agent.image.FakeContainer.MEMBER;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.kumki.restapi.RestConfig;
 import io.kumki.agent.config.check.StrictValidator;
 import io.kumki.agent.config.merge.EffectiveConfig;
+import io.kumki.restapi.RestConfig;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;

@@ -40,7 +40,10 @@ class SnapshotMakerTest {
     @Test
     void theViewOfTheStoreIsValidForOneTtlAfterItWasAskedFor() {
         NodeSnapshot.CachedCluster cached =
-                snapshotOf(LED, stopped(), Optional.of(new SnapshotMaker.LastGood(LED, NOW - 7, SEEN)))
+                snapshotOf(
+                                LED,
+                                stopped(),
+                                Optional.of(new SnapshotMaker.LastGood(LED, NOW - 7, SEEN)))
                         .cluster()
                         .orElseThrow();
         assertThat(cached.validUntilNanos()).isEqualTo(NOW - 7 + TTL);
@@ -49,7 +52,10 @@ class SnapshotMakerTest {
     @Test
     void aReadThatFailedDropsTheViewButNotWhenTheStoreWasLastSeen() {
         NodeSnapshot node =
-                snapshotOf(LED.silent(), stopped(), Optional.of(new SnapshotMaker.LastGood(LED, NOW, SEEN)));
+                snapshotOf(
+                        LED.silent(),
+                        stopped(),
+                        Optional.of(new SnapshotMaker.LastGood(LED, NOW, SEEN)));
         assertThat(node.cluster()).isEmpty();
         assertThat(node.loop().dcsLastSeen()).isEqualTo(SEEN);
         assertThat(snapshotOf(LED, stopped(), Optional.empty()).loop().dcsLastSeen())
@@ -71,7 +77,8 @@ class SnapshotMakerTest {
         NodeSnapshot node = snapshotOf(LED, mute, Optional.empty());
         assertThat(node.server().state()).isEqualTo("unknown");
         assertThat(node.server().answer()).isEmpty();
-        assertThat(snapshotOf(LED, stopped(), Optional.empty()).server().state()).isEqualTo("stopped");
+        assertThat(snapshotOf(LED, stopped(), Optional.empty()).server().state())
+                .isEqualTo("stopped");
     }
 
     @Test

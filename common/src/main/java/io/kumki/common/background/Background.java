@@ -27,7 +27,8 @@ public record Background(Executor threads) {
     }
 
     /**
-     * For work on files, or with name lookups. On a virtual thread it would block a carrier, which a promotion may need.
+     * For work on files, or with name lookups. On a virtual thread it would block a carrier, which
+     * a promotion may need.
      */
     public static Background platform(String name) {
         return new Background(task -> Thread.ofPlatform().daemon().name(name).start(task));
@@ -41,7 +42,8 @@ public record Background(Executor threads) {
     /** The future completes through {@code completer}, such as the loop's context. */
     public <T> Future<T> call(Callable<T> work, Executor completer) {
         Promise<T> result = Promise.promise();
-        // a virtual thread is queued before its carrier starts, so it may run although its start has failed
+        // a virtual thread is queued before its carrier starts, so it may run although its start
+        // has failed
         AtomicBoolean claimed = new AtomicBoolean();
         try {
             threads.execute(() -> {

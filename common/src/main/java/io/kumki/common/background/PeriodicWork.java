@@ -11,10 +11,12 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 
 /**
- * Work that repeats beside the loop. Its owner asks after each turn whether a run is due, so an idle agent needs no timer for it.
+ * Work that repeats beside the loop. Its owner asks after each turn whether a run is due, so an
+ * idle agent needs no timer for it.
  *
- * <p>Two runs never overlap, and each sees what the previous one wrote. A failure of any kind ends only its own run, even a thread that
- * can't start. It is logged once for as long as it stays the same. Thread-safe.
+ * <p>Two runs never overlap, and each sees what the previous one wrote. A failure of any kind ends
+ * only its own run, even a thread that can't start. It is logged once for as long as it stays the
+ * same. Thread-safe.
  */
 public final class PeriodicWork {
 
@@ -124,7 +126,10 @@ public final class PeriodicWork {
         }
     }
 
-    /** A checked exception is trouble outside. Anything else may be a defect, so it gets its stack trace. */
+    /**
+     * A checked exception is trouble outside. Anything else may be a defect, so it gets its stack
+     * trace.
+     */
     private void report(Throwable failure) {
         if (failure instanceof RuntimeException || failure instanceof Error) {
             log.atError().setCause(failure).log(failureMessage);

@@ -15,16 +15,20 @@ class BackgroundTest {
 
     @Test
     void theWorkRunsOnAThreadWithItsName() {
-        for (Background background : new Background[] {Background.virtual("job"), Background.platform("job")}) {
-            assertThat(background.call(() -> Thread.currentThread().getName()).await()).isEqualTo("job");
+        for (Background background :
+                new Background[] {Background.virtual("job"), Background.platform("job")}) {
+            assertThat(background.call(() -> Thread.currentThread().getName()).await())
+                    .isEqualTo("job");
         }
     }
 
     @Test
     void anErrorOfTheWorkFailsTheFuture() {
-        Future<Void> result = new Background(Runnable::run).run(() -> {
-            throw noThread;
-        });
+        Future<Void> result =
+                new Background(Runnable::run)
+                        .run(() -> {
+                            throw noThread;
+                        });
 
         assertThat(result.cause()).isSameAs(noThread);
     }
@@ -41,10 +45,11 @@ class BackgroundTest {
     @Test
     void workWhoseStartHasFailedNeverRuns() {
         AtomicBoolean ran = new AtomicBoolean();
-        Background queuesAndFails = new Background(task -> {
-            queued.add(task);
-            throw noThread;
-        });
+        Background queuesAndFails =
+                new Background(task -> {
+                    queued.add(task);
+                    throw noThread;
+                });
 
         Future<Void> result = queuesAndFails.run(() -> ran.set(true));
         queued.remove().run();

@@ -123,7 +123,9 @@ class PeriodicWorkTest {
             finishRun();
         }
 
-        assertThat(log).extracting(SubstituteLoggingEvent::getLevel).containsExactly(Level.WARN, Level.WARN, Level.WARN);
+        assertThat(log)
+                .extracting(SubstituteLoggingEvent::getLevel)
+                .containsExactly(Level.WARN, Level.WARN, Level.WARN);
     }
 
     private boolean start(String name) {

@@ -7,7 +7,10 @@ import java.util.Comparator;
 import java.util.Map;
 import java.util.stream.Stream;
 
-/** The dynamic configuration as a part of the node's file, below {@code bootstrap.dcs}. It is derived from {@link ClusterSetting}. */
+/**
+ * The dynamic configuration as a part of the node's file, below {@code bootstrap.dcs}. It is
+ * derived from {@link ClusterSetting}.
+ */
 final class ClusterSchema {
 
     private ClusterSchema() {}
@@ -17,15 +20,24 @@ final class ClusterSchema {
         // the manual lists the older names of single values first
         Stream<Setting> olderNames =
                 Stream.of(ClusterSetting.values())
-                        .sorted(Comparator.comparing(one -> !(one.type() instanceof SettingType.Scalar)))
-                        .flatMap(one -> one.olderKeys().stream().map(older -> Setting.key(older, Form.ANY).olderNameOf(one.key())));
+                        .sorted(
+                                Comparator.comparing(
+                                        one -> !(one.type() instanceof SettingType.Scalar)))
+                        .flatMap(one ->
+                                one.olderKeys().stream()
+                                        .map(older ->
+                                                Setting.key(older, Form.ANY)
+                                                        .olderNameOf(one.key())));
         return Stream.concat(
-                Stream.of(ClusterSetting.values()).flatMap(one -> Stream.concat(Stream.of(describe(one)), inside(one))),
+                Stream.of(ClusterSetting.values())
+                        .flatMap(one -> Stream.concat(Stream.of(describe(one)), inside(one))),
                 olderNames);
     }
 
     private static Stream<Setting> inside(ClusterSetting section) {
-        return Stream.of(ClusterSectionKey.values()).map(Key::setting).filter(inner -> inner.path().startsWith(section.key() + "."));
+        return Stream.of(ClusterSectionKey.values())
+                .map(Key::setting)
+                .filter(inner -> inner.path().startsWith(section.key() + "."));
     }
 
     private static Setting describe(ClusterSetting one) {
@@ -34,7 +46,9 @@ final class ClusterSchema {
             return setting.ignored(one.meaning());
         }
         Setting listed = one.meaning().isEmpty() ? setting : setting.means(one.meaning());
-        return one.type() instanceof SettingType.Scalar ? listed.byDefault(one.plainValue(Map.of())) : listed;
+        return one.type() instanceof SettingType.Scalar
+                ? listed.byDefault(one.plainValue(Map.of()))
+                : listed;
     }
 
     private static Form form(ClusterSetting one) {
@@ -48,10 +62,13 @@ final class ClusterSchema {
     private static Form form(SettingType type) {
         return switch (type) {
             case SettingType.Flag _ -> Form.BOOLEAN;
-            case SettingType.Count count -> Form.number(count.least(), count.most()).runsWithAnyNumber();
+            case SettingType.Count count ->
+                    Form.number(count.least(), count.most()).runsWithAnyNumber();
             case SettingType.Timeout timeout -> Form.atLeast(timeout.least());
             case SettingType.LoopTime time -> Form.atLeast(time.least());
-            case SettingType.TimeSpan span -> Form.seconds(span.shortest() == SettingType.TimeSpan.Shortest.ZERO ? 0 : 1).runsWithAnyNumber();
+            case SettingType.TimeSpan span ->
+                    Form.seconds(span.shortest() == SettingType.TimeSpan.Shortest.ZERO ? 0 : 1)
+                            .runsWithAnyNumber();
             case SettingType.Synchronous _ -> SpecialForms.SYNCHRONOUS_MODE;
             case SettingType.Mapping _, SettingType.Remote _ -> Form.MAPPING;
             case SettingType.ListOfMappings _ -> Form.TEXTS_OR_MAPPINGS;
@@ -66,7 +83,8 @@ final class ClusterSchema {
             case SettingType.Count _, SettingType.Timeout _, SettingType.LoopTime _ -> "an integer";
             case SettingType.Mapping _, SettingType.Remote _ -> "a mapping";
             case SettingType.ListOfMappings _ -> "a list";
-            case SettingType.TimeSpan _, SettingType.Synchronous _, SettingType.Unsupported _ -> form(type).expected();
+            case SettingType.TimeSpan _, SettingType.Synchronous _, SettingType.Unsupported _ ->
+                    form(type).expected();
         };
     }
 }

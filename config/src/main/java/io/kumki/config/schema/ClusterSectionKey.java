@@ -2,7 +2,10 @@ package io.kumki.config.schema;
 
 import static io.kumki.config.schema.Setting.key;
 
-/** The keys inside the sections of the dynamic configuration. {@link ClusterSchema} has the top level. */
+/**
+ * The keys inside the sections of the dynamic configuration. {@link ClusterSchema} has the top
+ * level.
+ */
 @SuppressWarnings("ImmutableEnumChecker") // a Setting never changes
 public enum ClusterSectionKey implements Key {
     PARAMETERS(PostgresKey.PARAMETERS.setting().unlisted()),

@@ -20,40 +20,89 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The one description of each top-level key of the dynamic configuration. The key is the constant's name in lower case.
+ * The one description of each top-level key of the dynamic configuration. The key is the constant's
+ * name in lower case.
  *
- * <p>The known keys, the warnings about values, {@code --validate-config}, {@code --dry-run} and {@code docs/reference/settings.md} all
- * come from here. A new setting is a constant here, and a component of {@link ClusterSettings} through which the rules read it.
+ * <p>The known keys, the warnings about values, {@code --validate-config}, {@code --dry-run} and
+ * {@code docs/reference/settings.md} all come from here. A new setting is a constant here, and a
+ * component of {@link ClusterSettings} through which the rules read it.
  */
 @SuppressWarnings("ImmutableEnumChecker") // the fields are records and unmodifiable lists
 public enum ClusterSetting {
     /** Shorter leases leave no room for one read, one renewal and a stop of the server. */
-    TTL(new LoopTime(5, 30), "length of the leader's lease in seconds. At least 20 while any member runs Patroni"),
+    TTL(
+            new LoopTime(5, 30),
+            "length of the leader's lease in seconds. At least 20 while any member runs Patroni"),
     LOOP_WAIT(new LoopTime(1, 10), "seconds between two loop iterations"),
     RETRY_TIMEOUT(new LoopTime(3, 10), "seconds that a call to etcd or PostgreSQL may take"),
-    MAXIMUM_LAG_ON_FAILOVER(Count.from(0, 1_048_576), "a standby that is more bytes behind isn't promoted automatically"),
-    MAXIMUM_LAG_ON_SYNCNODE(Count.from(Long.MIN_VALUE, -1), new Validation.From(-1), "a synchronous standby that is more bytes behind is replaced; -1: never"),
-    CHECK_TIMELINE(new Flag(), new Validation.None(), "a standby on an older timeline than the cluster's isn't promoted automatically"),
-    MAX_TIMELINES_HISTORY(Count.from(0, 0), new Validation.None(), "entries that `kumkictl history` keeps; 0: up to the [limit](configuration.md#limits) of 10,000"),
-    FAILSAFE_MODE(new Flag(), new Validation.None(), "the primary [continues without etcd](../options/failsafe.md) while all members answer"),
-    FAST_FAILOVER(new Flag(), new Validation.None(), "in a synchronous mode, the standbys [replace a dead machine](../options/fast-failover.md) without waiting for its lease"),
-    PAUSE(new Flag(), new Validation.None(), "[maintenance mode](../tasks/operate.md#maintenance-mode)"),
-    SLOTS(new Mapping(SettingType.IGNORED), new Validation.None(), "[permanent replication slots](../options/slots.md)", "permanent_slots", "permanent_replication_slots"),
+    MAXIMUM_LAG_ON_FAILOVER(
+            Count.from(0, 1_048_576),
+            "a standby that is more bytes behind isn't promoted automatically"),
+    MAXIMUM_LAG_ON_SYNCNODE(
+            Count.from(Long.MIN_VALUE, -1),
+            new Validation.From(-1),
+            "a synchronous standby that is more bytes behind is replaced; -1: never"),
+    CHECK_TIMELINE(
+            new Flag(),
+            new Validation.None(),
+            "a standby on an older timeline than the cluster's isn't promoted automatically"),
+    MAX_TIMELINES_HISTORY(
+            Count.from(0, 0),
+            new Validation.None(),
+            "entries that `kumkictl history` keeps; 0: up to the [limit](configuration.md#limits) of 10,000"),
+    FAILSAFE_MODE(
+            new Flag(),
+            new Validation.None(),
+            "the primary [continues without etcd](../options/failsafe.md) while all members answer"),
+    FAST_FAILOVER(
+            new Flag(),
+            new Validation.None(),
+            "in a synchronous mode, the standbys [replace a dead machine](../options/fast-failover.md) without waiting for its lease"),
+    PAUSE(
+            new Flag(),
+            new Validation.None(),
+            "[maintenance mode](../tasks/operate.md#maintenance-mode)"),
+    SLOTS(
+            new Mapping(SettingType.IGNORED),
+            new Validation.None(),
+            "[permanent replication slots](../options/slots.md)",
+            "permanent_slots",
+            "permanent_replication_slots"),
     IGNORE_SLOTS(new ListOfMappings(), new Validation.None(), "slots that the agent leaves alone"),
-    MEMBER_SLOTS_TTL(new TimeSpan(Shortest.ZERO, Duration.ofMinutes(30)), "how long the slot of an absent member is kept"),
+    MEMBER_SLOTS_TTL(
+            new TimeSpan(Shortest.ZERO, Duration.ofMinutes(30)),
+            "how long the slot of an absent member is kept"),
     /** A member records only 20 crashes, so a higher limit would never be reached. */
-    CRASH_LOOP_LIMIT(new Count(0, 20, 3), "number of crashes that make a [crash loop](../trouble/crashes.md); 0: never"),
-    CRASH_LOOP_WINDOW(new TimeSpan(Shortest.ABOVE_ZERO, Duration.ofMinutes(10)), "time within which those crashes count"),
+    CRASH_LOOP_LIMIT(
+            new Count(0, 20, 3),
+            "number of crashes that make a [crash loop](../trouble/crashes.md); 0: never"),
+    CRASH_LOOP_WINDOW(
+            new TimeSpan(Shortest.ABOVE_ZERO, Duration.ofMinutes(10)),
+            "time within which those crashes count"),
     POSTGRESQL(new Mapping(SettingType.REFUSED), ""),
-    PRIMARY_START_TIMEOUT(new Timeout(0, 300), "seconds that a primary may take to start before another member takes over; 0: at once", "master_start_timeout"),
-    PRIMARY_STOP_TIMEOUT(new Timeout(Long.MIN_VALUE, 0), new Validation.From(0), "in synchronous mode, seconds until a clean stop of the primary is cut short; 0: only if it [makes no progress](../tasks/operate.md#stop-and-start)", "master_stop_timeout"),
+    PRIMARY_START_TIMEOUT(
+            new Timeout(0, 300),
+            "seconds that a primary may take to start before another member takes over; 0: at once",
+            "master_start_timeout"),
+    PRIMARY_STOP_TIMEOUT(
+            new Timeout(Long.MIN_VALUE, 0),
+            new Validation.From(0),
+            "in synchronous mode, seconds until a clean stop of the primary is cut short; 0: only if it [makes no progress](../tasks/operate.md#stop-and-start)",
+            "master_stop_timeout"),
     STANDBY_CLUSTER(new Remote(), ""),
-    SYNCHRONOUS_MODE(new Synchronous(), "whether commits [wait for standbys](../options/synchronous.md)"),
+    SYNCHRONOUS_MODE(
+            new Synchronous(), "whether commits [wait for standbys](../options/synchronous.md)"),
     SYNCHRONOUS_MODE_STRICT(new Flag(), "commits also wait while there is no standby"),
-    SYNCHRONOUS_NODE_COUNT(Count.from(0, 1), new Validation.From(1), "number of standbys that confirm each commit"),
+    SYNCHRONOUS_NODE_COUNT(
+            Count.from(0, 1),
+            new Validation.From(1),
+            "number of standbys that confirm each commit"),
     PRIMARY_RACE_BACKOFF(new Unsupported(), "not supported; causes a warning");
 
-    /** What {@code --validate-config} accepts. For keys that Patroni has too, it follows Patroni's check. */
+    /**
+     * What {@code --validate-config} accepts. For keys that Patroni has too, it follows Patroni's
+     * check.
+     */
     public sealed interface Validation {
         /** The type and its range. */
         record ByType() implements Validation {}
@@ -109,7 +158,8 @@ public enum ClusterSetting {
     }
 
     /**
-     * What members use under a dynamic configuration, as people write it: a flag, a number, seconds or a word.
+     * What members use under a dynamic configuration, as people write it: a flag, a number, seconds
+     * or a word.
      *
      * @throws ClassCastException unless the type is a {@link Scalar}
      */

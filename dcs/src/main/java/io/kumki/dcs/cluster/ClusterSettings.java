@@ -1,12 +1,13 @@
 package io.kumki.dcs.cluster;
 
-import org.jspecify.annotations.Nullable;
 import java.time.Duration;
 import java.util.Map;
 import java.util.Optional;
+import org.jspecify.annotations.Nullable;
 
 /**
- * The settings of the dynamic configuration that steer the HA loop, as members use them. {@link ClusterSetting} describes each.
+ * The settings of the dynamic configuration that steer the HA loop, as members use them. {@link
+ * ClusterSetting} describes each.
  *
  * @param timing lease length, turn length, budget of one store operation; already adjusted to their
  *     rule
@@ -59,7 +60,10 @@ public record ClusterSettings(
     public record Timing(Duration ttl, Duration loopWait, Duration retryTimeout) {
         public static final Timing DEFAULT = of(Map.of());
 
-        /** Adjusts the times to their rule. A turn may need one timeout to read and one to renew before the previous lease expires. */
+        /**
+         * Adjusts the times to their rule. A turn may need one timeout to read and one to renew
+         * before the previous lease expires.
+         */
         static Timing of(Map<String, ? extends @Nullable Object> values) {
             long ttl = ClusterSetting.TTL.duration(values).toSeconds();
             long loopWait = ClusterSetting.LOOP_WAIT.duration(values).toSeconds();
@@ -70,7 +74,10 @@ public record ClusterSettings(
             } else if (loopWait + 2 * retry > ttl) {
                 loopWait = ttl - 2 * retry;
             }
-            return new Timing(Duration.ofSeconds(ttl), Duration.ofSeconds(loopWait), Duration.ofSeconds(retry));
+            return new Timing(
+                    Duration.ofSeconds(ttl),
+                    Duration.ofSeconds(loopWait),
+                    Duration.ofSeconds(retry));
         }
     }
 
@@ -110,7 +117,8 @@ public record ClusterSettings(
 
     /** Reads the settings of a dynamic configuration given as nested maps; never fails. */
     public static ClusterSettings of(Map<String, ?> values) {
-        Optional<StandbyCluster> standbyCluster = StandbySection.read(values.get(StandbySection.KEY));
+        Optional<StandbyCluster> standbyCluster =
+                StandbySection.read(values.get(StandbySection.KEY));
         boolean strict = ClusterSetting.SYNCHRONOUS_MODE_STRICT.flag(values);
         return new ClusterSettings(
                 Timing.of(values),
@@ -123,11 +131,15 @@ public record ClusterSettings(
                 ClusterSetting.FAILSAFE_MODE.flag(values),
                 ClusterSetting.FAST_FAILOVER.flag(values),
                 ClusterSetting.PAUSE.flag(values),
-                standbyCluster.isPresent() ? SynchronousMode.OFF : (SynchronousMode) ClusterSetting.SYNCHRONOUS_MODE.read(values),
+                standbyCluster.isPresent()
+                        ? SynchronousMode.OFF
+                        : (SynchronousMode) ClusterSetting.SYNCHRONOUS_MODE.read(values),
                 strict,
                 Math.max(ClusterSetting.SYNCHRONOUS_NODE_COUNT.count(values), strict ? 1 : 0),
                 standbyCluster,
                 ClusterSetting.MEMBER_SLOTS_TTL.duration(values),
-                new CrashLoop(ClusterSetting.CRASH_LOOP_LIMIT.count(values), ClusterSetting.CRASH_LOOP_WINDOW.duration(values)));
+                new CrashLoop(
+                        ClusterSetting.CRASH_LOOP_LIMIT.count(values),
+                        ClusterSetting.CRASH_LOOP_WINDOW.duration(values)));
     }
 }

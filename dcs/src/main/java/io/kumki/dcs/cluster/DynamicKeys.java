@@ -1,28 +1,31 @@
 package io.kumki.dcs.cluster;
 
-import java.util.stream.Stream;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /** The keys of the dynamic configuration that have a meaning for Kumki or Patroni. */
 public final class DynamicKeys {
 
-    private static final List<String> TOP_LEVEL = Stream.of(ClusterSetting.values()).flatMap(ClusterSetting::keys).toList();
+    private static final List<String> TOP_LEVEL =
+            Stream.of(ClusterSetting.values()).flatMap(ClusterSetting::keys).toList();
 
     /** The keys of the section {@code postgresql}. */
     public static final List<String> POSTGRESQL =
-            List.of(("bin_dir bin_name database config_base_name custom_conf parameters pg_hba pg_ident"
-                    + " recovery_conf use_slots use_pg_rewind"
-                    + " remove_data_directory_on_rewind_failure"
-                    + " remove_data_directory_on_diverged_timelines create_replica_methods"
-                    + " create_replica_method basebackup callbacks pre_promote before_stop"
-                    + " pg_ctl_timeout use_unix_socket use_unix_socket_repl krbsrvname rewind"
-                    + " parameters_primary parameters_replica parameters_standby_leader"
-                    + " pg_hba_primary pg_hba_replica pg_hba_standby_leader pg_ident_primary"
-                    + " pg_ident_replica pg_ident_standby_leader").split(" ", -1));
+            List.of(
+                    ("bin_dir bin_name database config_base_name custom_conf parameters pg_hba pg_ident"
+                                    + " recovery_conf use_slots use_pg_rewind"
+                                    + " remove_data_directory_on_rewind_failure"
+                                    + " remove_data_directory_on_diverged_timelines create_replica_methods"
+                                    + " create_replica_method basebackup callbacks pre_promote before_stop"
+                                    + " pg_ctl_timeout use_unix_socket use_unix_socket_repl krbsrvname rewind"
+                                    + " parameters_primary parameters_replica parameters_standby_leader"
+                                    + " pg_hba_primary pg_hba_replica pg_hba_standby_leader pg_ident_primary"
+                                    + " pg_ident_replica pg_ident_standby_leader")
+                            .split(" ", -1));
 
     private DynamicKeys() {}
 

@@ -9,8 +9,8 @@ import java.util.OptionalLong;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The type, range and default of a {@link ClusterSetting}. As in Patroni, any value can be stored. So a type says both what members
- * make of a value, and what the operator should learn about it.
+ * The type, range and default of a {@link ClusterSetting}. As in Patroni, any value can be stored.
+ * So a type says both what members make of a value, and what the operator should learn about it.
  */
 public sealed interface SettingType {
 
@@ -34,7 +34,10 @@ public sealed interface SettingType {
         }
 
         private static Optional<Deviation> ofLength(long seconds) {
-            return when(seconds > MAX_SECONDS, "at most " + MAX_SECONDS + " seconds", "members take the largest allowed");
+            return when(
+                    seconds > MAX_SECONDS,
+                    "at most " + MAX_SECONDS + " seconds",
+                    "members take the largest allowed");
         }
 
         public String text(String key, Object value) {
@@ -44,7 +47,10 @@ public sealed interface SettingType {
 
     /** A type with a single value and a default. */
     sealed interface Scalar extends SettingType {
-        /** What members use: the default if the value is absent or of another type, and otherwise the nearest value in the range. */
+        /**
+         * What members use: the default if the value is absent or of another type, and otherwise
+         * the nearest value in the range.
+         */
         Object read(@Nullable Object value);
     }
 
@@ -57,7 +63,10 @@ public sealed interface SettingType {
 
         @Override
         public Optional<Deviation> deviation(Object value) {
-            return Deviation.when(LenientValues.bool(value).isEmpty(), Deviation.TRUTH, "members treat it as false");
+            return Deviation.when(
+                    LenientValues.bool(value).isEmpty(),
+                    Deviation.TRUTH,
+                    "members treat it as false");
         }
     }
 
@@ -79,7 +88,8 @@ public sealed interface SettingType {
             long used = read(value);
             return written.isEmpty()
                     ? Optional.of(new Deviation(allowed(), Deviation.DEFAULT))
-                    : Deviation.when(written.getAsLong() != used, allowed(), "members take " + used);
+                    : Deviation.when(
+                            written.getAsLong() != used, allowed(), "members take " + used);
         }
 
         private String allowed() {
@@ -90,16 +100,22 @@ public sealed interface SettingType {
         }
     }
 
-    /** Whole seconds, without a unit. A negative number counts as 0, and is worth a remark only below {@code least}. */
+    /**
+     * Whole seconds, without a unit. A negative number counts as 0, and is worth a remark only
+     * below {@code least}.
+     */
     record Timeout(long least, long standard) implements Scalar {
         @Override
         public Duration read(@Nullable Object value) {
-            return Duration.ofSeconds(Math.clamp(LenientValues.integer(value).orElse(standard), 0, MAX_SECONDS));
+            return Duration.ofSeconds(
+                    Math.clamp(LenientValues.integer(value).orElse(standard), 0, MAX_SECONDS));
         }
 
         @Override
         public Optional<Deviation> deviation(Object value) {
-            return Count.from(least, standard).deviation(value).or(() -> Deviation.ofLength(LenientValues.integer(value).orElseThrow()));
+            return Count.from(least, standard)
+                    .deviation(value)
+                    .or(() -> Deviation.ofLength(LenientValues.integer(value).orElseThrow()));
         }
     }
 
@@ -107,7 +123,8 @@ public sealed interface SettingType {
     record LoopTime(long least, long standard) implements Scalar {
         @Override
         public Duration read(@Nullable Object value) {
-            return Duration.ofSeconds(Math.clamp(LenientValues.integer(value).orElse(standard), least, MAX_SECONDS));
+            return Duration.ofSeconds(
+                    Math.clamp(LenientValues.integer(value).orElse(standard), least, MAX_SECONDS));
         }
 
         @Override
@@ -116,7 +133,10 @@ public sealed interface SettingType {
             OptionalLong seconds = LenientValues.integer(value);
             return seconds.isEmpty()
                     ? Optional.of(new Deviation(allowed, REFUSED))
-                    : Deviation.when(seconds.getAsLong() < least, allowed, "members take the smallest allowed")
+                    : Deviation.when(
+                                    seconds.getAsLong() < least,
+                                    allowed,
+                                    "members take the smallest allowed")
                             .or(() -> Deviation.ofLength(seconds.getAsLong()));
         }
     }
@@ -133,7 +153,9 @@ public sealed interface SettingType {
         @Override
         public Duration read(@Nullable Object value) {
             Duration longest = Duration.ofSeconds(MAX_SECONDS);
-            return longEnough(value).map(time -> time.compareTo(longest) > 0 ? longest : time).orElse(standard);
+            return longEnough(value)
+                    .map(time -> time.compareTo(longest) > 0 ? longest : time)
+                    .orElse(standard);
         }
 
         @Override
@@ -142,11 +164,16 @@ public sealed interface SettingType {
             String least = shortest == Shortest.ZERO ? "at least 0" : "more than 0";
             return time.isPresent()
                     ? Deviation.ofLength(time.get().toSeconds())
-                    : Optional.of(new Deviation("seconds, or a number with s, min, h or d, " + least, Deviation.DEFAULT));
+                    : Optional.of(
+                            new Deviation(
+                                    "seconds, or a number with s, min, h or d, " + least,
+                                    Deviation.DEFAULT));
         }
 
         private Optional<Duration> longEnough(@Nullable Object value) {
-            return LenientValues.seconds(value).filter(time -> time.isPositive() || (time.isZero() && shortest == Shortest.ZERO));
+            return LenientValues.seconds(value)
+                    .filter(time ->
+                            time.isPositive() || (time.isZero() && shortest == Shortest.ZERO));
         }
     }
 
@@ -193,7 +220,9 @@ public sealed interface SettingType {
         }
     }
 
-    /** Only versions of Patroni after 4.1 apply it. {@link DynamicKeys#unsupported} has the warning. */
+    /**
+     * Only versions of Patroni after 4.1 apply it. {@link DynamicKeys#unsupported} has the warning.
+     */
     record Unsupported() implements SettingType {
         @Override
         public Optional<Deviation> deviation(Object value) {

@@ -7,7 +7,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.function.Predicate;
-import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -30,8 +29,13 @@ public final class SettingsCheck {
             timing(values).ifPresent(findings::add);
         }
         findings.addAll(findingsOfLoop(values));
-        Map<?, ?> postgresql = values.get("postgresql") instanceof Map<?, ?> section ? section : Map.of();
-        deviation(new SettingType.Mapping(SettingType.REFUSED), "postgresql.parameters", postgresql.get("parameters")).ifPresent(findings::add);
+        Map<?, ?> postgresql =
+                values.get("postgresql") instanceof Map<?, ?> section ? section : Map.of();
+        deviation(
+                        new SettingType.Mapping(SettingType.REFUSED),
+                        "postgresql.parameters",
+                        postgresql.get("parameters"))
+                .ifPresent(findings::add);
         if (postgresql.get("parameters") instanceof Map<?, ?> parameters) {
             findings.addAll(ControlledParameters.findings(parameters));
         }
@@ -49,23 +53,32 @@ public final class SettingsCheck {
     public static List<String> findingsOfLoop(Map<String, ? extends @Nullable Object> values) {
         List<String> findings = deviations(values, type -> !(type instanceof LoopTime));
         StandbySection.mistake(values)
-                .ifPresent(mistake -> findings.add(mistake.text() + ": members keep the previous standby_cluster"));
+                .ifPresent(mistake ->
+                        findings.add(
+                                mistake.text() + ": members keep the previous standby_cluster"));
         findings.addAll(DynamicKeys.unsupported(values));
         return List.copyOf(findings);
     }
 
-    private static List<String> deviations(Map<String, ? extends @Nullable Object> values, Predicate<SettingType> types) {
+    private static List<String> deviations(
+            Map<String, ? extends @Nullable Object> values, Predicate<SettingType> types) {
         List<String> findings = new ArrayList<>();
         for (ClusterSetting setting : ClusterSetting.values()) {
             if (types.test(setting.type())) {
-                setting.keys().forEach(key -> deviation(setting.type(), key, values.get(key)).ifPresent(findings::add));
+                setting.keys()
+                        .forEach(key ->
+                                deviation(setting.type(), key, values.get(key))
+                                        .ifPresent(findings::add));
             }
         }
         return findings;
     }
 
-    private static Optional<String> deviation(SettingType type, String key, @Nullable Object value) {
-        return value == null ? Optional.empty() : type.deviation(value).map(found -> found.text(key, value));
+    private static Optional<String> deviation(
+            SettingType type, String key, @Nullable Object value) {
+        return value == null
+                ? Optional.empty()
+                : type.deviation(value).map(found -> found.text(key, value));
     }
 
     private static Optional<String> timing(Map<String, ? extends @Nullable Object> values) {
@@ -80,6 +93,11 @@ public final class SettingsCheck {
                 ("loop_wait: %d, retry_timeout: %d, ttl: %d (allowed: loop_wait + 2 *"
                                 + " retry_timeout <= ttl): members take loop_wait %d and"
                                 + " retry_timeout %d")
-                        .formatted(loopWait, retry, ttl, taken.loopWait().toSeconds(), taken.retryTimeout().toSeconds()));
+                        .formatted(
+                                loopWait,
+                                retry,
+                                ttl,
+                                taken.loopWait().toSeconds(),
+                                taken.retryTimeout().toSeconds()));
     }
 }

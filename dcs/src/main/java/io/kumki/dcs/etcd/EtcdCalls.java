@@ -27,8 +27,8 @@ import org.slf4j.LoggerFactory;
  * Sends requests to etcd until one endpoint answers or the budget is used up.
  *
  * <p>A call tries each endpoint, best first, each with its own deadline. Then it pauses and starts
- * another round. {@link CallFailure} classifies each failure. A request sent {@link Repeat#ONCE} ends
- * at the first attempt that may have been applied, so it is applied at most once.
+ * another round. {@link CallFailure} classifies each failure. A request sent {@link Repeat#ONCE}
+ * ends at the first attempt that may have been applied, so it is applied at most once.
  *
  * <p>All state belongs to one context; gRPC's threads only hand over to it.
  */
@@ -355,7 +355,8 @@ final class EtcdCalls {
         }
 
         private void refused(Endpoint endpoint, CallFailure failure) {
-            CallFailure told = inDoubt ? new CallFailure(CallFailure.Kind.IN_DOUBT, failure.text()) : failure;
+            CallFailure told =
+                    inDoubt ? new CallFailure(CallFailure.Kind.IN_DOUBT, failure.text()) : failure;
             promise.fail(
                     new EtcdCallException(
                             told,
@@ -371,7 +372,8 @@ final class EtcdCalls {
         }
 
         private void giveUp() {
-            CallFailure.Kind kind = inDoubt ? CallFailure.Kind.IN_DOUBT : CallFailure.Kind.NOT_APPLIED;
+            CallFailure.Kind kind =
+                    inDoubt ? CallFailure.Kind.IN_DOUBT : CallFailure.Kind.NOT_APPLIED;
             double seconds = (nanoClock.getAsLong() - startNanos) / 1e9;
             boolean certificate = last.text().contains("certificate");
             String advice =

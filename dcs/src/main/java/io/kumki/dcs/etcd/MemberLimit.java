@@ -1,13 +1,11 @@
 package io.kumki.dcs.etcd;
 
-import io.kumki.dcs.cluster.ClusterSize;
 import io.etcd.jetcd.api.KeyValue;
-import io.kumki.dcs.cluster.ClusterView;
+import io.kumki.dcs.cluster.ClusterSize;
 import io.kumki.dcs.cluster.MemberName;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
-import java.util.Optional;
 import java.util.function.Predicate;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -15,10 +13,10 @@ import org.slf4j.LoggerFactory;
 /**
  * How many member keys an agent reads.
  *
- * <p>A {@linkplain ClusterSize full cluster} takes no new node, but a member with data may always return. Agents therefore
- * read more keys than nodes may join. Beyond that, they keep the members that leadership depends
- * on, and then the oldest keys. An ignored member never gets into the keys {@code sync} and {@code
- * failsafe}, so these modes keep their guarantees.
+ * <p>A {@linkplain ClusterSize full cluster} takes no new node, but a member with data may always
+ * return. Agents therefore read more keys than nodes may join. Beyond that, they keep the members
+ * that leadership depends on, and then the oldest keys. An ignored member never gets into the keys
+ * {@code sync} and {@code failsafe}, so these modes keep their guarantees.
  */
 final class MemberLimit {
     static final int MAX_KEYS = 256;

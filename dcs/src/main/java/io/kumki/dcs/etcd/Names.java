@@ -1,8 +1,5 @@
 package io.kumki.dcs.etcd;
 
-import org.slf4j.LoggerFactory;
-import org.slf4j.Logger;
-import java.util.concurrent.Executor;
 import io.kumki.common.background.Background;
 import io.vertx.core.Context;
 import java.net.Inet6Address;
@@ -11,8 +8,11 @@ import java.net.UnknownHostException;
 import java.security.Security;
 import java.util.Arrays;
 import java.util.List;
+import java.util.concurrent.Executor;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.function.Consumer;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /**
  * Looks up host names as the system does. Each lookup has a thread of its own, because a resolver
@@ -50,7 +50,11 @@ final class Names implements Hosts.Resolver {
         }
         Background.platform("etcd-names")
                 .call(() -> lookUp(host), on(context))
-                .onFailure(failure -> LOG.atWarn().addKeyValue("host", host).addKeyValue("error", failure.toString()).log("can't look up the address of an etcd server; trying again"))
+                .onFailure(failure ->
+                        LOG.atWarn()
+                                .addKeyValue("host", host)
+                                .addKeyValue("error", failure.toString())
+                                .log("can't look up the address of an etcd server; trying again"))
                 .otherwise(List.of())
                 .onSuccess(answer::accept);
     }

@@ -1,9 +1,9 @@
 package io.kumki.dcs.etcd;
 
-import io.kumki.dcs.cluster.ClusterSize;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.etcd.jetcd.api.KeyValue;
+import io.kumki.dcs.cluster.ClusterSize;
 import io.kumki.dcs.cluster.ClusterView;
 import io.kumki.dcs.cluster.MemberName;
 import io.kumki.dcs.json.ConfigSize;

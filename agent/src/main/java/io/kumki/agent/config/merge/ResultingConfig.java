@@ -1,7 +1,5 @@
 package io.kumki.agent.config.merge;
 
-import io.kumki.dcs.cluster.SettingType;
-import io.kumki.dcs.cluster.ClusterSetting;
 import io.kumki.agent.config.ImageSetup;
 import io.kumki.agent.config.NodeConfig;
 import io.kumki.agent.config.PostgresConfig;
@@ -15,7 +13,9 @@ import io.kumki.config.schema.Secrets;
 import io.kumki.config.schema.Setting;
 import io.kumki.config.schema.Settings;
 import io.kumki.config.source.YamlText;
+import io.kumki.dcs.cluster.ClusterSetting;
 import io.kumki.dcs.cluster.ClusterSettings;
+import io.kumki.dcs.cluster.SettingType;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;

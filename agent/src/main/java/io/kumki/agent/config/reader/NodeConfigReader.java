@@ -1,13 +1,10 @@
 package io.kumki.agent.config.reader;
 
 import io.kumki.agent.config.CitusSettings;
-import io.kumki.agent.config.CtlSettings;
 import io.kumki.agent.config.ImageSetup;
 import io.kumki.agent.config.LeaseGuardMode;
 import io.kumki.agent.config.LogSettings;
 import io.kumki.agent.config.NodeConfig;
-import io.kumki.restapi.RestConfig;
-import io.kumki.agent.config.UserPassword;
 import io.kumki.agent.config.WatchdogSettings;
 import io.kumki.agent.config.check.ConfigValidator;
 import io.kumki.agent.config.check.MisleadingPath;
@@ -16,7 +13,6 @@ import io.kumki.agent.config.source.ImageDefaults;
 import io.kumki.agent.config.source.LocalConfig;
 import io.kumki.agent.config.source.OldLayouts;
 import io.kumki.config.EtcdSettings;
-import io.kumki.config.HostPort;
 import io.kumki.config.InvalidConfigException;
 import io.kumki.config.Problem;
 import io.kumki.config.Section;
@@ -36,6 +32,7 @@ import io.kumki.dcs.cluster.DynamicKeys;
 import io.kumki.dcs.cluster.LenientValues;
 import io.kumki.dcs.cluster.Tags;
 import io.kumki.dcs.json.TagSize;
+import io.kumki.restapi.RestConfig;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
@@ -115,7 +112,8 @@ public final class NodeConfigReader {
                 .forEach(warning -> warnings.add("bootstrap.dcs." + warning));
         Section postgresql = PostgresKey.SECTION.section(root);
         Section restapi = RestKey.SECTION.section(root);
-        RestConfig rest = RestReader.rest(restapi, poolSize(RestKey.THREAD_POOL_SIZE, restapi), warnings);
+        RestConfig rest =
+                RestReader.rest(restapi, poolSize(RestKey.THREAD_POOL_SIZE, restapi), warnings);
         return new NodeConfig(
                 NodeKey.SCOPE.text(root).orElse(""),
                 NodeKey.NAMESPACE.textOrDefault(root).replaceAll("^/+|/+$", ""),

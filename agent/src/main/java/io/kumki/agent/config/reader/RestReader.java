@@ -28,7 +28,11 @@ final class RestReader {
             key.textMap(RestKey.SECTION.section(root))
                     .forEach((name, value) -> {
                         if (!RestConfig.Appearance.canBeSent(name, value)) {
-                            problems.add(new Problem(key.setting().path(), name, RestConfig.Appearance.HEADER_RULE));
+                            problems.add(
+                                    new Problem(
+                                            key.setting().path(),
+                                            name,
+                                            RestConfig.Appearance.HEADER_RULE));
                         }
                     });
         }
@@ -60,7 +64,11 @@ final class RestReader {
     static CtlSettings ctl(Section section, RestConfig rest) {
         return new CtlSettings(
                 authentication(section)
-                        .or(() -> rest.authentication().map(user -> new UserPassword(user.username(), user.password()))),
+                        .or(() ->
+                                rest.authentication()
+                                        .map(user ->
+                                                new UserPassword(
+                                                        user.username(), user.password()))),
                 CtlKey.INSECURE.flag(section),
                 CtlKey.CACERT.path(section).or(() -> rest.tls().flatMap(RestConfig.Tls::cafile)),
                 CtlKey.CERTFILE.path(section),
@@ -68,13 +76,17 @@ final class RestReader {
                 CtlKey.KEYFILE_PASSWORD.text(section));
     }
 
-    private static RestConfig.Tls tls(Section section, Path certfile, RestConfig.VerifyClient verifyClient) {
+    private static RestConfig.Tls tls(
+            Section section, Path certfile, RestConfig.VerifyClient verifyClient) {
         return new RestConfig.Tls(
                 certfile,
                 RestKey.KEYFILE.path(section),
                 RestKey.KEYFILE_PASSWORD.text(section),
                 RestKey.CAFILE.path(section),
-                RestKey.CIPHERS.text(section).map(text -> Arrays.asList(text.split(":"))).orElse(List.of()),
+                RestKey.CIPHERS
+                        .text(section)
+                        .map(text -> Arrays.asList(text.split(":")))
+                        .orElse(List.of()),
                 verifyClient);
     }
 

@@ -1,11 +1,10 @@
 package io.kumki.agent.postgres.health;
 
-import io.kumki.common.background.PeriodicWork;
-import io.kumki.common.background.Background;
 import io.kumki.agent.postgres.files.ProcessIdentity;
 import io.kumki.agent.postgres.settings.Installation;
 import io.kumki.agent.postgres.sql.LocalAddress;
-import io.kumki.agent.time.Deadline;
+import io.kumki.common.background.Background;
+import io.kumki.common.background.PeriodicWork;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
@@ -41,7 +40,13 @@ final class AcceptWatch {
     /** Doesn't block. */
     synchronized boolean hangs(ProcessIdentity server) {
         if (probe == null || !probe.server().equals(server)) {
-            probe = new Probe(server, new PeriodicWork(Background.virtual("accept-watch"), LOG, "can't check whether the server accepts connections; trying again"));
+            probe =
+                    new Probe(
+                            server,
+                            new PeriodicWork(
+                                    Background.virtual("accept-watch"),
+                                    LOG,
+                                    "can't check whether the server accepts connections; trying again"));
         }
         probe.connections().startIfDue(INTERVAL, this::connect);
         return probe.connections().hasRunFor(PATIENCE);

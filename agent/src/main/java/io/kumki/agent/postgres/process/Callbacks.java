@@ -1,12 +1,12 @@
 package io.kumki.agent.postgres.process;
 
-import io.kumki.common.background.Background;
 import io.kumki.agent.config.PostgresConfig;
 import io.kumki.agent.postgres.programs.Cancellation;
 import io.kumki.agent.postgres.programs.ProgramCall;
 import io.kumki.agent.postgres.programs.ProgramRun;
 import io.kumki.agent.postgres.programs.Programs;
 import io.kumki.agent.postgres.programs.ShellWords;
+import io.kumki.common.background.Background;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -109,7 +109,11 @@ public final class Callbacks implements AutoCloseable {
                     earlier.end().join();
                     run(name, words, mine.cancellation());
                 })
-                .onFailure(failure -> LOG.atError().addKeyValue("callback", name).setCause(failure).log("the callback didn't run"))
+                .onFailure(failure ->
+                        LOG.atError()
+                                .addKeyValue("callback", name)
+                                .setCause(failure)
+                                .log("the callback didn't run"))
                 .onComplete(_ -> {
                     // a call that didn't run still replaces the earlier one
                     earlier.cancellation().cancel();

@@ -29,7 +29,12 @@ public final class RepeatedStep implements AutoCloseable {
                     }
                 })
                 .onComplete(result -> {
-                    Optional<Exception> failure = Optional.ofNullable(result.cause()).map(cause -> cause instanceof Exception known ? known : new IOException(cause));
+                    Optional<Exception> failure =
+                            Optional.ofNullable(result.cause())
+                                    .map(cause ->
+                                            cause instanceof Exception known
+                                                    ? known
+                                                    : new IOException(cause));
                     ended.complete(failure);
                     failure.ifPresent(onFailure);
                 });

@@ -1,12 +1,12 @@
 package io.kumki.agent.postgres.slots;
 
-import io.kumki.common.background.Background;
 import io.kumki.agent.ha.model.SlotChange;
 import io.kumki.agent.postgres.files.ProcessIdentity;
 import io.kumki.agent.postgres.process.Heartbeat;
 import io.kumki.agent.postgres.process.ServerProcess;
 import io.kumki.agent.postgres.settings.Installation;
 import io.kumki.agent.postgres.sql.PgConnections;
+import io.kumki.common.background.Background;
 import java.sql.Connection;
 import java.sql.PreparedStatement;
 import java.sql.ResultSet;
@@ -298,7 +298,11 @@ public final class SlotReconciler {
             }
             Background.virtual("advance-logical-slot")
                     .run(() -> advance(slot))
-                    .onFailure(failure -> LOG.atError().addKeyValue("slot", slot.name()).setCause(failure).log("can't advance a logical slot; trying again"))
+                    .onFailure(failure ->
+                            LOG.atError()
+                                    .addKeyValue("slot", slot.name())
+                                    .setCause(failure)
+                                    .log("can't advance a logical slot; trying again"))
                     .onComplete(_ -> advancing.remove(slot.name()));
         }
     }

@@ -8,13 +8,13 @@ import io.kumki.agent.config.BootstrapConfig;
 import io.kumki.agent.config.Configs;
 import io.kumki.agent.config.NodeConfig;
 import io.kumki.agent.config.PostgresConfig;
-import io.kumki.restapi.RestConfig;
 import io.kumki.agent.config.WatchdogSettings;
 import io.kumki.agent.config.merge.EffectiveConfig;
 import io.kumki.config.EtcdSettings;
 import io.kumki.config.HostPort;
 import io.kumki.config.InvalidConfigException;
 import io.kumki.config.Problem;
+import io.kumki.restapi.RestConfig;
 import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.Test;
@@ -297,7 +297,8 @@ class NodeConfigReaderTest {
     @Test
     void anUnknownServerTokensIsAWarningThatNamesWhatIsAllowed() throws Exception {
         NodeConfigReader.Reading reading = Configs.readingWith("restapi: {server_tokens: foo}");
-        assertThat(reading.config().rest().appearance().serverTokens()).isEqualTo(RestConfig.ServerTokens.ORIGINAL);
+        assertThat(reading.config().rest().appearance().serverTokens())
+                .isEqualTo(RestConfig.ServerTokens.ORIGINAL);
         assertThat(reading.warnings())
                 .containsExactly(
                         "restapi.server_tokens = foo; original is used, allowed are original,"
@@ -306,15 +307,18 @@ class NodeConfigReaderTest {
                         Configs.readingWith("restapi: {server_tokens: ProductOnly}")
                                 .config()
                                 .rest()
-                                .appearance().serverTokens())
+                                .appearance()
+                                .serverTokens())
                 .isEqualTo(RestConfig.ServerTokens.PRODUCTONLY);
     }
 
     @Test
     void refusesAHeaderThatCannotBeSent() {
-        assertThatThrownBy(() -> Configs.readingWith("restapi: {http_extra_headers: {X Frame: deny}}"))
+        assertThatThrownBy(
+                        () -> Configs.readingWith("restapi: {http_extra_headers: {X Frame: deny}}"))
                 .isInstanceOf(InvalidConfigException.class)
-                .hasMessageContaining("restapi.http_extra_headers = X Frame: can't be sent as an HTTP header");
+                .hasMessageContaining(
+                        "restapi.http_extra_headers = X Frame: can't be sent as an HTTP header");
     }
 
     @Test
@@ -336,7 +340,8 @@ class NodeConfigReaderTest {
 
         assertThat(reading.config().threadPoolSize()).isEqualTo(5);
         assertThat(reading.config().watchdog().mode()).isEqualTo(WatchdogSettings.Mode.OFF);
-        assertThat(reading.config().rest().tls().orElseThrow().verifyClient()).isEqualTo(RestConfig.VerifyClient.NONE);
+        assertThat(reading.config().rest().tls().orElseThrow().verifyClient())
+                .isEqualTo(RestConfig.VerifyClient.NONE);
         assertThat(reading.warnings()).hasSize(3);
         assertThat(Configs.readingWith("watchdog: {mode: off}").warnings()).isEmpty();
         assertThat(List.of("off", "false", "disabled"))

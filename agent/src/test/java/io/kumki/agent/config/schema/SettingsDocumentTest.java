@@ -66,8 +66,7 @@ class SettingsDocumentTest {
 
     @Test
     void theDynamicKeysThatTheClientAcceptsAreDescribed() {
-        assertThat(KnownKeys.SECTIONS.get("postgresql"))
-                .containsAll(DynamicKeys.POSTGRESQL);
+        assertThat(KnownKeys.SECTIONS.get("postgresql")).containsAll(DynamicKeys.POSTGRESQL);
     }
 
     @Test

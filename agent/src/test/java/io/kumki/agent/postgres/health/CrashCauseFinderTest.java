@@ -40,7 +40,9 @@ class CrashCauseFinderTest {
 
     @Test
     void whatWasSaidBeforeTheLastStartIsAboutAnotherEnd() {
-        assertThat(CrashCauseFinder.in(FULL + "LOG:  database system is ready to accept connections"))
+        assertThat(
+                        CrashCauseFinder.in(
+                                FULL + "LOG:  database system is ready to accept connections"))
                 .isEmpty();
     }
 

@@ -1,7 +1,5 @@
 package io.kumki.agent.postgres.rejoin.archive;
 
-import io.kumki.common.background.PeriodicWork;
-import io.kumki.common.background.Background;
 import io.kumki.agent.config.PostgresConfig;
 import io.kumki.agent.ha.model.LocalServer;
 import io.kumki.agent.postgres.files.ArchiveBacklog;
@@ -15,6 +13,8 @@ import io.kumki.agent.postgres.rejoin.ServerSettings;
 import io.kumki.agent.postgres.rejoin.WalCommand;
 import io.kumki.agent.postgres.rejoin.data.ClusterLinks;
 import io.kumki.agent.time.Deadline;
+import io.kumki.common.background.Background;
+import io.kumki.common.background.PeriodicWork;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -38,7 +38,11 @@ public final class BacklogArchiver {
 
     private final Supplier<PostgresConfig> config;
     private final PgPrograms programs;
-    private final PeriodicWork tries = new PeriodicWork(Background.virtual("archive-backlog"), LOG, "can't archive the WAL that this member wrote as a primary; trying again");
+    private final PeriodicWork tries =
+            new PeriodicWork(
+                    Background.virtual("archive-backlog"),
+                    LOG,
+                    "can't archive the WAL that this member wrote as a primary; trying again");
     private final ReentrantLock working = new ReentrantLock();
     private volatile Cancellation cancellation = new Cancellation();
     private volatile Deadline nextTry = Deadline.in(Duration.ZERO);

@@ -28,9 +28,9 @@ import java.util.function.Supplier;
 /**
  * Compares the local WAL with the leader's. Steps: where the local WAL ends; the leader is a
  * primary; same cluster; its timeline and history; {@link LogComparison}; on a running standby
- * {@link NextWalCheck}. Whatever can't be found out makes the answer {@link Divergence.Unknown}. Calls
- * block for at most about ten seconds, with a slow {@code restore_command} twenty: use a virtual
- * thread.
+ * {@link NextWalCheck}. Whatever can't be found out makes the answer {@link Divergence.Unknown}.
+ * Calls block for at most about ten seconds, with a slow {@code restore_command} twenty: use a
+ * virtual thread.
  */
 public final class DivergenceCheck {
 

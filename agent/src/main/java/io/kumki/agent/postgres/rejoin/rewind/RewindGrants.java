@@ -1,11 +1,10 @@
 package io.kumki.agent.postgres.rejoin.rewind;
 
-import io.kumki.common.background.PeriodicWork;
-import io.kumki.common.background.Background;
 import io.kumki.agent.config.PostgresConfig;
 import io.kumki.agent.ha.model.Situation;
-import io.kumki.agent.node.Companion;
 import io.kumki.agent.postgres.sql.ConfiguredRoles;
+import io.kumki.common.background.Background;
+import io.kumki.common.background.PeriodicWork;
 import java.sql.SQLException;
 import java.time.Duration;
 import java.util.Optional;
@@ -24,7 +23,11 @@ public final class RewindGrants {
     private static final Duration INTERVAL = Duration.ofMinutes(1);
 
     private final Supplier<PostgresConfig> configuration;
-    private final PeriodicWork checks = new PeriodicWork(Background.virtual("rewind-grants"), LOG, "the rewind role's grants can't be checked, so a rewind may fail; the role in postgresql.authentication.rewind must exist");
+    private final PeriodicWork checks =
+            new PeriodicWork(
+                    Background.virtual("rewind-grants"),
+                    LOG,
+                    "the rewind role's grants can't be checked, so a rewind may fail; the role in postgresql.authentication.rewind must exist");
 
     /**
      * @param configuration called on the loop's context
