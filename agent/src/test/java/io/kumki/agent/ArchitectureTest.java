@@ -23,7 +23,7 @@ import java.util.UUID;
 import java.util.regex.Pattern;
 import org.junit.jupiter.api.Test;
 
-/** Who may know whom: dependencies point down the table of docs/architecture.md, never up. */
+/** Who may know whom: dependencies point down the table of docs/dev/code-map.md, never up. */
 class ArchitectureTest {
 
     private static final JavaClasses KUMKI =
@@ -110,7 +110,12 @@ class ArchitectureTest {
                 .resideInAPackage("io.kumki.dcs..")
                 .should()
                 .dependOnClassesThat()
-                .resideInAnyPackage("io.kumki.agent..", "io.kumki.ctl..", "io.kumki.restapi..")
+                .resideInAnyPackage(
+                        "io.kumki.agent..",
+                        "io.kumki.ctl..",
+                        "io.kumki.restapi..",
+                        "io.kumki.config..",
+                        "io.kumki.health..")
                 .check(KUMKI);
     }
 
@@ -152,7 +157,7 @@ class ArchitectureTest {
     void theDocumentListsExactlyTheAgentsPackages() throws IOException {
         var listed =
                 Pattern.compile("(?m)^\\| `(agent[a-z.]*)`")
-                        .matcher(Files.readString(Path.of("../docs/architecture.md")))
+                        .matcher(Files.readString(Path.of("../docs/dev/code-map.md")))
                         .results()
                         .map(row -> "io.kumki." + row.group(1));
 
