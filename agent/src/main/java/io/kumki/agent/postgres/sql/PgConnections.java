@@ -243,6 +243,7 @@ public final class PgConnections {
                                         + target.port())
                         .collect(Collectors.joining(","));
         String database = URLEncoder.encode(target.database(), StandardCharsets.UTF_8);
+        ScramKeyCache.install();
         return DriverManager.getConnection(
                 "jdbc:postgresql://" + hosts + "/" + database, properties);
     }
