@@ -7,8 +7,10 @@ import io.kumki.agent.ha.model.Decision;
 import io.kumki.agent.ha.model.Situation;
 import io.kumki.agent.sim.Simulation.Mode;
 import java.util.List;
+import java.util.OptionalLong;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Function;
+import java.util.regex.Pattern;
 import java.util.stream.LongStream;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Tag;
@@ -93,147 +95,166 @@ class SimulationTest {
                         "replaced data is elected",
                         Mode.PITR,
                         (Function<Situation, Decision>) BrokenRules::electsReplacedData,
-                        "replaced data takes no commits"),
+                        "replaced data takes no commits",
+                        2L),
                 argumentSet(
                         "the usual rules run during an upgrade",
                         Mode.UPGRADE,
                         (Function<Situation, Decision>) BrokenRules::startsReserve,
-                        "linked data is never started"),
+                        "linked data is never started",
+                        2L),
                 argumentSet(
                         "a snapshot may lead",
                         Mode.SNAPSHOT,
                         (Function<Situation, Decision>) BrokenRules::ignoresSnapshots,
-                        "no acknowledged commit is lost"),
+                        "no acknowledged commit is lost",
+                        3L),
                 argumentSet(
                         "a marked snapshot is started",
                         Mode.SNAPSHOT,
                         (Function<Situation, Decision>) BrokenRules::startsMarkedSnapshots,
-                        "never started again"),
+                        "never started again",
+                        1L),
                 argumentSet(
                         "votes aren't final",
                         Mode.UNFENCED,
                         (Function<Situation, Decision>) BrokenRules::countsEveryVote,
-                        "no acknowledged commit is lost"),
+                        "no acknowledged commit is lost",
+                        39L),
                 argumentSet(
                         "a lag bars a synchronous standby",
                         Mode.BULK,
                         (Function<Situation, Decision>) BrokenRules::limitsEveryLag,
-                        "nobody leads"),
+                        "nobody leads",
+                        1L),
                 argumentSet(
                         "a long promotion is ended",
                         Mode.BULK,
                         (Function<Situation, Decision>) BrokenRules::endsLongPromotions,
-                        "takes no writes"),
+                        "takes no writes",
+                        4L),
                 argumentSet(
                         "each reinitialization removes the old data",
                         Mode.REINIT,
                         (Function<Situation, Decision>) BrokenRules::removesDataOnRequest,
-                        "two standbys never lose their data"),
+                        "two standbys never lose their data",
+                        17L),
                 argumentSet(
                         "data is removed while there is no leader",
                         Mode.REINIT,
                         (Function<Situation, Decision>) BrokenRules::removesDataWithoutLeader,
-                        "the last complete copy is never removed"),
+                        "the last complete copy is never removed",
+                        1L),
                 argumentSet(
                         "an interrupted copy is started",
                         Mode.REINIT,
                         (Function<Situation, Decision>) BrokenRules::startsInterruptedCopy,
-                        "unfinished copies are never started"),
+                        "unfinished copies are never started",
+                        7L),
                 argumentSet(
                         "a name proves leadership",
                         Mode.NAMESAKE,
                         (Function<Situation, Decision>) BrokenRules::trustsItsName,
-                        "one writer|a copy never ends the original"),
+                        "one writer|a copy never ends the original",
+                        1L),
                 argumentSet(
                         "a foreign timeline may lead",
                         Mode.COPIES,
                         (Function<Situation, Decision>) BrokenRules::acceptsEveryTimeline,
-                        "a restored copy never leads"),
+                        "a restored copy never leads",
+                        64L),
                 argumentSet(
                         "promotion without the lease",
                         Mode.PLAIN,
                         (Function<Situation, Decision>) BrokenRules::promotesWithoutLease,
-                        "one writer|one line"),
+                        "one writer|one line",
+                        1L),
                 argumentSet(
                         "no stop when the lease ends",
                         Mode.PLAIN,
                         (Function<Situation, Decision>) BrokenRules::neverStops,
-                        "one writer|one line"),
+                        "one writer|one line",
+                        3L),
                 argumentSet(
                         "no comparison of logs",
                         Mode.PLAIN,
                         (Function<Situation, Decision>) BrokenRules::comparesNothing,
-                        "the best wins"),
+                        "the best wins",
+                        1L),
                 argumentSet(
                         "no comparison of logs before following",
                         Mode.PLAIN,
                         (Function<Situation, Decision>) BrokenRules::followsUnseen,
-                        "nobody is sent to another's log"),
+                        "nobody is sent to another's log",
+                        55L),
                 argumentSet(
                         "hand-over without the last record",
                         Mode.PLAIN,
                         (Function<Situation, Decision>) BrokenRules::handsOverBlindly,
-                        "a switchover loses nothing"),
+                        "a switchover loses nothing",
+                        106L),
                 argumentSet(
                         "a restarted primary lets clients in at once",
                         Mode.SYNC,
                         (Function<Situation, Decision>) BrokenRules::letsClientsIn,
-                        "what a client sees is never lost"),
+                        "what a client sees is never lost",
+                        60L),
                 argumentSet(
                         "in maintenance mode old data may lead",
                         Mode.PAUSED,
                         (Function<Situation, Decision>) BrokenRules::letsAnyPrimaryLead,
-                        "no acknowledged commit is lost"),
+                        "no acknowledged commit is lost",
+                        8L),
                 argumentSet(
                         "nobody notices that etcd was restored",
                         Mode.RESTORED,
                         (Function<Situation, Decision>) BrokenRules::believesEveryBackup,
-                        "no acknowledged commit is lost"));
+                        "no acknowledged commit is lost",
+                        232L));
     }
 
     @ParameterizedTest
     @MethodSource("brokenRules")
     @Timeout(value = 3, unit = TimeUnit.MINUTES)
-    void aBrokenRuleIsFound(Mode mode, Function<Situation, Decision> rules, String expected) {
-        assertThat(
-                        LongStream.rangeClosed(1, SEEDS)
-                                .mapToObj(seed -> Simulation.run(seed, false, mode, rules))
-                                .flatMap(result -> result.violation().stream())
-                                .anyMatch(violation ->
-                                        violation.matches("(?s).*(" + expected + ").*")))
-                .isTrue();
+    void aBrokenRuleIsFound(
+            Mode mode, Function<Situation, Decision> rules, String expected, long likelySeed) {
+        assertFound(mode, rules, expected, likelySeed);
     }
 
     @Test
     @Timeout(value = 3, unit = TimeUnit.MINUTES)
     void aLeaderThatHangsAndKeepsTheLeadershipIsFound() {
-        assertThat(
-                        LongStream.rangeClosed(1, SEEDS)
-                                .mapToObj(seed ->
-                                        Simulation.run(
-                                                seed,
-                                                false,
-                                                Mode.LASTING,
-                                                BrokenRules::keepsSilentLeader))
-                                .flatMap(result -> result.violation().stream())
-                                .anyMatch(violation -> violation.contains("takes no writes")))
-                .isTrue();
+        assertFound(Mode.LASTING, BrokenRules::keepsSilentLeader, "takes no writes", 17L);
     }
 
     @Test
     @Timeout(value = 3, unit = TimeUnit.MINUTES)
     void aStandbyWhoseLogIsGoneAndThatIsNeverCopiedIsFound() {
-        assertThat(
-                        LongStream.rangeClosed(1, SEEDS)
-                                .mapToObj(seed ->
-                                        Simulation.run(
-                                                seed,
-                                                false,
-                                                Mode.GONE,
-                                                BrokenRules::neverCopiesAnew))
-                                .flatMap(result -> result.violation().stream())
-                                .anyMatch(violation -> violation.contains("broken.waits")))
-                .isTrue();
+        assertFound(Mode.GONE, BrokenRules::neverCopiesAnew, "broken\\.waits", 1L);
+    }
+
+    /**
+     * Some seed must show the violation. The search takes up to a minute, so it begins with the
+     * seed that showed it last. After a change of the simulation that may be another one, which is
+     * printed.
+     */
+    private static void assertFound(
+            Mode mode, Function<Situation, Decision> rules, String expected, long likelySeed) {
+        OptionalLong found =
+                LongStream.concat(LongStream.of(likelySeed), LongStream.rangeClosed(1, SEEDS))
+                        .filter(seed ->
+                                Simulation.run(seed, false, mode, rules)
+                                        .violation()
+                                        .filter(Pattern.compile(expected).asPredicate())
+                                        .isPresent())
+                        .findFirst();
+
+        assertThat(found).isPresent();
+        if (found.getAsLong() != likelySeed) {
+            System.out.printf(
+                    "To save time, replace the seed %d of \"%s\" in %s by %d%n",
+                    likelySeed, expected, mode, found.getAsLong());
+        }
     }
 
     static Stream<Arguments> foundDefectsOfModes() {
