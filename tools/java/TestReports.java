@@ -21,10 +21,12 @@ import org.xml.sax.SAXException;
  */
 final class TestReports {
 
-    private static final int SLOWEST_SHOWN = 20;
+    private static final int SLOWEST_SHOWN = 15;
 
     private final List<String> allowedSkips;
     private final Map<String, Double> secondsByClass = new TreeMap<>();
+    private final Map<String, String> cpuSecondsByClass = new TreeMap<>();
+    private final List<Path> logs = new ArrayList<>();
     private final List<String> failed = new ArrayList<>();
     private final List<String> skipped = new ArrayList<>();
     private int passed;
@@ -38,11 +40,16 @@ final class TestReports {
         TestReports summary = new TestReports(Files.readAllLines(Path.of(args[1])));
         DocumentBuilder parser = DocumentBuilderFactory.newInstance().newDocumentBuilder();
         try (Stream<Path> files = Files.walk(Path.of(args[0]))) {
-            for (Path file :
-                    files.filter(path ->
-                                    path.toString().matches(".*/(TEST-.*|failsafe-summary)\\.xml"))
-                            .toList()) {
-                summary.addFile(parser.parse(file.toFile()).getDocumentElement());
+            for (Path file : files.toList()) {
+                String name = String.valueOf(file.getFileName());
+                if (name.matches("(TEST-.*|failsafe-summary)\\.xml")) {
+                    summary.addFile(parser.parse(file.toFile()).getDocumentElement());
+                } else if (name.endsWith(".cpu-seconds")) {
+                    summary.cpuSecondsByClass.put(
+                            name.replace(".cpu-seconds", ""), Files.readString(file));
+                } else if (name.endsWith("IT-logs")) {
+                    summary.logs.add(file);
+                }
             }
         }
         summary.print();
@@ -86,15 +93,20 @@ final class TestReports {
     }
 
     private void print() {
-        System.out.println("The slowest classes:");
+        System.out.println("The slowest classes, with the CPU time of a class and its agents:");
         secondsByClass.entrySet().stream()
                 .sorted(Map.Entry.<String, Double>comparingByValue().reversed())
                 .limit(SLOWEST_SHOWN)
                 .forEach(one ->
                         System.out.printf(
-                                Locale.ROOT, "%6.0f s  %s%n", one.getValue(), one.getKey()));
+                                Locale.ROOT,
+                                "%6.0f s %5s s  %s%n",
+                                one.getValue(),
+                                cpuSecondsByClass.getOrDefault(one.getKey(), "-"),
+                                one.getKey()));
         skipped.forEach(line -> System.out.println("SKIPPED: " + line));
         failed.forEach(line -> System.out.println("FAILED: " + line));
+        logs.forEach(path -> System.out.println("LOGS: " + path));
         System.out.printf(
                 Locale.ROOT,
                 "%d passed, %d failed, %d skipped%n",

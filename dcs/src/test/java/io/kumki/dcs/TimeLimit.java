@@ -8,22 +8,12 @@ import java.time.Duration;
  * busier machine it grows with the load per core.
  */
 public final class TimeLimit {
-    /** The load per core that the tests cause by themselves. */
-    private static final double OWN_LOAD = 3;
 
     private TimeLimit() {}
 
     /** The limit at the current load. */
     public static Duration scaled(Duration limit) {
         return times(limit, loadPerCore());
-    }
-
-    /**
-     * For a time that a test waits out in full, such as a lease. It grows only if other programs
-     * load the machine too.
-     */
-    public static Duration stretched(Duration time) {
-        return times(time, loadPerCore() / OWN_LOAD);
     }
 
     private static Duration times(Duration time, double factor) {

@@ -2,6 +2,7 @@ package io.kumki.agent.cluster;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.kumki.agent.fixture.LeftoverProcesses;
 import io.kumki.agent.postgres.InstalledPostgres;
 import io.kumki.agent.postgres.rejoin.data.DataRemoval;
 import java.io.IOException;

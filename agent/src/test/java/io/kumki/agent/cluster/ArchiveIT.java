@@ -23,7 +23,7 @@ class ArchiveIT {
                 node.start();
             }
             cluster.awaitHealthy();
-            TestNode leader = cluster.leader().orElseThrow();
+            TestNode leader = cluster.leader();
             TestNode standby = cluster.others(leader).getFirst();
             leader.execute("CREATE TABLE rows (id int)");
             feedsWhoMayNotStream(cluster, leader, standby, archive);

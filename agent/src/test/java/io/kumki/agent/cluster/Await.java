@@ -2,12 +2,17 @@ package io.kumki.agent.cluster;
 
 import io.kumki.dcs.TimeLimit;
 import java.time.Duration;
+import java.util.Optional;
+import java.util.concurrent.Callable;
 import java.util.function.Supplier;
 
 /**
  * Waits for a condition with a deadline that grows with the load, and says what was seen instead.
  */
 final class Await {
+
+    /** A costly check, such as a login, must leave most of the CPU to the cluster. */
+    private static final int PAUSE_PER_CHECK_TIME = 15;
 
     private Await() {}
 
@@ -33,17 +38,30 @@ final class Await {
     }
 
     static void until(String what, Duration limit, Condition condition, Supplier<String> seen) {
+        value(
+                what,
+                limit,
+                () -> Optional.of(condition.reached()).filter(Boolean::booleanValue),
+                seen);
+    }
+
+    /**
+     * Returns the first value that {@code look} finds. A second look could find another state, or
+     * none.
+     */
+    static <T> T value(
+            String what, Duration limit, Callable<Optional<T>> look, Supplier<String> seen) {
         long start = System.nanoTime();
-        Exception last = null;
         while (true) {
             long began = System.nanoTime();
+            Exception failure = null;
             try {
-                if (condition.reached()) {
-                    return;
+                Optional<T> found = look.call();
+                if (found.isPresent()) {
+                    return found.get();
                 }
-                last = null;
             } catch (Exception e) {
-                last = e;
+                failure = e;
             }
             Duration allowed = TimeLimit.scaled(limit);
             if (System.nanoTime() - start > allowed.toNanos()) {
@@ -54,12 +72,11 @@ final class Await {
                                 + what
                                 + "; seen: "
                                 + seen.get(),
-                        last);
+                        failure);
             }
             try {
-                // a costly check, such as a login, must leave most of the CPU to the cluster
                 long tookMs = Duration.ofNanos(System.nanoTime() - began).toMillis();
-                Thread.sleep(Math.clamp(8 * tookMs, 20, 250));
+                Thread.sleep(Math.clamp(PAUSE_PER_CHECK_TIME * tookMs, 20, 250));
             } catch (InterruptedException e) {
                 Thread.currentThread().interrupt();
                 throw new AssertionError("interrupted while waiting for " + what, e);

@@ -16,6 +16,7 @@ import java.util.Optional;
 import java.util.TreeMap;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.Stream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /**
@@ -158,8 +159,9 @@ class BadInputIT {
 
     /** Started from a copy of its disk, while a firewall hides the original's REST API. */
     @Test
+    @Tag("timed")
     void copyOfTheLeadersMachineTakesNoWritesAndEndsItself() throws Exception {
-        var settings = TestCluster.Settings.USUAL.withTtl(TestCluster.shortTtl(8));
+        var settings = TestCluster.Settings.USUAL.withTtl(8);
         try (TestCluster cluster = TestCluster.prepare(2, settings)) {
             TestNode first = cluster.nodes.getFirst();
             TestNode copy = cluster.nodes.getLast();
@@ -207,7 +209,7 @@ class BadInputIT {
     @Test
     void garbageInEveryKeyIsNamedAndSurvived() throws Exception {
         try (TestCluster cluster = TestCluster.start(2, TestCluster.Settings.USUAL)) {
-            TestNode leader = cluster.leader().orElseThrow();
+            TestNode leader = cluster.leader();
             TestNode replica = cluster.others(leader).getFirst();
             for (String key :
                     List.of(
@@ -226,7 +228,7 @@ class BadInputIT {
             }
             cluster.etcd.ctl("del", "/service/it/members/stranger");
             cluster.awaitHealthy();
-            assertThat(cluster.leader()).contains(leader);
+            assertThat(cluster.leader()).isSameAs(leader);
             leader.execute("CREATE TABLE after_garbage (id int)");
             for (TestNode node : cluster.nodes) {
                 for (String path :

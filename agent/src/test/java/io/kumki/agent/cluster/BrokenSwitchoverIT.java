@@ -16,7 +16,7 @@ class BrokenSwitchoverIT {
     void theSwitchoverIsCancelledAndNoMemberIsPromoted() throws Exception {
         // the lease must outlast the restart of the agent
         try (TestCluster cluster = TestCluster.start(2, TestCluster.Settings.USUAL.withTtl(120))) {
-            TestNode leader = cluster.leader().orElseThrow();
+            TestNode leader = cluster.leader();
             TestNode candidate = cluster.others(leader).getFirst();
             new InProcessCtl(candidate).exits(0, "pause --wait");
 
@@ -28,11 +28,11 @@ class BrokenSwitchoverIT {
 
             new InProcessCtl(candidate).exits(0, "restart it " + leader.name + " --force");
             cluster.awaitHealthy();
-            assertThat(cluster.leader()).containsSame(leader);
+            assertThat(cluster.leader()).isSameAs(leader);
 
             leader.killAll();
             request(cluster, leader, candidate);
-            cluster.etcd.expireLeaseOf("/service/it/members/" + leader.name);
+            cluster.expireLeaseOf(leader);
             cluster.awaitDecision(candidate, "election.cancels-switchover");
             assertCancelled(cluster, candidate);
         }

@@ -22,7 +22,16 @@ class CallbacksIT {
     void tellTheWholeLifeOfACluster() throws Exception {
         cluster =
                 TestCluster.prepare(
-                        2, new TestCluster.Settings(40, 1, 10, "", ""), EtcdProcess.single());
+                        2,
+                        new TestCluster.Settings(40, 1, 10, "", "")
+                                .with(
+                                        UserSettings.STATISTICS,
+                                        UserSettings.SERIALIZABLE,
+                                        UserSettings.READ_ONLY,
+                                        UserSettings.TABLESPACE,
+                                        UserSettings.SEPARATE_WAL,
+                                        UserSettings.STRICT_HBA),
+                        EtcdProcess.single());
         try (TestCluster _ = cluster) {
             TestNode n1 = cluster.nodes.get(0);
             TestNode n2 = cluster.nodes.get(1);

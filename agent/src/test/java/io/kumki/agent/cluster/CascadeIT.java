@@ -13,7 +13,15 @@ class CascadeIT {
 
     @Test
     void goesOnFromTheLeaderWhenItsUpstreamDies() throws SQLException {
-        try (TestCluster cluster = TestCluster.prepare(3, TestCluster.Settings.USUAL)) {
+        try (TestCluster cluster =
+                TestCluster.prepare(
+                        3,
+                        TestCluster.Settings.USUAL.with(
+                                UserSettings.STATISTICS,
+                                UserSettings.SERIALIZABLE,
+                                UserSettings.LANGUAGE,
+                                UserSettings.TABLESPACE,
+                                UserSettings.LINKED_DATA))) {
             TestNode first = cluster.nodes.get(0);
             TestNode middle = cluster.nodes.get(1);
             TestNode last = cluster.nodes.get(2);
@@ -34,7 +42,7 @@ class CascadeIT {
             changesWithItsTag(cluster, first, middle, last);
             isCopiedFromTheTaggedOne(cluster, middle, last);
 
-            middle.killAll();
+            cluster.killAndExpire(middle);
             streams(cluster, last, first);
             first.execute("INSERT INTO rows VALUES (2)");
             awaitRows(cluster, last, "2");

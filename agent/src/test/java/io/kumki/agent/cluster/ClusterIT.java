@@ -27,7 +27,7 @@ class ClusterIT {
     @BeforeAll
     void start() throws Exception {
         cluster = TestCluster.start(3, TestCluster.Settings.USUAL);
-        cluster.leader().orElseThrow().execute("CREATE TABLE rows (id bigint PRIMARY KEY)");
+        cluster.leader().execute("CREATE TABLE rows (id bigint PRIMARY KEY)");
     }
 
     @AfterAll
@@ -43,7 +43,7 @@ class ClusterIT {
 
     @Test
     void probesTellTheLeaderFromTheReplicas() {
-        TestNode leader = cluster.leader().orElseThrow();
+        TestNode leader = cluster.leader();
         for (String path :
                 new String[] {
                     "/",
@@ -78,7 +78,7 @@ class ClusterIT {
     /** Each member's keys move to a lease of the new length, the leader key within its term. */
     @Test
     void anotherTtlCostsNeitherTheLeadNorAMember() {
-        TestNode leader = cluster.leader().orElseThrow();
+        TestNode leader = cluster.leader();
         long postmaster = leader.postmaster().orElseThrow();
         for (int ttl : new int[] {60, 30, 20}) {
             assertThat(
@@ -104,7 +104,7 @@ class ClusterIT {
 
     @Test
     void switchoverLosesNoAcknowledgedRow() throws Exception {
-        TestNode old = cluster.leader().orElseThrow();
+        TestNode old = cluster.leader();
         TestNode candidate = cluster.others(old).getFirst();
         try (RowWriter writer = new RowWriter(cluster.nodes)) {
             awaitRows(writer, 50);
@@ -125,14 +125,14 @@ class ClusterIT {
             writer.assertGapsWithin(Duration.ofSeconds(15));
         }
         cluster.awaitHealthy();
-        assertThat(cluster.leader().orElseThrow()).isSameAs(candidate);
+        assertThat(cluster.leader()).isSameAs(candidate);
         JsonNode history = candidate.json("/history");
         assertThat(history.get(history.size() - 1).get(4).asText()).isEqualTo(candidate.name);
     }
 
     @Test
     void switchoverToAnUnableCandidateIsRefusedWithTheReason() {
-        TestNode leader = cluster.leader().orElseThrow();
+        TestNode leader = cluster.leader();
         var answer =
                 leader.send(
                                 "POST",
@@ -142,12 +142,12 @@ class ClusterIT {
                         .orElseThrow();
         assertThat(answer.statusCode()).isEqualTo(412);
         assertThat(answer.body()).contains("candidate does not exists");
-        assertThat(cluster.leader()).contains(leader);
+        assertThat(cluster.leader()).isSameAs(leader);
     }
 
     @Test
     void crashedPostmasterIsRestartedInPlace() throws Exception {
-        TestNode leader = cluster.leader().orElseThrow();
+        TestNode leader = cluster.leader();
         int timeline = leader.json("/patroni").path("timeline").asInt();
         long before = leader.postmaster().orElseThrow();
         leader.killPostmaster();
@@ -158,7 +158,7 @@ class ClusterIT {
                         leader.postmaster().filter(pid -> pid != before).isPresent()
                                 && leader.query("SELECT pg_is_in_recovery()").equals("f"),
                 cluster::describe);
-        assertThat(cluster.leader()).contains(leader);
+        assertThat(cluster.leader()).isSameAs(leader);
         cluster.awaitHealthy();
         assertThat(leader.json("/patroni").path("timeline").asInt()).isEqualTo(timeline);
     }
@@ -166,7 +166,7 @@ class ClusterIT {
     /** 0 is about crashes: a server that runs has 10 s to answer. */
     @Test
     void aServerThatHangsIsReplaced() {
-        TestNode old = cluster.leader().orElseThrow();
+        TestNode old = cluster.leader();
         patch(old, "{\"primary_start_timeout\":0}");
         long hung = old.postmaster().orElseThrow();
         old.freezeServer();
@@ -178,7 +178,7 @@ class ClusterIT {
 
     @Test
     void aFailoverByHandReplacesAServerThatHangs() {
-        TestNode old = cluster.leader().orElseThrow();
+        TestNode old = cluster.leader();
         TestNode candidate = cluster.others(old).getLast();
         old.freezeServer();
         var answer =
@@ -202,10 +202,7 @@ class ClusterIT {
     @Test
     void restartedAgentAdoptsTheRunningServer() {
         for (TestNode node :
-                new TestNode[] {
-                    cluster.leader().orElseThrow(),
-                    cluster.others(cluster.leader().orElseThrow()).getFirst()
-                }) {
+                new TestNode[] {cluster.leader(), cluster.others(cluster.leader()).getFirst()}) {
             boolean leads = node.leads();
             long postmaster = node.postmaster().orElseThrow();
             node.killAgent();
@@ -223,7 +220,7 @@ class ClusterIT {
 
     @Test
     void stoppedLeaderHandsOverFirst() throws Exception {
-        TestNode old = cluster.leader().orElseThrow();
+        TestNode old = cluster.leader();
         TestNode one = cluster.others(old).getFirst();
         TestNode two = cluster.others(old).getLast();
         try (RowWriter writer = new RowWriter(cluster.nodes);
@@ -259,7 +256,7 @@ class ClusterIT {
 
     @Test
     void restartedEtcdCausesNoFailover() throws Exception {
-        TestNode leader = cluster.leader().orElseThrow();
+        TestNode leader = cluster.leader();
         long postmaster = leader.postmaster().orElseThrow();
         cluster.etcd.kill(0);
         cluster.etcd.restart(0);
@@ -275,13 +272,13 @@ class ClusterIT {
                                         .equals("leader.holds-lock")
                                 && System.nanoTime() - decisionsBefore > 5_000_000_000L,
                 cluster::describe);
-        assertThat(cluster.leader()).contains(leader);
+        assertThat(cluster.leader()).isSameAs(leader);
         assertThat(leader.postmaster()).contains(postmaster);
     }
 
     @Test
     void configurationChangeReachesEveryServer() {
-        TestNode leader = cluster.leader().orElseThrow();
+        TestNode leader = cluster.leader();
         var answer =
                 cluster.others(leader)
                         .getFirst()
@@ -320,12 +317,12 @@ class ClusterIT {
                                     && node.query("SHOW max_connections").equals("60"),
                     () -> node.json("/patroni").toString());
         }
-        assertThat(cluster.leader()).contains(leader);
+        assertThat(cluster.leader()).isSameAs(leader);
     }
 
     @Test
     void pausedClusterLeavesEverythingAlone() throws Exception {
-        TestNode leader = cluster.leader().orElseThrow();
+        TestNode leader = cluster.leader();
         leader.send("PATCH", "/config", "{\"pause\":true}");
         for (TestNode node : cluster.nodes) {
             Await.until(
@@ -351,7 +348,7 @@ class ClusterIT {
                     () -> !node.json("/patroni").has("pause"),
                     cluster::describe);
         }
-        assertThat(cluster.leader()).contains(leader);
+        assertThat(cluster.leader()).isSameAs(leader);
     }
 
     /** No member takes over meanwhile, and the primary gets the leader key back. */
@@ -362,7 +359,7 @@ class ClusterIT {
         Await.until(
                 "the leader key to be free",
                 Duration.ofSeconds(30),
-                () -> leader.postmaster().isEmpty() && cluster.leader().isEmpty(),
+                () -> leader.postmaster().isEmpty() && cluster.currentLeader().isEmpty(),
                 cluster::describe);
         assertThat(leader.send("POST", "/restart", "{}").orElseThrow().body())
                 .isEqualTo("restarted successfully");
@@ -371,7 +368,7 @@ class ClusterIT {
 
     @Test
     void reinitializedReplicaStreamsAgain() throws Exception {
-        TestNode replica = cluster.others(cluster.leader().orElseThrow()).getLast();
+        TestNode replica = cluster.others(cluster.leader()).getLast();
         long before = replica.postmaster().orElseThrow();
         try (NodeEvents events = NodeEvents.of(replica)) {
             assertThat(replica.send("POST", "/reinitialize", "{}").orElseThrow().body())

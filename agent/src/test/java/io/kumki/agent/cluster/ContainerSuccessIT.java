@@ -7,7 +7,6 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
-import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -22,7 +21,7 @@ class ContainerSuccessIT {
     /** Runs the chart's scripts with local addresses. The arguments start a JVM. */
     private static final String JOB =
             """
-            jvm=("$@") installed=(/usr/lib/postgresql/*)
+            program=("$@") installed=(/usr/lib/postgresql/*)
             JOB_MAJOR=${installed[0]##*/} JOB_UPGRADE=false JOB_REPLICAS=1 JOB_TEMPLATE=shop JOB_POOLER=false JOB_BACKUPS=true JOB_CONFIGURATION={}
             JOB_EXTENSIONS=plpgsql JOB_EXPORTER=false JOB_MEMBER_CONFIGURATION={} JOB_WAL_VOLUME=false JOB_OWN_ETCD=false JOB_TLS_NAMES= JOB_TLS_RENEWAL=
             SETUP_DYNAMIC='{"loop_wait":1}' SETUP_EXTENSIONS= SETUP_OWNER=app SETUP_OWNER_PASSWORD_FILE=$HOME/password
@@ -34,16 +33,11 @@ class ContainerSuccessIT {
             rotate_passwords() { :; }
             request() { http "$PGHOST/$REST_PORT" "${@:2}"; }
             psql() { command psql "$@" -h "$PGHOST" -p "$PGPORT"; }
-            kumkictl() { "${jvm[@]}" io.kumki.ctl.Main "$@"; }
+            kumkictl() { "${program[@]}" "$@"; }
             for script in effects $SCRIPTS; do . "../chart/files/$script.sh"; done
             """;
 
     @TempDir Path home;
-
-    @AfterEach
-    void endBackups() {
-        LeftoverProcesses.kill(home);
-    }
 
     @Test
     void aSingleServerIsHealthyOnlyWithItsPasswordAndMentionsNoEtcd() throws Exception {
@@ -121,7 +115,7 @@ class ContainerSuccessIT {
                                 "JOB_TIMEOUT=90"));
         command.addAll(List.of(variables.split(" ", -1)));
         command.addAll(List.of("bash", "-c", JOB, "job"));
-        command.addAll(AgentJvm.command());
+        command.addAll(Distribution.kumkictl());
         Programs.Result result = Programs.run(UpgradeCluster.LIMIT, command);
         assertThat(result.exitCode()).as(result.output()).isEqualTo(exitCode);
         return result.output();

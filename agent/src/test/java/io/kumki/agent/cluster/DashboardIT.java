@@ -30,14 +30,18 @@ class DashboardIT {
                 TestCluster.prepare(
                         2,
                         new TestCluster.Settings(
-                                20, 2, 5, "", "tags:\n  zone: \"" + MARKUP + "\"\n"));
+                                        20, 2, 5, "", "tags:\n  zone: \"" + MARKUP + "\"\n")
+                                .with(
+                                        UserSettings.READ_ONLY,
+                                        UserSettings.LINKED_DATA,
+                                        UserSettings.SEPARATE_WAL));
         try (TestCluster _ = cluster) {
             cluster.nodes.forEach(this::startWithPassword);
             Path home = Files.createDirectory(cluster.home().resolve("browser"));
             try (Browser opened = new Browser(home)) {
                 browser = opened;
                 cluster.awaitHealthy();
-                leader = cluster.leader().orElseThrow();
+                leader = cluster.leader();
                 standby = cluster.others(leader).getFirst();
                 browser.open(leader.url("/ui"));
                 showsBothMembers();
@@ -150,7 +154,7 @@ class DashboardIT {
         assertThat(browser.focused()).isEqualTo("login-name");
         browser.type("admin" + Browser.TAB + "wrong" + Browser.ENTER);
         awaitText("login-text", "That name and password were not right.");
-        assertThat(cluster.leader()).contains(leader);
+        assertThat(cluster.leader()).isSameAs(leader);
         browser.type(PASSWORD + Browser.ENTER);
         awaitText(
                 "action-answer",
@@ -239,7 +243,7 @@ class DashboardIT {
         press("#notices button");
         confirmed("scheduled switchover deleted (status 200)");
         assertThat(leader.json("/cluster").has("scheduled_switchover")).isFalse();
-        assertThat(cluster.leader()).contains(standby);
+        assertThat(cluster.leader()).isSameAs(standby);
     }
 
     private void press(String selector) {

@@ -10,8 +10,7 @@ import org.junit.jupiter.api.Test;
 class DelayedMemberIT {
 
     private static final Duration SOON = Duration.ofSeconds(60);
-    private static final TestCluster.Settings MAIN =
-            new TestCluster.Settings(TestCluster.shortTtl(8), 1, 3, "", "");
+    private static final TestCluster.Settings MAIN = new TestCluster.Settings(20, 1, 3, "", "");
     private static final String DELAY_RULE = "rejoin.delayed";
     private static final String DELAYED =
             """
@@ -35,7 +34,7 @@ class DelayedMemberIT {
             site =
                     TestCluster.prepare(
                             2,
-                            new TestCluster.Settings(TestCluster.shortTtl(8), 1, 3, remote, ""),
+                            new TestCluster.Settings(20, 1, 3, remote, ""),
                             EtcdProcess.single());
             try (TestCluster _ = site) {
                 follow(primary, site.nodes.get(0), site.nodes.get(1));
@@ -53,7 +52,7 @@ class DelayedMemberIT {
         isDelayed(primary, first, delayed, 1);
         standsStillOnPurpose(primary, first, delayed);
 
-        first.killAll();
+        site.killAndExpire(first);
         // it opens no new stream before it has applied what it has
         losesItsDelay(delayed);
         streams(delayed, primary);

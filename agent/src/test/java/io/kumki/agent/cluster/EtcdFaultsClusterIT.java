@@ -8,6 +8,7 @@ import java.sql.Connection;
 import java.sql.SQLException;
 import java.time.Duration;
 import java.util.concurrent.TimeUnit;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
@@ -15,6 +16,7 @@ import org.junit.jupiter.api.Timeout;
  * What trouble in etcd costs a cluster: nothing while the lease proves the lead, and never more
  * than the lease allows.
  */
+@Tag("timed")
 class EtcdFaultsClusterIT {
 
     private static final Duration LIMIT = Duration.ofSeconds(60);
@@ -40,7 +42,7 @@ class EtcdFaultsClusterIT {
     void troubleWithinTheLeaseCausesNoFailover() throws Exception {
         try (TestCluster cluster = TestCluster.start(2, SYNCHRONOUS, EtcdProcess.three());
                 RowWriter writer = writerAt(cluster)) {
-            TestNode leader = cluster.leader().orElseThrow();
+            TestNode leader = cluster.leader();
             long postmaster = leader.postmaster().orElseThrow();
             int timeline = leader.json("/patroni").path("timeline").asInt();
 
@@ -87,7 +89,7 @@ class EtcdFaultsClusterIT {
             writer.stop();
             assertThat(writer.missingOn(cluster.others(leader).getFirst())).isEmpty();
             SyncAgreement.await(cluster, 1);
-            assertThat(cluster.leader()).contains(leader);
+            assertThat(cluster.leader()).isSameAs(leader);
             assertThat(leader.postmaster()).contains(postmaster);
             assertThat(leader.json("/patroni").path("timeline").asInt()).isEqualTo(timeline);
         }
@@ -95,9 +97,9 @@ class EtcdFaultsClusterIT {
 
     @Test
     void silentEtcdStopsThePrimaryBeforeItsLeaseEnds() throws Exception {
-        int ttl = TestCluster.shortTtl(6);
+        int ttl = 6;
         try (TestCluster cluster = TestCluster.start(2, STRICT.withTtl(ttl))) {
-            TestNode leader = cluster.leader().orElseThrow();
+            TestNode leader = cluster.leader();
             int timeline = leader.json("/patroni").path("timeline").asInt();
             try (RowWriter writer = writerAt(cluster)) {
                 Await.until("rows", LIMIT, () -> writer.acknowledgedRows() > 50, cluster::describe);
@@ -124,7 +126,7 @@ class EtcdFaultsClusterIT {
                 cluster.etcd.thaw(0);
                 cluster.awaitHealthy();
                 writer.stop();
-                TestNode now = cluster.leader().orElseThrow();
+                TestNode now = cluster.leader();
                 assertThat(writer.missingOn(now)).isEmpty();
                 assertThat(now.json("/patroni").path("timeline").asInt())
                         .as("one promotion, and not two")
@@ -179,7 +181,7 @@ class EtcdFaultsClusterIT {
      * silent too. All who can be asked say so.
      */
     private static void secondPrimaryIsNoticed(TestCluster cluster) throws Exception {
-        TestNode leader = cluster.leader().orElseThrow();
+        TestNode leader = cluster.leader();
         TestNode second = cluster.others(leader).getFirst();
         pauses(leader, true);
         Await.until(
@@ -237,7 +239,7 @@ class EtcdFaultsClusterIT {
     }
 
     private static RowWriter writerAt(TestCluster cluster) throws Exception {
-        cluster.leader().orElseThrow().execute("CREATE TABLE rows (id bigint PRIMARY KEY)");
+        cluster.leader().execute("CREATE TABLE rows (id bigint PRIMARY KEY)");
         RowWriter writer = new RowWriter(cluster.nodes);
         Await.until("rows", LIMIT, () -> writer.acknowledgedRows() > 50, cluster::describe);
         return writer;

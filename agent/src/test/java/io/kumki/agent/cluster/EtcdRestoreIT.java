@@ -11,16 +11,16 @@ class EtcdRestoreIT {
     @Test
     void theRestoredLeaderKeyNeverMakesOldDataAPrimary() throws Exception {
         TestCluster.Settings settings =
-                new TestCluster.Settings(
-                        TestCluster.shortTtl(8), 1, 3, "synchronous_mode: true", "");
+                new TestCluster.Settings(20, 1, 3, "synchronous_mode: true", "");
         try (TestCluster cluster = TestCluster.start(2, settings)) {
-            TestNode former = cluster.leader().orElseThrow();
+            TestNode former = cluster.leader();
             TestNode successor = cluster.others(former).getFirst();
             InProcessCtl ctl = new InProcessCtl(successor);
             ctl.exits(0, "wait --timeout 90");
             Path backup = cluster.etcd.backup();
             former.freezeAgent();
             former.killPostmaster();
+            cluster.expireLeaseOf(former);
             cluster.awaitLeaderOtherThan(former, TestCluster.HEALTHY);
             successor.execute("CREATE TABLE orders AS SELECT generate_series(1, 100) AS id");
 
@@ -31,7 +31,7 @@ class EtcdRestoreIT {
             cluster.awaitDecision(former, "recovery.not-synchronous-gives-up-lead");
             // the successor began the later timeline, so it needs no operator
             cluster.awaitHealthy();
-            assertThat(cluster.leader()).containsSame(successor);
+            assertThat(cluster.leader()).isSameAs(successor);
             assertThat(successor.query("SELECT count(*) FROM orders")).isEqualTo("100");
         }
     }

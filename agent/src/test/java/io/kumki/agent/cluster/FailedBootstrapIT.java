@@ -22,9 +22,7 @@ class FailedBootstrapIT {
     void theNextOneSucceeds() throws Exception {
         cluster =
                 TestCluster.prepare(
-                        2,
-                        new TestCluster.Settings(TestCluster.shortTtl(8), 1, 3, "", ""),
-                        EtcdProcess.single());
+                        2, new TestCluster.Settings(20, 1, 3, "", ""), EtcdProcess.single());
         try (TestCluster _ = cluster) {
             n1 = cluster.nodes.get(0);
             aMethodThatPrintsMegabytesAndFails();
@@ -35,7 +33,7 @@ class FailedBootstrapIT {
             n1.writeConfig(cluster.yaml(n1));
             n1.start();
             cluster.awaitHealthy();
-            assertThat(cluster.leader()).contains(n2);
+            assertThat(cluster.leader()).isSameAs(n2);
         }
     }
 

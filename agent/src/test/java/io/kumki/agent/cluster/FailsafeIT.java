@@ -3,21 +3,31 @@ package io.kumki.agent.cluster;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import java.time.Duration;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** {@code failsafe_mode}, commits confirmed by a quorum: etcd is away for longer than a lease. */
+@Tag("timed")
 class FailsafeIT {
 
-    private static final int TTL = TestCluster.shortTtl(12);
+    private static final int TTL = 12;
     private static final Duration LIMIT = Duration.ofSeconds(60);
 
     @Test
     void aPrimaryGoesOnWithoutEtcdWhileAllMembersAgreeAndNoLonger() throws Exception {
         TestCluster.Settings settings =
                 new TestCluster.Settings(
-                        TTL, 1, TTL / 4, "failsafe_mode: true\nsynchronous_mode: quorum", "");
+                                TTL,
+                                1,
+                                TTL / 4,
+                                "failsafe_mode: true\nsynchronous_mode: quorum",
+                                "")
+                        .with(
+                                UserSettings.LOGICAL,
+                                UserSettings.REMOTE_APPLY,
+                                UserSettings.STRICT_HBA);
         try (TestCluster cluster = TestCluster.start(3, settings)) {
-            TestNode leader = cluster.leader().orElseThrow();
+            TestNode leader = cluster.leader();
             TestNode other = cluster.others(leader).getFirst();
             long postmaster = leader.postmaster().orElseThrow();
             leader.execute("CREATE TABLE rows (id bigint PRIMARY KEY)");
@@ -64,7 +74,7 @@ class FailsafeIT {
                 cluster.etcd.thaw(0);
                 cluster.awaitHealthy();
                 writer.stop();
-                assertThat(writer.missingOn(cluster.leader().orElseThrow())).isEmpty();
+                assertThat(writer.missingOn(cluster.leader())).isEmpty();
                 SyncAgreement.await(cluster, 2);
             }
         }

@@ -36,6 +36,7 @@ class FastFailoverIT {
 
             String target = RestoreCluster.now();
             next.execute("INSERT INTO public.orders VALUES (4)");
+            shop.cluster.expireLeaseOf(old);
             shop.await(
                     "the end of the old lease", () -> !shop.cluster.states().containsKey(old.name));
             shop.restore(0, "--to-time", target);

@@ -49,7 +49,6 @@ class GeneratedClusterIT {
     @AfterEach
     void stop() {
         machines.forEach(GeneratedMachine::stop);
-        LeftoverProcesses.kill(home);
     }
 
     @Test

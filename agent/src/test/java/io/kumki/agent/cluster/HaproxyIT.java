@@ -64,7 +64,7 @@ class HaproxyIT {
 
     @Test
     void writesFollowTheLeaderThroughSwitchoverAndFailover() throws Exception {
-        TestNode old = cluster.leader().orElseThrow();
+        TestNode old = cluster.leader();
         TestNode candidate = cluster.others(old).getFirst();
         assertThat(
                         old.send(
@@ -77,7 +77,7 @@ class HaproxyIT {
                 .isEqualTo(200);
         awaitWritesGoTo(cluster, writePort);
         cluster.awaitHealthy();
-        TestNode second = cluster.leader().orElseThrow();
+        TestNode second = cluster.leader();
         cluster.killAndExpire(second);
         cluster.awaitLeaderOtherThan(second, Duration.ofSeconds(40));
         awaitWritesGoTo(cluster, writePort);
@@ -87,7 +87,6 @@ class HaproxyIT {
     @Test
     void tenThousandReadsOfReplicasSeeTheWriteBeforeThem() throws Exception {
         cluster.leader()
-                .orElseThrow()
                 .execute(
                         "CREATE TABLE read_back (id int PRIMARY KEY, value int NOT NULL);"
                                 + "INSERT INTO read_back SELECT i, 0 FROM generate_series(1, 4) i");
@@ -97,7 +96,7 @@ class HaproxyIT {
                 () -> {
                     int one = serverBehind(readPort);
                     int other = serverBehind(readPort);
-                    int leader = cluster.leader().orElseThrow().pgPort;
+                    int leader = cluster.leader().pgPort;
                     return one != other && one != leader && other != leader;
                 },
                 cluster::describe);
@@ -126,7 +125,7 @@ class HaproxyIT {
                 "writes through HAProxy to reach the leader",
                 Duration.ofSeconds(30),
                 () -> {
-                    Optional<TestNode> leader = cluster.leader();
+                    Optional<TestNode> leader = cluster.currentLeader();
                     return leader.isPresent()
                             && serverBehind(port) == leader.get().pgPort
                             && writes(port);

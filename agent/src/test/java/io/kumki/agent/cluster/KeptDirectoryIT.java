@@ -60,9 +60,9 @@ class KeptDirectoryIT {
     private static void staysUntilAllowed(boolean rewind, String setting, String firstRule)
             throws Exception {
         try (TestCluster cluster = cluster(rewind)) {
-            TestNode old = cluster.leader().orElseThrow();
+            TestNode old = cluster.leader();
             old.execute("CREATE TABLE t AS SELECT 1 AS n");
-            old.killAll();
+            cluster.killAndExpire(old);
             TestNode leader = cluster.awaitLeaderOtherThan(old, LIMIT);
             divergedBy(old, "INSERT INTO t VALUES (2)");
             Path mine = Files.writeString(old.data().resolve("mine"), "precious");

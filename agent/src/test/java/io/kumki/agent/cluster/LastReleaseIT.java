@@ -7,7 +7,6 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.sql.Connection;
 import java.sql.SQLException;
-import java.util.List;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 
@@ -17,7 +16,7 @@ class LastReleaseIT {
     private static final String FUNCTIONS_IN_TEMPLATE =
             "SELECT count(*) FROM pg_shdepend JOIN pg_database d ON d.oid = dbid WHERE datname = 'template1'"
                     + " AND classid = 'pg_proc'::regclass AND refobjid = 'kumki_pooler'::regrole";
-    private static final Path RELEASE = Path.of("/var/tmp/kumki-last-release/bin/kumki");
+    private static final Path RELEASE = Path.of("/var/tmp/kumki-last-release");
 
     private final TestCluster cluster =
             TestCluster.prepare(
@@ -73,13 +72,7 @@ class LastReleaseIT {
     private void createWithLastRelease() throws Exception {
         for (TestNode node : cluster.nodes) {
             poolers.enable(node);
-            node.start(
-                    List.of(
-                            "env",
-                            "JAVA_HOME=" + System.getProperty("java.home"),
-                            "KUMKI_JAVA_OPTS=-Dkumki.runtime-directory=" + node.dir,
-                            RELEASE.toString(),
-                            node.config().toString()));
+            node.startFrom(RELEASE);
             cluster.awaitLeader(TestCluster.HEALTHY);
         }
         cluster.awaitHealthy();

@@ -31,7 +31,7 @@ class LateVolumeIT {
         cluster =
                 TestCluster.start(
                         2, new TestCluster.Settings(20, 1, 5, "synchronous_mode: true", ""));
-        other = cluster.leader().orElseThrow();
+        other = cluster.leader();
         late = cluster.others(other).getFirst();
         other.execute("CREATE TABLE orders (id int)");
         Await.until(

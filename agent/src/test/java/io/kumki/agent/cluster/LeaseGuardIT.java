@@ -7,13 +7,12 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
-import java.util.List;
 import java.util.Optional;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** An agent that doesn't work any more leaves no primary behind its lease. */
-@Tag("smoke")
+@Tag("timed")
 class LeaseGuardIT {
 
     /** Twenty by hand: {@code -Dguard.rounds=20}. */
@@ -25,19 +24,17 @@ class LeaseGuardIT {
     /** Half of the rounds freeze the agent, half kill it, under load. */
     @Test
     void serverIsDownBeforeTheLeaseEnds() throws Exception {
-        try (TestCluster cluster =
-                TestCluster.prepare(
-                        2, TestCluster.Settings.USUAL.withTtl(TestCluster.shortTtl(5)))) {
+        try (TestCluster cluster = TestCluster.prepare(2, TestCluster.Settings.USUAL.withTtl(5))) {
             renameServer(cluster, cluster.nodes.getFirst());
             cluster.nodes.getFirst().start();
             cluster.awaitLeader(LIMIT);
             cluster.nodes.getLast().start();
             cluster.awaitHealthy();
-            cluster.leader().orElseThrow().execute("CREATE TABLE rows (id bigint PRIMARY KEY)");
+            cluster.leader().execute("CREATE TABLE rows (id bigint PRIMARY KEY)");
             try (RowWriter writer = new RowWriter(cluster.nodes)) {
                 for (int round = 1; round <= ROUNDS; round++) {
                     boolean freeze = round % 2 == 0;
-                    TestNode old = cluster.leader().orElseThrow();
+                    TestNode old = cluster.leader();
                     int rows = writer.acknowledgedRows();
                     Await.until(
                             "rows in round " + round,
@@ -73,7 +70,7 @@ class LeaseGuardIT {
                         old.start();
                     }
                     cluster.awaitHealthy();
-                    assertThat(cluster.leader()).contains(next);
+                    assertThat(cluster.leader()).isSameAs(next);
                     assertThat(Files.readString(old.log())).contains("lease guard: the lease ran");
                 }
             }
@@ -93,9 +90,7 @@ class LeaseGuardIT {
 
     @Test
     void guardIsSmallComesBackAndIsOffInPause() throws Exception {
-        try (TestCluster cluster =
-                TestCluster.prepare(
-                        1, TestCluster.Settings.USUAL.withTtl(TestCluster.shortTtl(5)))) {
+        try (TestCluster cluster = TestCluster.prepare(1, TestCluster.Settings.USUAL.withTtl(5))) {
             TestNode node = cluster.nodes.getFirst();
             node.writeConfig(cluster.yaml(node) + "lease_guard: required\n");
             node.start();
@@ -131,14 +126,7 @@ class LeaseGuardIT {
         try (TestCluster cluster = TestCluster.prepare(1, TestCluster.Settings.USUAL)) {
             TestNode node = cluster.nodes.getFirst();
             node.writeConfig(cluster.yaml(node) + "lease_guard: required\n");
-            node.start(
-                    List.of(
-                            Path.of(System.getProperty("java.home"), "bin", "java").toString(),
-                            "-Dkumki.lease-guard=/nowhere/kumki-lease-guard",
-                            "-cp",
-                            System.getProperty("java.class.path"),
-                            "io.kumki.agent.Main",
-                            node.config().toString()));
+            node.startFrom(Distribution.home(), "-Dkumki.lease-guard=/nowhere/kumki-lease-guard");
             Await.until("the agent's end", LIMIT, () -> !node.agentLives(), node::logTail);
             assertThat(node.exitCode()).isEqualTo(1);
             assertThat(node.logTail())

@@ -48,7 +48,7 @@ class MigrationIT {
                         "migration: %d rows, longest gap %d ms%n",
                         writer.acknowledgedRows(), writer.longestGapMs());
                 assertThat(postmasters(cluster)).as(cluster::describe).isEqualTo(servers);
-                assertThat(cluster.leader()).contains(leader);
+                assertThat(cluster.leader()).isSameAs(leader);
                 writer.assertGapsWithin(Duration.ofSeconds(1));
                 for (TestNode node : cluster.nodes) {
                     Await.until(

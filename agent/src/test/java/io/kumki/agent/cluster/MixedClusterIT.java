@@ -87,7 +87,7 @@ class MixedClusterIT {
                 .as(cluster.describe())
                 .contains("Successfully switched over to \"" + to.name + "\"");
         cluster.awaitHealthy();
-        assertThat(cluster.leader()).contains(to);
+        assertThat(cluster.leader()).isSameAs(to);
     }
 
     private static void awaitRows(TestCluster cluster, int rows) {

@@ -16,7 +16,7 @@ class OperatorIT {
     @Test
     void anOperatorChecksTheClusterAndLearnsWhyItsLeaderChanged() throws Exception {
         try (TestCluster cluster = TestCluster.start(2, TestCluster.Settings.USUAL)) {
-            TestNode first = cluster.leader().orElseThrow();
+            TestNode first = cluster.leader();
             TestNode second = cluster.others(first).getFirst();
             InProcessCtl ctl = new InProcessCtl(first);
             ctl.exits(0, "wait --members 2 --timeout 90");

@@ -21,6 +21,7 @@ import org.junit.jupiter.params.provider.MethodSource;
  * in any mode, or leave a gap in the WAL archive. {@code make test-all ONLY=day} runs the whole
  * day.
  */
+@Tag("timed")
 class OperatorsDayIT {
 
     /** {@code all}, or layouts separated by commas. Without it, only the short selection runs. */
@@ -85,7 +86,7 @@ class OperatorsDayIT {
                     .as(() -> "rewound members: " + cluster.describe())
                     .noneMatch(node -> node.logText().contains("pg_rewind started"));
         }
-        setTtl(TestCluster.shortTtl(TTL_SECONDS));
+        setTtl(TTL_SECONDS);
         for (TestNode node : byRole().reversed()) {
             step("restart the server of " + node.name, () -> restartServer(node));
             step("restart the agent of " + node.name, () -> stopAndStart(List.of(node)));
@@ -107,11 +108,7 @@ class OperatorsDayIT {
                 TestCluster.prepare(
                         layout.members,
                         new TestCluster.Settings(
-                                TestCluster.shortTtl(TTL_SECONDS),
-                                1,
-                                3,
-                                "synchronous_mode: " + layout.mode,
-                                ""));
+                                TTL_SECONDS, 1, 3, "synchronous_mode: " + layout.mode, ""));
         repository = new TestRepository(cluster);
         ctl = new InProcessCtl(cluster.nodes.getFirst());
         step(

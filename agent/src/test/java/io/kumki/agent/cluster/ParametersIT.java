@@ -44,7 +44,7 @@ class ParametersIT {
 
     @Test
     void wrongParametersAreNamedAndKeepNoServerFromRunningOrStarting() throws Exception {
-        TestNode leader = cluster.leader().orElseThrow();
+        TestNode leader = cluster.leader();
         String usual = leader.query("SHOW temp_buffers");
         HttpResponse<String> answer =
                 patch(
@@ -76,7 +76,7 @@ class ParametersIT {
         leader.killPostmaster();
         await(leader, "superuser_reserved_connections", "3");
         cluster.awaitHealthy();
-        assertThat(cluster.leader()).contains(leader);
+        assertThat(cluster.leader()).isSameAs(leader);
         assertThat(linesWith(leader, "shared_bufers"))
                 .as("nothing else that changes repeats the warning")
                 .isEqualTo(1);
@@ -98,7 +98,7 @@ class ParametersIT {
 
     @Test
     void whatWaitsForARestartIsToldEverywhereAlsoByAnAgentStartedLater() throws Exception {
-        TestNode leader = cluster.leader().orElseThrow();
+        TestNode leader = cluster.leader();
         TestNode standby = cluster.others(leader).getFirst();
         patch(leader, "'max_files_per_process': 900");
         awaitReason(standby, "max_files_per_process", "1000", "900");
@@ -134,7 +134,7 @@ class ParametersIT {
     /** Lowered on the primary first, raised on the standby first: replay never stops. */
     @Test
     void aStandbyNeverHasLessThanItsPrimaryRanWith() throws Exception {
-        TestNode primary = cluster.leader().orElseThrow();
+        TestNode primary = cluster.leader();
         TestNode standby = cluster.others(primary).getFirst();
 
         patch(primary, limits(60, 10, 12, 5, 80));
@@ -167,7 +167,7 @@ class ParametersIT {
     /** PostgreSQL pauses replay then, until somebody resumes it. */
     @Test
     void aStandbyForgottenWhenThePrimaryGrewIsRestartedWithAsMuch() throws Exception {
-        TestNode primary = cluster.leader().orElseThrow();
+        TestNode primary = cluster.leader();
         TestNode standby = cluster.others(primary).getFirst();
         long before = standby.postmaster().orElseThrow();
         patch(primary, "'max_connections': 120");

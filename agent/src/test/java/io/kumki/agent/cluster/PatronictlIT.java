@@ -59,7 +59,7 @@ class PatronictlIT {
 
     @Test
     void listShowsLeaderAndStreamingReplica() {
-        TestNode leader = cluster.leader().orElseThrow();
+        TestNode leader = cluster.leader();
         String list = ctl("list", "-f", "tsv");
         assertThat(list)
                 .contains(leader.name + "\t")
@@ -87,7 +87,7 @@ class PatronictlIT {
 
     @Test
     void switchoverMovesTheLeadAndHistoryTellsIt() {
-        TestNode old = cluster.leader().orElseThrow();
+        TestNode old = cluster.leader();
         TestNode next = cluster.others(old).getFirst();
         assertThat(ctl("switchover", "--master", old.name, "--candidate", next.name, "--force"))
                 .contains("Successfully switched over to \"" + next.name + "\"");
@@ -97,7 +97,7 @@ class PatronictlIT {
 
     @Test
     void restartAndReloadSucceed() {
-        TestNode replica = cluster.others(cluster.leader().orElseThrow()).getFirst();
+        TestNode replica = cluster.others(cluster.leader()).getFirst();
         long before = replica.postmaster().orElseThrow();
         assertThat(ctl("restart", "it", replica.name, "--force"))
                 .contains("Success: restart on member " + replica.name);

@@ -29,7 +29,7 @@ class RepeatedFailoverIT {
 
     @BeforeAll
     void start() {
-        cluster = TestCluster.start(3, TestCluster.Settings.USUAL.withTtl(TestCluster.shortTtl(8)));
+        cluster = TestCluster.start(3, TestCluster.Settings.USUAL.withTtl(20));
     }
 
     @AfterAll
@@ -40,7 +40,7 @@ class RepeatedFailoverIT {
     @Test
     @Order(1)
     void killedPrimariesLeaveNoNodeBehind() throws Exception {
-        cluster.leader().orElseThrow().execute("CREATE TABLE rows (id bigint PRIMARY KEY)");
+        cluster.leader().execute("CREATE TABLE rows (id bigint PRIMARY KEY)");
         try (RowWriter writer = new RowWriter(cluster.nodes)) {
             for (int round = 1; round <= ROUNDS; round++) {
                 int rows = writer.acknowledgedRows();
@@ -49,7 +49,7 @@ class RepeatedFailoverIT {
                         Duration.ofSeconds(30),
                         () -> writer.acknowledgedRows() >= rows + 20,
                         cluster::describe);
-                TestNode old = cluster.leader().orElseThrow();
+                TestNode old = cluster.leader();
                 cluster.killAndExpire(old);
                 TestNode next = cluster.awaitLeaderOtherThan(old, SOON);
                 assertThat(next).isNotSameAs(old);
@@ -57,7 +57,7 @@ class RepeatedFailoverIT {
                 cluster.awaitHealthy();
             }
         }
-        String rows = cluster.leader().orElseThrow().query("SELECT count(*) FROM rows");
+        String rows = cluster.leader().query("SELECT count(*) FROM rows");
         for (TestNode node : cluster.nodes) {
             Await.until(
                     "all rows on " + node.name,
@@ -75,12 +75,13 @@ class RepeatedFailoverIT {
     @Test
     @Order(2)
     void whoWasPromotedToTheLeadersTimelineNumberIsComparedBeforeItFollows() throws Exception {
-        TestNode dead = cluster.leader().orElseThrow();
+        TestNode dead = cluster.leader();
         TestNode former = cluster.others(dead).getFirst();
         TestNode next = cluster.others(dead).getLast();
         dead.execute("CREATE TABLE whose (name text)");
         dead.execute("CHECKPOINT");
         next.killAgent(); // its server goes on as a standby
+        cluster.expireLeaseOf(next);
         Await.until(
                 "both standbys to have the whole log",
                 SOON,
@@ -89,7 +90,7 @@ class RepeatedFailoverIT {
                     return has(former, end) && has(next, end);
                 },
                 cluster::describe);
-        dead.killAll();
+        cluster.killAndExpire(dead);
         assertThat(cluster.awaitLeader(SOON)).isSameAs(former);
         former.execute("INSERT INTO whose VALUES ('former')");
         int timeline = timeline(former);

@@ -3,7 +3,6 @@ package io.kumki.agent.cluster;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.fasterxml.jackson.databind.JsonNode;
-import io.kumki.dcs.TimeLimit;
 import java.net.http.HttpResponse;
 import java.sql.Connection;
 import java.sql.ResultSet;
@@ -19,11 +18,13 @@ import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.MethodOrderer;
 import org.junit.jupiter.api.Order;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestMethodOrder;
 
 /** Restarts with conditions, at a time, with limits; and the stop of a primary that won't end. */
 @TestMethodOrder(MethodOrderer.OrderAnnotation.class)
+@Tag("timed")
 class RestartIT {
 
     private static final Duration LIMIT = Duration.ofSeconds(60);
@@ -56,7 +57,7 @@ class RestartIT {
     @Test
     @Order(1)
     void conditionsDecideWhetherItTakesPlace() throws Exception {
-        TestNode leader = cluster.leader().orElseThrow();
+        TestNode leader = cluster.leader();
         String started = leader.query(STARTED);
 
         for (String condition :
@@ -101,7 +102,7 @@ class RestartIT {
     void aScheduledRestartOutlivesItsAgent() throws Exception {
         TestNode standby = standby();
         String started = standby.query(STARTED);
-        Duration delay = TimeLimit.stretched(Duration.ofSeconds(35));
+        Duration delay = Duration.ofSeconds(20);
         Instant at = Instant.now().plus(delay).truncatedTo(ChronoUnit.SECONDS);
         String wish = "\"role\":\"replica\",\"timeout\":30,\"schedule\":\"" + at + "\"";
         assertThat(restart(standby, wish).body()).isEqualTo("Restart scheduled");
@@ -141,7 +142,7 @@ class RestartIT {
     @Test
     @Order(3)
     void aStepOfTheWallClockMovesNoLeadAndARestartComesByTheClockThatPeopleSee() throws Exception {
-        TestNode leader = cluster.leader().orElseThrow();
+        TestNode leader = cluster.leader();
         TestNode standby = standby();
         WallClock clock = Objects.requireNonNull(clocks.get(standby));
         long postmaster = leader.postmaster().orElseThrow();
@@ -157,11 +158,7 @@ class RestartIT {
                                 clock.now().getEpochSecond() - 10,
                                 clock.now().getEpochSecond() + 10);
                 String started = standby.query(STARTED);
-                restart(
-                        standby,
-                        "\"schedule\":\""
-                                + clock.now().plus(TimeLimit.stretched(Duration.ofSeconds(3)))
-                                + "\"");
+                restart(standby, "\"schedule\":\"" + clock.now().plusSeconds(3) + "\"");
                 Await.until(
                         "the restart that was scheduled by the stepped clock",
                         LIMIT,
@@ -183,7 +180,7 @@ class RestartIT {
     void aScheduledRestartWhoseConditionFailsIsTriedOnce() throws Exception {
         TestNode standby = standby();
         String started = standby.query(STARTED);
-        Instant at = Instant.now().plus(TimeLimit.stretched(Duration.ofSeconds(3)));
+        Instant at = Instant.now().plusSeconds(3);
         restart(standby, "\"role\":\"primary\",\"schedule\":\"" + at + "\"");
         awaitNoted(standby);
 
@@ -233,7 +230,7 @@ class RestartIT {
     @Test
     @Order(5)
     void aSwitchoverDoesNotWaitForAFrozenSession() throws Exception {
-        TestNode leader = cluster.leader().orElseThrow();
+        TestNode leader = cluster.leader();
         TestNode next = standby();
         isSynchronous(next);
         leader.execute("CREATE TABLE acknowledged ()");
@@ -259,7 +256,7 @@ class RestartIT {
     @Test
     @Order(5)
     void anEndingLeaderDoesNotWaitForAFrozenSession() throws Exception {
-        TestNode leader = cluster.leader().orElseThrow();
+        TestNode leader = cluster.leader();
         isSynchronous(standby());
         try (Connection session = leader.connect();
                 Statement statement = session.createStatement();
@@ -282,7 +279,7 @@ class RestartIT {
     @Test
     @Order(6)
     void withoutTimeToStartACrashedPrimaryIsReplacedAtOnce() throws Exception {
-        TestNode leader = cluster.leader().orElseThrow();
+        TestNode leader = cluster.leader();
         isSynchronous(standby());
         patch(leader, "{\"primary_start_timeout\":0}");
         // a turn that is under way would see the crash with the old setting
@@ -302,7 +299,7 @@ class RestartIT {
         HttpResponse<String> answer = restart(next, "");
         assertThat(answer.body()).as("it is about crashes").isEqualTo("restarted successfully");
         cluster.awaitHealthy();
-        assertThat(cluster.leader()).contains(next);
+        assertThat(cluster.leader()).isSameAs(next);
     }
 
     /** Only such a standby may take over. */
@@ -315,7 +312,7 @@ class RestartIT {
     }
 
     private static TestNode standby() {
-        return cluster.others(cluster.leader().orElseThrow()).getFirst();
+        return cluster.others(cluster.leader()).getFirst();
     }
 
     /** What the member key says, as another member sees it. */

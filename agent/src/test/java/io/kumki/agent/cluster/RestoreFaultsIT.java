@@ -142,7 +142,7 @@ class RestoreFaultsIT {
             Path kept = RestoreCluster.shelf(shop.leader).resolve("generation-0");
             FutureTask<String> restore = shop.begin(0, "--to-time", target);
             shop.await("the first rename", () -> Files.exists(kept));
-            shop.leader.killAll();
+            shop.cluster.killAndExpire(shop.leader);
 
             late.start();
             shop.await(
@@ -176,7 +176,7 @@ class RestoreFaultsIT {
             shop.restore(0, "--undo");
             shop.awaitSynchronous();
             shop.leader.execute("INSERT INTO public.orders VALUES (3)");
-            shop.leader.killAll();
+            shop.cluster.killAndExpire(shop.leader);
             shop.cluster.awaitLeaderOtherThan(shop.leader, RestoreCluster.LIMIT);
             shop.leader.start();
             shop.cluster.awaitHealthy();
@@ -200,7 +200,7 @@ class RestoreFaultsIT {
         try (RestoreCluster shop = new RestoreCluster(2, "synchronous_mode_strict: true")) {
             shop.start();
             shop.restore(0, "--to-time", shop.between);
-            shop.leader.killAll();
+            shop.cluster.killAndExpire(shop.leader);
             shop.await("one member", () -> shop.cluster.states().size() == 1);
 
             assertThat(shop.restore(1, "--undo")).contains("--member");

@@ -54,14 +54,15 @@ class SecretsIT {
             mistakenConfigurations(any, shown);
 
             cluster.nodes.forEach(TestNode::start);
-            Await.until("a leader", SOON, () -> cluster.leader().isPresent(), cluster::describe);
+            Await.until(
+                    "a leader", SOON, () -> cluster.currentLeader().isPresent(), cluster::describe);
             Await.until("a healthy cluster", SOON, cluster::healthy, cluster::describe);
-            TestNode old = cluster.leader().orElseThrow();
+            TestNode old = cluster.leader();
             TestNode next = cluster.others(old).getFirst();
             askWithMistakes(old, shown);
 
             // a rewind, which first can't log in
-            old.killAll();
+            cluster.killAndExpire(old);
             Await.until("the next leader", SOON, () -> writes(next), cluster::describe);
             execute(next, "ALTER ROLE rewinder PASSWORD 'something else'");
             execute(next, "ALTER ROLE replicator PASSWORD 'something else'");
@@ -164,15 +165,7 @@ class SecretsIT {
 
     private static Programs.Result agent(TestNode node, String option) {
         return Programs.run(
-                SOON,
-                List.of(
-                        Path.of(System.getProperty("java.home"), "bin", "java").toString(),
-                        "-Xmx48m",
-                        "-cp",
-                        System.getProperty("java.class.path"),
-                        "io.kumki.agent.Main",
-                        option,
-                        node.config().toString()));
+                SOON, Programs.with(Distribution.kumki(), option, node.config().toString()));
     }
 
     private static boolean writes(TestNode node) throws Exception {

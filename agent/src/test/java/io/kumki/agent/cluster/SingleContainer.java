@@ -48,7 +48,6 @@ final class SingleContainer implements AutoCloseable {
     final Path data;
     private final Path home;
     private final Mount mount;
-    private final List<String> jvm;
     final int port = FreePort.next();
     final int restPort = FreePort.next();
     private Path volume;
@@ -69,7 +68,6 @@ final class SingleContainer implements AutoCloseable {
         this.home = home;
         this.mount = mount;
         this.temporary = home;
-        this.jvm = AgentJvm.commandWithJarsIn(Files.createDirectory(home.resolve("jars")));
         this.volume = Files.createDirectory(home.resolve("volume"));
         this.data = Files.createDirectory(volume.resolve("data"));
     }
@@ -105,14 +103,12 @@ final class SingleContainer implements AutoCloseable {
                         "POSTGRES_PASSWORD=" + TestNode.PASSWORD,
                         "PG_TUNE=false"));
         command.addAll(List.of(variables.split(" ", -1)));
-        command.addAll(jvm);
         temporary = Files.createTempDirectory(home, "");
         command.addAll(
-                List.of(
+                Distribution.kumki(
                         "-Dkumki.runtime-directory=" + temporary,
-                        "-Djava.io.tmpdir=/var/lib/postgresql",
-                        "io.kumki.agent.Main",
-                        "../packaging/image/kumki.yml"));
+                        "-Djava.io.tmpdir=/var/lib/postgresql"));
+        command.add("../packaging/image/kumki.yml");
         command.addAll(List.of(options));
         process =
                 Optional.of(

@@ -144,7 +144,7 @@ class SlotsIT {
                                     .equals("t"),
                     cluster::describe);
         }
-        old.killAll();
+        cluster.killAndExpire(old);
         TestNode fresh = cluster.awaitLeaderOtherThan(old, SOON);
         insert(fresh, rows);
         String after = fresh.name + ": " + fresh.query(POSITION);

@@ -18,7 +18,7 @@ class SnapshotIT {
     @Test
     void aSnapshotThatWasStartedByHandNeverLeads() throws Exception {
         try (TestCluster cluster = TestCluster.start(2, SYNCHRONOUS)) {
-            TestNode leader = cluster.leader().orElseThrow();
+            TestNode leader = cluster.leader();
             TestNode standby = cluster.others(leader).getFirst();
             InProcessCtl ctl = new InProcessCtl(leader);
             startSnapshotByHand(cluster, leader, standby);
@@ -38,7 +38,7 @@ class SnapshotIT {
     @Test
     void theStepsInTheMarkerMakeTheSnapshotLead() throws Exception {
         try (TestCluster cluster = TestCluster.start(2, SYNCHRONOUS)) {
-            TestNode leader = cluster.leader().orElseThrow();
+            TestNode leader = cluster.leader();
             TestNode standby = cluster.others(leader).getFirst();
             InProcessCtl ctl = new InProcessCtl(leader);
             startSnapshotByHand(cluster, leader, standby);
@@ -52,7 +52,7 @@ class SnapshotIT {
             standby.start();
 
             cluster.awaitHealthy();
-            assertThat(cluster.leader()).containsSame(leader);
+            assertThat(cluster.leader()).isSameAs(leader);
             assertThat(standby.query("SELECT to_regclass('orders') IS NULL")).isEqualTo("t");
         }
     }

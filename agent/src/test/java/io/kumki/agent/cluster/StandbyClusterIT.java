@@ -282,7 +282,7 @@ class StandbyClusterIT {
     }
 
     private static TestCluster.Settings settings(String extraDcs) {
-        return new TestCluster.Settings(TestCluster.shortTtl(8), 1, 3, extraDcs, "");
+        return new TestCluster.Settings(20, 1, 3, extraDcs, "");
     }
 
     private static String remote(TestNode primary) {

@@ -28,7 +28,7 @@ class StrandedIT {
     @Test
     void goneLogMeansACopyAndABlockedStreamNever() throws Exception {
         try (TestCluster cluster = TestCluster.start(3, TestCluster.Settings.USUAL)) {
-            TestNode leader = cluster.leader().orElseThrow();
+            TestNode leader = cluster.leader();
             TestNode gone = cluster.others(leader).getFirst();
             TestNode blocked = cluster.others(leader).getLast();
             leader.execute("CREATE TABLE t AS SELECT 1 AS n");

@@ -19,7 +19,7 @@ final class SyncAgreement {
                 "key and server to name the same " + standbys,
                 LIMIT,
                 () -> {
-                    TestNode leader = cluster.leader().orElseThrow();
+                    TestNode leader = cluster.leader();
                     Set<String> key = inKey(leader);
                     return key.size() == standbys && key.equals(demanded(leader));
                 },

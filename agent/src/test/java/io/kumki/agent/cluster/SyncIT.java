@@ -372,7 +372,7 @@ class SyncIT {
                         () -> waitsFor(lost, standby),
                         () -> cluster.describe());
             }
-            assertThat(cluster.leader()).isEmpty();
+            assertThat(cluster.currentLeader()).isEmpty();
             post(other, "/failover", "{\"candidate\":\"%s\"}".formatted(other.name));
             TestNode now = cluster.awaitLeader(SOON);
             assertThat(now).isEqualTo(other);
@@ -518,12 +518,11 @@ class SyncIT {
     }
 
     private List<TestNode> awaitStandbys(String role, int count) {
-        Await.until(
+        return Await.value(
                 count + " with the role " + role,
                 SOON,
-                () -> withRole(role).size() == count,
-                () -> cluster.describe());
-        return withRole(role);
+                () -> Optional.of(withRole(role)).filter(found -> found.size() == count),
+                cluster::describe);
     }
 
     private List<TestNode> withRole(String role) {

@@ -16,9 +16,13 @@ class TagsIT {
 
     @Test
     void changeBySignalAndByRequest() throws Exception {
-        cluster = TestCluster.start(2, new TestCluster.Settings(20, 1, 3, "", ""));
+        cluster =
+                TestCluster.start(
+                        2,
+                        new TestCluster.Settings(20, 1, 3, "", "")
+                                .with(UserSettings.READ_ONLY, UserSettings.LOGICAL));
         try (TestCluster _ = cluster) {
-            TestNode leader = cluster.leader().orElseThrow();
+            TestNode leader = cluster.leader();
             TestNode standby = cluster.others(leader).getFirst();
             String started = standby.query("SELECT pg_postmaster_start_time()");
             assertThat(standby.status("/replica")).isEqualTo(200);
@@ -38,7 +42,7 @@ class TagsIT {
             assertThat(standby.json("/patroni").path("tags").path("noloadbalance").asBoolean())
                     .isTrue();
             assertThat(switchover(leader, standby).statusCode()).isEqualTo(412);
-            assertThat(cluster.leader()).contains(leader);
+            assertThat(cluster.leader()).isSameAs(leader);
 
             standby.writeConfig(cluster.yaml(standby));
             assertThat(standby.send("POST", "/reload", "").orElseThrow().statusCode())

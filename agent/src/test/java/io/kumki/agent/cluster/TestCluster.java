@@ -3,9 +3,9 @@ package io.kumki.agent.cluster;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.fasterxml.jackson.databind.JsonNode;
+import io.kumki.agent.fixture.TestDirectories;
 import io.kumki.agent.postgres.InstalledPostgres;
 import io.kumki.agent.postgres.files.UnlistedFiles;
-import io.kumki.dcs.TimeLimit;
 import io.kumki.dcs.etcd.EtcdProcess;
 import java.io.IOException;
 import java.io.UncheckedIOException;
@@ -13,14 +13,13 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
-import java.util.Comparator;
+import java.util.EnumSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.stream.Collectors;
-import java.util.stream.Stream;
 
 /** A real cluster on loopback: etcd, agents and servers as processes; all of them end with it. */
 final class TestCluster implements AutoCloseable {
@@ -31,29 +30,38 @@ final class TestCluster implements AutoCloseable {
     final List<TestNode> nodes = new ArrayList<>();
     private final Path home;
     private final Settings settings;
-    private final Set<UserSettings> users = UserSettings.ofCallingTest();
+    private final Set<UserSettings> users;
 
     /** What differs from the usual: {@code ttl: 20, loop_wait: 2, retry_timeout: 5}. */
-    record Settings(int ttl, int loopWait, int retryTimeout, String extraDcs, String tags) {
+    record Settings(
+            int ttl,
+            int loopWait,
+            int retryTimeout,
+            String extraDcs,
+            String tags,
+            Set<UserSettings> users) {
         static final Settings USUAL = new Settings(20, 2, 5, "", "");
 
-        Settings withTtl(int seconds) {
-            return new Settings(seconds, 1, 3, extraDcs, tags);
+        Settings(int ttl, int loopWait, int retryTimeout, String extraDcs, String tags) {
+            this(ttl, loopWait, retryTimeout, extraDcs, tags, Set.of());
         }
-    }
 
-    /** A short ttl, which grows on a busy machine so that a stall doesn't demote the leader. */
-    static int shortTtl(int seconds) {
-        return (int)
-                Math.min(
-                        TimeLimit.stretched(Duration.ofSeconds(seconds)).toSeconds(),
-                        Settings.USUAL.ttl());
+        /** A test with a lease below 10 s needs the tag {@code timed}. */
+        Settings withTtl(int seconds) {
+            return new Settings(seconds, 1, 3, extraDcs, tags, users);
+        }
+
+        Settings with(UserSettings first, UserSettings... more) {
+            return new Settings(
+                    ttl, loopWait, retryTimeout, extraDcs, tags, EnumSet.of(first, more));
+        }
     }
 
     private TestCluster(EtcdProcess etcd, Path home, Settings settings) {
         this.etcd = etcd;
         this.home = home;
         this.settings = settings;
+        this.users = settings.users();
     }
 
     static TestCluster prepare(int nodes, Settings settings) {
@@ -195,45 +203,64 @@ final class TestCluster implements AutoCloseable {
         }
     }
 
+    /**
+     * The first questions are answered from memory, so a cluster that isn't ready yet is hardly
+     * disturbed.
+     */
     boolean healthy() {
-        Optional<TestNode> leader = leader();
-        if (leader.isEmpty()) {
+        Optional<TestNode> found = currentLeader();
+        if (found.isEmpty()) {
             return false;
         }
-        Map<String, String> states = states();
-        long streaming =
-                states.values().stream().filter(text -> text.endsWith("streaming")).count();
+        TestNode leader = found.get();
+        List<TestNode> standbys = others(leader).stream().filter(TestNode::agentLives).toList();
+        if (!standbys.stream().allMatch(node -> streams(node, "/patroni"))) {
+            return false;
+        }
+        Map<String, String> states = statesAt(leader);
         return states.size() == nodes.size()
-                && states.getOrDefault(leader.get().name, "").equals("leader running")
-                && streaming == nodes.size() - 1
-                && others(leader.get()).stream().allMatch(TestCluster::confirmsStreaming);
+                && states.getOrDefault(leader.name, "").equals("leader running")
+                && states.values().stream().filter(text -> text.endsWith("streaming")).count()
+                        == nodes.size() - 1
+                // memory and member keys are a turn old, so they may show a stream that a restart
+                // of the primary has ended
+                && standbys.stream().allMatch(node -> streams(node, "/patroni?fresh=true"));
     }
 
-    /** A killed agent's member key says "streaming" until its lease ends, so ask its successor. */
-    private static boolean confirmsStreaming(TestNode node) {
-        return !node.agentLives()
-                || node.json("/patroni").path("replication_state").asText().equals("streaming");
+    private static boolean streams(TestNode node, String route) {
+        return node.json(route).path("replication_state").asText().equals("streaming");
     }
 
     /** Member name to role and state, as the first node that answers says. */
     Map<String, String> states() {
+        return nodes.stream()
+                .filter(TestNode::agentLives)
+                .map(TestCluster::statesAt)
+                .filter(states -> !states.isEmpty())
+                .findFirst()
+                .orElseGet(TreeMap::new);
+    }
+
+    private static Map<String, String> statesAt(TestNode node) {
         Map<String, String> states = new TreeMap<>();
-        for (TestNode node : nodes) {
-            if (node.agentLives() && node.status("/cluster") == 200) {
-                for (JsonNode member : node.json("/cluster").path("members")) {
-                    states.put(
-                            member.path("name").asText(),
-                            member.path("role").asText() + " " + member.path("state").asText());
-                }
-                if (!states.isEmpty()) {
-                    return states;
-                }
-            }
+        for (JsonNode member : node.jsonIfOk("/cluster").path("members")) {
+            states.put(
+                    member.path("name").asText(),
+                    member.path("role").asText() + " " + member.path("state").asText());
         }
         return states;
     }
 
-    Optional<TestNode> leader() {
+    /**
+     * The member that answers {@code /primary}. It waits, because one slow look at the server can
+     * hide a leader for a turn.
+     */
+    TestNode leader() {
+        return Await.value("a leader", HEALTHY, this::currentLeader, this::describe);
+    }
+
+    /** For a condition, or to show that there is none. */
+    Optional<TestNode> currentLeader() {
         return leaderOtherThan(null);
     }
 
@@ -246,22 +273,23 @@ final class TestCluster implements AutoCloseable {
                 .findFirst();
     }
 
-    /** The leader, once there is one. */
+    /** The leader, once its server takes writes. */
     TestNode awaitLeader(Duration limit) {
         return awaitLeaderOtherThan(null, limit);
     }
 
     TestNode awaitLeaderOtherThan(TestNode old, Duration limit) {
-        Await.until(
+        return Await.value(
                 "a new leader that takes writes",
                 limit,
                 () -> {
                     Optional<TestNode> leader = leaderOtherThan(old);
-                    return leader.isPresent()
-                            && leader.get().query("SELECT pg_is_in_recovery()").equals("f");
+                    boolean writes =
+                            leader.isPresent()
+                                    && leader.get().query("SELECT pg_is_in_recovery()").equals("f");
+                    return leader.filter(_ -> writes);
                 },
                 this::describe);
-        return leaderOtherThan(old).orElseThrow();
     }
 
     void awaitDecision(TestNode node, String rule) {
@@ -284,6 +312,11 @@ final class TestCluster implements AutoCloseable {
     /** Kills a node and ends its lease, so that the test needn't wait for the ttl. */
     void killAndExpire(TestNode node) {
         node.killAll();
+        expireLeaseOf(node);
+    }
+
+    /** The node's server must not be able to take writes any more. */
+    void expireLeaseOf(TestNode node) {
         etcd.expireLeaseOf("/service/it/members/" + node.name);
     }
 
@@ -301,27 +334,15 @@ final class TestCluster implements AutoCloseable {
     @Override
     public void close() {
         nodes.forEach(TestNode::end);
+        TestDirectories.keepLogs(etcd.directory(), home.getFileName() + "/etcd");
         etcd.close();
-        LeftoverProcesses.kill(home);
+        TestDirectories.release(home);
         nodes.forEach(node ->
                 assertThat(UnlistedFiles.around(node.data()))
                         .as("files that KumkiFile must list")
                         .isEmpty());
-        if (Boolean.getBoolean("kumki.it.keep")) {
-            return;
-        }
-        try (Stream<Path> files = Files.walk(home)) {
-            files.sorted(Comparator.reverseOrder()).forEach(TestCluster::delete);
-        } catch (IOException e) {
-            throw new UncheckedIOException(e);
-        }
-    }
-
-    private static void delete(Path path) {
-        try {
-            Files.deleteIfExists(path);
-        } catch (IOException e) {
-            throw new UncheckedIOException(e);
+        if (!Boolean.getBoolean("kumki.it.keep")) {
+            TestDirectories.remove(home);
         }
     }
 }

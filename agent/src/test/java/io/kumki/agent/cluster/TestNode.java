@@ -24,7 +24,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.TimeUnit;
-import java.util.concurrent.atomic.AtomicReference;
 import java.util.concurrent.locks.LockSupport;
 import java.util.stream.Stream;
 import javax.net.ssl.SSLContext;
@@ -101,19 +100,16 @@ final class TestNode {
     }
 
     void start() {
-        startOn(AgentJvm.command());
+        startFrom(Distribution.home());
     }
 
-    /** Starts the agent on this JVM, given with its options. */
-    void startOn(List<String> java) {
-        List<String> command = new ArrayList<>(java);
-        command.addAll(
-                List.of(
-                        "-Dkumki.lease-guard=" + LeaseGuardProgram.PATH,
-                        "-Dkumki.runtime-directory=" + runtime,
-                        "io.kumki.agent.Main",
-                        config.toString()));
-        start(command);
+    /** Starts the agent of a distribution, such as an earlier release. */
+    void startFrom(Path distribution, String... javaOptions) {
+        String options =
+                "-Dkumki.runtime-directory=" + runtime + " " + String.join(" ", javaOptions);
+        start(
+                Programs.with(
+                        Distribution.launcher(distribution, "kumki", options), config.toString()));
     }
 
     /** Starts another program as this node's agent, such as a peer's daemon. */
@@ -306,8 +302,17 @@ final class TestNode {
     }
 
     JsonNode json(String path) {
+        return json(send("GET", path, ""));
+    }
+
+    /** An empty object unless the status is 200. */
+    JsonNode jsonIfOk(String path) {
+        return json(send("GET", path, "").filter(answer -> answer.statusCode() == 200));
+    }
+
+    private static JsonNode json(Optional<HttpResponse<String>> answer) {
         try {
-            return JSON.readTree(send("GET", path, "").map(HttpResponse::body).orElse("{}"));
+            return JSON.readTree(answer.map(HttpResponse::body).orElse("{}"));
         } catch (IOException e) {
             throw new UncheckedIOException(e);
         }
@@ -355,18 +360,21 @@ final class TestNode {
                 TestCluster.HEALTHY,
                 () -> equals(primary) || streamsFrom(primary),
                 this::logTail);
-        AtomicReference<String> mark = new AtomicReference<>();
+        String mark =
+                Await.value(
+                        "the position of " + primary.name,
+                        TestCluster.HEALTHY,
+                        () -> Optional.of(primary.query("SELECT pg_current_wal_flush_lsn()")),
+                        primary::logTail);
         Await.until(
                 name + "'s replay of " + primary.name,
                 TestCluster.HEALTHY,
-                () -> {
-                    mark.compareAndSet(null, primary.query("SELECT pg_current_wal_flush_lsn()"));
-                    return query(
-                                    "SELECT NOT pg_is_in_recovery() OR pg_last_wal_replay_lsn() >= '"
-                                            + mark.get()
-                                            + "'")
-                            .equals("t");
-                },
+                () ->
+                        query(
+                                        "SELECT NOT pg_is_in_recovery() OR pg_last_wal_replay_lsn() >= '"
+                                                + mark
+                                                + "'")
+                                .equals("t"),
                 this::logTail);
     }
 

@@ -38,7 +38,7 @@ class TlsIT {
                 node.start();
             }
             cluster.awaitHealthy();
-            TestNode first = cluster.leader().orElseThrow();
+            TestNode first = cluster.leader();
             // on a busy machine, the first handshake can take longer than the leader waits
             AtomicReference<String> answer = new AtomicReference<>("");
             Await.until(
@@ -51,7 +51,7 @@ class TlsIT {
                     cluster::describe);
             assertThat(answer.get()).contains("Successfully switched over");
             cluster.awaitHealthy();
-            TestNode old = cluster.leader().orElseThrow();
+            TestNode old = cluster.leader();
             TestNode next = cluster.others(old).getFirst();
 
             assertThatThrownBy(() -> byPassword(old)).hasMessageContaining("client certificate");
@@ -62,12 +62,12 @@ class TlsIT {
                                             + " FROM pg_stat_activity JOIN pg_stat_ssl USING (pid)"))
                     .isEqualTo("postgrestrue/CN=postgres replicatortrue/CN=replicator");
 
-            old.killAll();
+            cluster.killAndExpire(old);
             cluster.awaitLeaderOtherThan(old, Duration.ofSeconds(60));
             diverge(old);
             old.start();
             cluster.awaitHealthy();
-            assertThat(cluster.leader()).contains(next);
+            assertThat(cluster.leader()).isSameAs(next);
             assertThat(old.logText()).contains("rewound to").doesNotContain("creating replica\"");
             assertThat(Files.readString(next.data().resolve("log/server.log")))
                     .contains("connection authenticated: identity=\"CN=rewinder\"");

@@ -8,10 +8,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.sql.SQLException;
 import java.util.ArrayList;
-import java.util.Arrays;
-import java.util.EnumSet;
 import java.util.List;
-import java.util.Optional;
 import java.util.Set;
 import java.util.stream.Collectors;
 
@@ -21,23 +18,23 @@ import java.util.stream.Collectors;
  */
 enum UserSettings {
     /** Only a superuser may set its parameters, and the tests' rewind role is none. */
-    STATISTICS("shared_preload_libraries: pg_stat_statements", "CascadeIT CallbacksIT"),
+    STATISTICS("shared_preload_libraries: pg_stat_statements"),
     /** A hot standby refuses every query of such a session. */
-    SERIALIZABLE("default_transaction_isolation: serializable", "CascadeIT CallbacksIT WatchdogIT"),
-    READ_ONLY("default_transaction_read_only: 'on'", "TagsIT CallbacksIT DashboardIT"),
-    LOGICAL("wal_level: logical", "TagsIT FailsafeIT"),
+    SERIALIZABLE("default_transaction_isolation: serializable"),
+    READ_ONLY("default_transaction_read_only: 'on'"),
+    LOGICAL("wal_level: logical"),
     /** Commits wait until the synchronous standbys have replayed them. */
-    REMOTE_APPLY("synchronous_commit: remote_apply", "FailsafeIT"),
+    REMOTE_APPLY("synchronous_commit: remote_apply"),
     /** The server, the agent and PostgreSQL's programs run in a German locale. */
-    LANGUAGE("lc_messages: " + GermanLocale.NAME, "CascadeIT"),
+    LANGUAGE("lc_messages: " + GermanLocale.NAME),
     /** Tables are in a tablespace, which has another path on each node. */
-    TABLESPACE("", "CascadeIT CallbacksIT"),
+    TABLESPACE(""),
     /** The data directory is a link to where the data lie. */
-    LINKED_DATA("", "CascadeIT DashboardIT"),
+    LINKED_DATA(""),
     /** {@code pg_wal} is a link to a directory outside the data directory. */
-    SEPARATE_WAL("", "CallbacksIT DashboardIT"),
+    SEPARATE_WAL(""),
     /** {@code pg_hba.conf} admits only the cluster's roles, and only to one database. */
-    STRICT_HBA("", "CallbacksIT FailsafeIT");
+    STRICT_HBA("");
 
     /** The tests' own sessions read on standbys and write on primaries whatever the users set. */
     static final String JDBC_OPTIONS =
@@ -45,32 +42,9 @@ enum UserSettings {
                     + "%20-c%20default_transaction_read_only=off";
 
     private final String parameter;
-    private final String tests;
 
-    /**
-     * @param tests the classes whose clusters have it, separated by spaces
-     */
-    UserSettings(String parameter, String tests) {
+    UserSettings(String parameter) {
         this.parameter = parameter;
-        this.tests = tests;
-    }
-
-    /** Those of the test class that calls. */
-    static Set<UserSettings> ofCallingTest() {
-        Optional<String> test =
-                StackWalker.getInstance()
-                        .walk(frames ->
-                                frames.map(StackWalker.StackFrame::getClassName)
-                                        .map(name -> name.substring(name.lastIndexOf('.') + 1))
-                                        .filter(name -> name.endsWith("IT"))
-                                        .findFirst());
-        return Arrays.stream(values())
-                .filter(setting -> test.filter(setting::appliesTo).isPresent())
-                .collect(Collectors.toCollection(() -> EnumSet.noneOf(UserSettings.class)));
-    }
-
-    private boolean appliesTo(String test) {
-        return List.of(tests.split(" ", -1)).contains(test);
     }
 
     /** Creates the directories and the environment that the settings need. */

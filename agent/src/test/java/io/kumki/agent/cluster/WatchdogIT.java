@@ -12,6 +12,9 @@ import org.junit.jupiter.api.Test;
  */
 class WatchdogIT {
 
+    private static final TestCluster.Settings SETTINGS =
+            TestCluster.Settings.USUAL.with(UserSettings.SERIALIZABLE);
+
     private static final Duration LIMIT = Duration.ofSeconds(40);
 
     private static String section(Path device) {
@@ -24,7 +27,7 @@ class WatchdogIT {
 
     @Test
     void isArmedWhereTheLeaderIsAndNowhereElse() throws Exception {
-        try (TestCluster cluster = TestCluster.prepare(2, TestCluster.Settings.USUAL);
+        try (TestCluster cluster = TestCluster.prepare(2, SETTINGS);
                 WatchdogPipe first = WatchdogPipe.at(device(cluster.nodes.getFirst()));
                 WatchdogPipe second = WatchdogPipe.at(device(cluster.nodes.getLast()))) {
             for (TestNode node : cluster.nodes) {
@@ -32,7 +35,7 @@ class WatchdogIT {
             }
             cluster.nodes.forEach(TestNode::start);
             cluster.awaitHealthy();
-            TestNode old = cluster.leader().orElseThrow();
+            TestNode old = cluster.leader();
             TestNode next = cluster.others(old).getFirst();
             WatchdogPipe oldPipe = old == cluster.nodes.getFirst() ? first : second;
             WatchdogPipe nextPipe = oldPipe == first ? second : first;
@@ -66,7 +69,7 @@ class WatchdogIT {
 
     @Test
     void aMemberWithoutItsRequiredWatchdogDoesNotLead() throws Exception {
-        try (TestCluster cluster = TestCluster.prepare(1, TestCluster.Settings.USUAL)) {
+        try (TestCluster cluster = TestCluster.prepare(1, SETTINGS)) {
             TestNode node = cluster.nodes.getFirst();
             node.writeConfig(cluster.yaml(node) + section(device(node)));
             node.start();

@@ -22,6 +22,8 @@ import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.TimeUnit;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
@@ -113,6 +115,11 @@ public final class EtcdProcess implements AutoCloseable {
     /** Starts an etcd cluster of three; returns when it has a leader. */
     public static EtcdProcess three(String... options) {
         return new EtcdProcess(DEFAULT, 3, "http", List.of(options));
+    }
+
+    /** Has the members' data and logs, until {@link #close}. */
+    public Path directory() {
+        return directory;
     }
 
     /** The client URLs of all members. */
@@ -244,11 +251,22 @@ public final class EtcdProcess implements AutoCloseable {
         }
     }
 
-    /** Ends the lease of a key now, so that a test can use a long ttl without waiting for it. */
+    /**
+     * Ends the lease of a key now, so that a test can use a long ttl without waiting for it. The
+     * lease may have ended already.
+     */
     public void expireLeaseOf(String key) {
-        String lease =
-                ctl("get", key, "-w", "fields").replaceFirst("(?s).*\"Lease\" : (\\d+).*", "$1");
-        ctl("lease", "revoke", Long.toHexString(Long.parseLong(lease)));
+        Matcher lease =
+                Pattern.compile("\"Lease\" : (\\d+)").matcher(ctl("get", key, "-w", "fields"));
+        try {
+            if (lease.find()) {
+                ctl("lease", "revoke", Long.toHexString(Long.parseLong(lease.group(1))));
+            }
+        } catch (IllegalStateException failure) {
+            if (!String.valueOf(failure.getMessage()).contains("lease not found")) {
+                throw failure;
+            }
+        }
     }
 
     /** Saves a backup ({@code etcdctl snapshot save}) of a single etcd. */
