@@ -18,6 +18,8 @@ import io.kumki.dcs.cluster.Tags;
 import io.vertx.core.Future;
 import io.vertx.core.Promise;
 import io.vertx.core.Vertx;
+import io.vertx.core.json.JsonArray;
+import io.vertx.core.json.JsonObject;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -43,8 +45,9 @@ class EndpointSlicesTest {
 
     private static final String FIRST = "192.0.2.1";
     private static final String SECOND = "192.0.2.2";
+    private static final String SLICES =
+            "/apis/discovery.k8s.io/v1/namespaces/shop/endpointslices/";
 
-    private static TestKeys keys;
     private static Path account;
 
     private final Vertx vertx = Vertx.vertx();
@@ -56,13 +59,16 @@ class EndpointSlicesTest {
     @BeforeAll
     static void makeAccount(@TempDir Path directory) throws IOException {
         account = directory;
-        keys = new TestKeys(directory).certificate("api", "api", "-newkey", "rsa:2048");
+        new TestKeys(directory).certificate("api", "api", "-newkey", "rsa:2048");
         Files.writeString(directory.resolve("namespace"), "shop");
     }
 
     @BeforeEach
     void firstLeads() throws Exception {
-        api = new FakeApiServer(vertx, keys);
+        api = new FakeApiServer(vertx, account);
+        for (String name : List.of("primary", "standbys")) {
+            api.objects.merge(SLICES + name, JsonObject.of("kind", "EndpointSlice"));
+        }
         Files.writeString(account.resolve("token"), api.token);
         first = member(FIRST);
         second = member(SECOND);
@@ -82,7 +88,7 @@ class EndpointSlicesTest {
 
         onLoop(first::close);
 
-        assertThat(api.addresses("primary")).containsExactly(SECOND);
+        assertThat(addresses("primary")).containsExactly(SECOND);
     }
 
     @Test
@@ -128,13 +134,13 @@ class EndpointSlicesTest {
 
     @Test
     void aLateWriteFailsEvenIfTheNextLeaderFoundItsOwnAddress() throws Exception {
-        CompletableFuture<Runnable> delayed = api.delayWrite();
+        CompletableFuture<Runnable> delayed = delayWrite();
         turn(second, Situations.leader());
         Runnable lateWrite = delayed.get();
         turn(second, Situations.standby());
-        String version = api.version("primary");
+        String version = primaryVersion();
         turn(member(FIRST), Situations.leader());
-        await().until(() -> !api.version("primary").equals(version));
+        await().until(() -> !primaryVersion().equals(version));
 
         lateWrite.run();
 
@@ -245,11 +251,34 @@ class EndpointSlicesTest {
 
     private void assertFirstStays() {
         await().during(Duration.ofMillis(250))
-                .untilAsserted(() -> assertThat(api.addresses("primary")).containsExactly(FIRST));
+                .untilAsserted(() -> assertThat(addresses("primary")).containsExactly(FIRST));
+    }
+
+    private List<String> addresses(String slice) {
+        JsonObject stored = api.objects.get(SLICES + slice).orElseThrow();
+        return stored.getJsonArray("endpoints", JsonArray.of()).stream()
+                .map(endpoint -> ((JsonObject) endpoint).getJsonArray("addresses").getString(0))
+                .toList();
+    }
+
+    private String primaryVersion() {
+        return ApiObjects.versionOf(api.objects.get(SLICES + "primary").orElseThrow());
+    }
+
+    /** The next write to the primary's slice takes effect only when the result is run. */
+    private CompletableFuture<Runnable> delayWrite() {
+        CompletableFuture<Runnable> delayed = new CompletableFuture<>();
+        api.writes =
+                write -> {
+                    if (!write.path.endsWith("primary") || !delayed.complete(write::complete)) {
+                        write.complete();
+                    }
+                };
+        return delayed;
     }
 
     private void awaitAddresses(String slice, String... addresses) {
-        await().untilAsserted(() -> assertThat(api.addresses(slice)).containsExactly(addresses));
+        await().untilAsserted(() -> assertThat(addresses(slice)).containsExactly(addresses));
     }
 
     private static ConditionFactory await() {

@@ -1,102 +1,149 @@
 package io.kumki.agent.kubernetes;
 
-import io.kumki.agent.postgres.TestKeys;
 import io.vertx.core.Vertx;
 import io.vertx.core.buffer.Buffer;
 import io.vertx.core.http.HttpMethod;
 import io.vertx.core.http.HttpServerOptions;
 import io.vertx.core.http.HttpServerRequest;
-import io.vertx.core.json.JsonArray;
 import io.vertx.core.json.JsonObject;
 import io.vertx.core.net.PemKeyCertOptions;
-import java.util.HashMap;
-import java.util.List;
-import java.util.Map;
-import java.util.concurrent.CompletableFuture;
+import java.nio.file.Path;
 import java.util.concurrent.atomic.AtomicInteger;
-import java.util.stream.IntStream;
+import java.util.function.BiPredicate;
 
 /**
- * Kubernetes' rules for writes to an EndpointSlice. {@code make test-all ONLY=kubernetes} uses the
- * real server.
+ * The calls of Kubernetes' API that the agents and the chart's Jobs use. {@code make test-all
+ * ONLY=kubernetes} uses the real server.
  */
 final class FakeApiServer {
 
-    private static final String PATH = "/apis/discovery.k8s.io/v1/namespaces/shop/endpointslices/";
+    private static final String MERGE = "application/merge-patch+json";
+    private static final String APPLY = "application/apply-patch+yaml";
+
+    /** Decides when a write takes effect, and whether its answer arrives. */
+    @FunctionalInterface
+    interface Writes {
+        void handle(Write write);
+    }
+
+    /** A request that may change objects. It has no effect until {@link #apply}. */
+    final class Write {
+        final String path;
+        private final HttpServerRequest request;
+        private final Buffer body;
+        private int status;
+
+        private Write(HttpServerRequest request, Buffer body) {
+            this.path = request.path();
+            this.request = request;
+            this.body = body;
+        }
+
+        /** Returns whether any object has changed. */
+        boolean apply() {
+            int before = objects.version();
+            status = write(request, body);
+            return objects.version() != before;
+        }
+
+        void answer() {
+            respond(request, status);
+        }
+
+        void loseAnswer() {
+            var _ = request.connection().close();
+        }
+
+        void complete() {
+            apply();
+            answer();
+        }
+    }
 
     final int port;
+
+    /** The same without TLS, whose handshakes would double the cost of a Job's tests. */
+    final int plainPort;
+
+    final ApiObjects objects = new ApiObjects();
     final AtomicInteger connections = new AtomicInteger();
+    final AtomicInteger conflicts = new AtomicInteger();
     volatile String token = "first";
+    volatile Writes writes = Write::complete;
 
-    private final Map<String, JsonObject> slices = new HashMap<>();
-    private CompletableFuture<Runnable> delayed = CompletableFuture.completedFuture(() -> {});
-    private int version;
+    /** Takes a verb of a Role, and a path. */
+    volatile BiPredicate<String, String> allows = (_, _) -> true;
 
-    FakeApiServer(Vertx vertx, TestKeys keys) {
-        for (String name : List.of("primary", "standbys")) {
-            slices.put(
-                    PATH + name, JsonObject.of("metadata", JsonObject.of("resourceVersion", "0")));
-        }
+    /**
+     * @param keys the directory of {@code api.crt} and {@code api.key}
+     */
+    FakeApiServer(Vertx vertx, Path keys) {
         PemKeyCertOptions pair =
                 new PemKeyCertOptions()
-                        .setCertPath(keys.file("api.crt"))
-                        .setKeyPath(keys.file("api.key"));
-        port =
-                vertx.createHttpServer(new HttpServerOptions().setSsl(true).setKeyCertOptions(pair))
-                        .connectionHandler(_ -> connections.incrementAndGet())
-                        .requestHandler(
-                                request -> request.body().onSuccess(body -> answer(request, body)))
-                        .listen(0, "127.0.0.1")
-                        .await()
-                        .actualPort();
+                        .setCertPath(keys.resolve("api.crt").toString())
+                        .setKeyPath(keys.resolve("api.key").toString());
+        port = listen(vertx, new HttpServerOptions().setSsl(true).setKeyCertOptions(pair));
+        plainPort = listen(vertx, new HttpServerOptions());
     }
 
-    synchronized List<String> addresses(String name) {
-        JsonArray endpoints = slice(PATH + name).getJsonArray("endpoints", JsonArray.of());
-        return IntStream.range(0, endpoints.size())
-                .mapToObj(i -> endpoints.getJsonObject(i).getJsonArray("addresses").getString(0))
-                .toList();
+    private int listen(Vertx vertx, HttpServerOptions options) {
+        return vertx.createHttpServer(options)
+                .connectionHandler(_ -> connections.incrementAndGet())
+                .requestHandler(request -> request.body().onSuccess(body -> answer(request, body)))
+                .listen(0, "127.0.0.1")
+                .await()
+                .actualPort();
     }
 
-    synchronized String version(String name) {
-        return version(slice(PATH + name));
-    }
-
-    /** The next write to the primary's slice takes effect only when the result is run. */
-    synchronized CompletableFuture<Runnable> delayWrite() {
-        delayed = new CompletableFuture<>();
-        return delayed;
-    }
-
-    private JsonObject slice(String path) {
-        return slices.getOrDefault(path, JsonObject.of());
-    }
-
-    private static String version(JsonObject slice) {
-        return slice.getJsonObject("metadata").getString("resourceVersion");
-    }
-
-    private synchronized void answer(HttpServerRequest request, Buffer body) {
+    private void answer(HttpServerRequest request, Buffer body) {
         if (!("Bearer " + token).equals(request.getHeader("Authorization"))) {
-            request.response().setStatusCode(401).end();
-        } else if (!slices.containsKey(request.uri())) {
-            request.response().setStatusCode(404).end();
+            respond(request, 401);
+        } else if (!allows.test(verb(request.method()), request.path())) {
+            respond(request, 403);
         } else if (request.method().equals(HttpMethod.GET)) {
-            request.response().end(slice(request.uri()).encode());
-        } else if (!request.uri().endsWith("primary")
-                || !delayed.complete(() -> write(request, body))) {
-            write(request, body);
+            respond(request, objects.get(request.path()).isPresent() ? 200 : 404);
+        } else {
+            writes.handle(new Write(request, body));
         }
     }
 
-    private synchronized void write(HttpServerRequest request, Buffer body) {
-        JsonObject patch = body.toJsonObject();
-        JsonObject stored = slice(request.uri());
-        boolean current = version(patch).equals(version(stored));
-        if (current && !patch.equals(stored)) {
-            patch.getJsonObject("metadata").put("resourceVersion", String.valueOf(++version));
-            slices.put(request.uri(), patch);
+    private static String verb(HttpMethod method) {
+        return switch (method.name()) {
+            case "GET" -> "get";
+            case "PATCH" -> "patch";
+            case "DELETE" -> "deletecollection";
+            default -> "unsupported";
+        };
+    }
+
+    /** Returns the status. Only an apply creates an object, and only with the right to do so. */
+    private int write(HttpServerRequest request, Buffer body) {
+        String path = request.path();
+        if (request.method().equals(HttpMethod.DELETE)) {
+            objects.deleteAll(path, request.getParam("labelSelector", ""));
+            return 200;
         }
-        request.response().setStatusCode(current ? 200 : 409).end();
+        String type = request.getHeader("Content-Type");
+        boolean applies = APPLY.equals(type) && request.params().contains("fieldManager");
+        if (!applies && !MERGE.equals(type)) {
+            return 415;
+        }
+        boolean exists = objects.get(path).isPresent();
+        if (!exists && !(applies && allows.test("create", path))) {
+            return applies ? 403 : 404;
+        }
+        if (!objects.merge(path, body.toJsonObject())) {
+            conflicts.incrementAndGet();
+            return 409;
+        }
+        return exists ? 200 : 201;
+    }
+
+    private void respond(HttpServerRequest request, int status) {
+        JsonObject body =
+                objects.get(request.path())
+                        .filter(_ -> status < 300)
+                        .orElse(JsonObject.of("kind", "Status", "code", status));
+        request.response().setStatusCode(status).end(body.encode());
     }
 }
