@@ -2,11 +2,22 @@ package io.kumki.agent.cluster;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.kumki.agent.kubernetes.JobPod;
+import io.kumki.agent.kubernetes.Release;
 import io.kumki.dcs.etcd.EtcdProcess;
+import java.io.IOException;
+import java.net.URI;
+import java.net.http.HttpClient;
+import java.net.http.HttpRequest;
+import java.net.http.HttpResponse;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
+import java.util.Base64;
 import java.util.List;
+import java.util.Map;
+import java.util.stream.Collectors;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -16,26 +27,15 @@ import org.junit.jupiter.api.io.TempDir;
 @Tag("extra")
 class ContainerSuccessIT {
 
-    private static final String ROSTER = "/service/shop/why/roster";
-    private static final String APPLY = "apply setup finish";
+    private static final String ROSTER = "/kumki/default/shop/why/roster";
 
-    /** Runs the chart's scripts with local addresses. The arguments start a JVM. */
-    private static final String JOB =
+    /** The programs and the primary's Service on this machine. No pause lasts over a short loop. */
+    private static final String PROGRAMS =
             """
-            jvm=("$@") installed=(/usr/lib/postgresql/*)
-            JOB_MAJOR=${installed[0]##*/} JOB_UPGRADE=false JOB_REPLICAS=1 JOB_TEMPLATE=shop JOB_POOLER=false JOB_BACKUPS=true JOB_CONFIGURATION={}
-            JOB_EXTENSIONS=plpgsql JOB_EXPORTER=false JOB_MEMBER_CONFIGURATION={} JOB_WAL_VOLUME=false JOB_OWN_ETCD=false JOB_TLS_NAMES= JOB_TLS_RENEWAL=
-            SETUP_DYNAMIC='{"loop_wait":1}' SETUP_EXTENSIONS= SETUP_OWNER=app SETUP_OWNER_PASSWORD_FILE=$HOME/password
-            export PGDATABASE=app KUMKI_SUPERUSER_USERNAME=postgres KUMKI_SUPERUSER_PASSWORD_FILE=$HOME/password
-            eval "$(sed "s|/tmp/|$HOME/|" ../chart/files/job.sh)"
-            PGHOST=127.0.0.1 keys=$HOME JOB_CERTIFICATE=$HOME/server.crt
-            # Certificates and new passwords need Kubernetes, so run-kubernetes tests them.
-            echo unused >"$JOB_CERTIFICATE"
-            rotate_passwords() { :; }
-            request() { http "$PGHOST/$REST_PORT" "${@:2}"; }
-            psql() { command psql "$@" -h "$PGHOST" -p "$PGPORT"; }
-            kumkictl() { "${jvm[@]}" io.kumki.ctl.Main "$@"; }
-            for script in effects $SCRIPTS; do . "../chart/files/$script.sh"; done
+            sleep() { command sleep $(($1 < 2 ? $1 : 2)); }
+            psql() { command psql "$@" -h 127.0.0.1 -p "$PGPORT"; }
+            setsid() { PGHOST=127.0.0.1 command setsid "$@"; }
+            kumkictl() { %s io.kumki.ctl.Main "$@"; }
             """;
 
     @TempDir Path home;
@@ -67,7 +67,7 @@ class ContainerSuccessIT {
     }
 
     @Test
-    void theJobsForgetRemovedMembersAndNameWhatDoesNotWork() throws Exception {
+    void theJobsRotatePasswordsForgetRemovedMembersAndNameWhatDoesNotWork() throws Exception {
         Path repository = Files.createDirectory(home.resolve("repository"));
         Path config =
                 Files.writeString(
@@ -75,33 +75,43 @@ class ContainerSuccessIT {
                         "[global]\nrepo1-path=%s\nlock-path=%2$s\nspool-path=%2$s\nlog-level-file=off\ncompress-type=none\n"
                                 .formatted(repository, home));
         try (EtcdProcess etcd = EtcdProcess.single();
+                Release release = new Release(home);
                 SingleContainer db = new SingleContainer(home, SingleContainer.Mount.VOLUME)) {
-            String access =
-                    "KUMKI_SCOPE=shop KUMKI_ETCD3_HOSTS=%s KUMKI_RESTAPI_USERNAME=admin KUMKI_RESTAPI_PASSWORD_FILE=%s"
-                            .formatted(
-                                    etcd.endpoint(0).getAuthority(),
-                                    Files.writeString(home.resolve("password"), TestNode.PASSWORD));
+            String values =
+                    "replicas=1,cluster.loop_wait=1,tls.renewal=first,etcd.hosts={%s},"
+                            .formatted(etcd.endpoint(0).getAuthority());
+            release.apply(values).job("keys").exits(0);
+            Map<String, String> before = release.secret(Release.KEYS);
             db.start(
-                            access
-                                    + " KUMKI_NAME=shop-0 REPLICATION_PASS=r PG_TUNE=true PG_TUNE_MEMORY=1024 BACKUP_ENABLED=true PGBACKREST_CONFIG="
+                            member(release)
+                                    + " PG_TUNE=true PG_TUNE_MEMORY=1024 BACKUP_ENABLED=true PGBACKREST_CONFIG="
                                     + config)
                     .await("the roster", () -> etcd.holds(ROSTER, "{\"shop-0\":{}}"));
             etcd.ctl("put", ROSTER, "{\"other-1\":{},\"shop-0\":{},\"shop-1\":{}}");
 
-            job(db, 0, APPLY + " test", access + " JOB_PARAMETERS={\"work_mem\":\"7MB\"}");
-            assertThat(db.sql("SHOW work_mem")).isEqualTo("7MB");
+            release.apply(values + "database.passwordRotation=first,database.config.work_mem=7MB");
+            assertThat(job(release, db, "apply").exits(0))
+                    .contains("shows the current certificate");
+            job(release, db, "test").exits(0);
+            Map<String, String> after = release.secret(Release.KEYS);
+            assertThat(workMem(db, "postgres", after).output()).isEqualTo("7MB\n");
             assertThat(etcd.ctl("get", ROSTER))
                     .contains("other-1", "shop-0")
                     .doesNotContain("shop-1");
+            assertThat(admitted(db, before)).isEmpty();
+            assertThat(admitted(db, after)).containsExactly("postgres", "replicator", "admin");
 
             db.await("a backup", () -> db.log().contains("the backup is complete"));
             Files.move(repository, home.resolve("elsewhere"));
-            assertThat(job(db, 10, "finish", access + " JOB_TIMEOUT=0"))
+            // the same wait for a healthy cluster would only cost another JVM
+            JobPod test = job(release, db, "test").define("kumkictl() { :; }");
+            assertThat(test.withoutWaiting().exits(JobPod.REFUSED))
                     .contains("values of walg", "missing stanza");
 
-            String wrong =
-                    " JOB_PARAMETERS={\"max_conections\":200,\"work_mem\":\"64mb\",\"wal_level\":\"logicl\"}";
-            assertThat(job(db, 10, APPLY, access + wrong))
+            release.apply(
+                    values
+                            + "database.config.max_conections=200,database.config.work_mem=64mb,database.config.wal_level=logicl");
+            assertThat(job(release, db, "apply").exits(JobPod.REFUSED))
                     .contains(
                             "max_conections = 200 is left out",
                             "work_mem = 64mb is left out",
@@ -109,21 +119,68 @@ class ContainerSuccessIT {
         }
     }
 
-    private String job(SingleContainer db, int exitCode, String scripts, String variables) {
-        List<String> command =
-                new ArrayList<>(
-                        List.of(
-                                "env",
-                                "HOME=" + home,
-                                "SCRIPTS=" + scripts,
-                                "PGPORT=" + db.port,
-                                "REST_PORT=" + db.restPort,
-                                "JOB_TIMEOUT=90"));
-        command.addAll(List.of(variables.split(" ", -1)));
-        command.addAll(List.of("bash", "-c", JOB, "job"));
-        command.addAll(AgentJvm.command());
-        Programs.Result result = Programs.run(UpgradeCluster.LIMIT, command);
-        assertThat(result.exitCode()).as(result.output()).isEqualTo(exitCode);
-        return result.output();
+    /** Mounts the generated keys, and returns the chart's variables that lead a member to them. */
+    private String member(Release release) throws IOException {
+        Path keys = home.resolve("keys");
+        release.mount(Release.KEYS, keys);
+        Map<String, String> variables = release.memberVariables();
+        variables.remove("KUMKI_CONFIGURATION");
+        // another name would need the image's own script for the first start
+        variables.put("KUMKI_SUPERUSER_USERNAME", "postgres");
+        return variables.entrySet().stream()
+                        .map(variable -> variable.getKey() + "=" + variable.getValue())
+                        .collect(Collectors.joining(" "))
+                        .replace("/etc/kumki-keys", keys.toString())
+                + " KUMKI_NAME=shop-0 POSTGRES_PASSWORD= SSL_CERT_FILE=%1$s/server.crt SSL_KEY_FILE=%1$s/server.key"
+                        .formatted(keys);
+    }
+
+    private static JobPod job(Release release, SingleContainer db, String name) throws IOException {
+        return release.job(name)
+                .route("shop-0.shop-members/8008", db.restPort)
+                .route("shop-0.shop-members/5432", db.port)
+                .with("PGPORT", String.valueOf(db.port))
+                .with("KUMKI_SUPERUSER_USERNAME", "postgres")
+                .with("SETUP_POSTGRES_PASSWORD_FILE", "")
+                .with("JOB_TEMPLATE", "shop")
+                .with("JOB_BACKUPS", "true")
+                .with("JOB_TIMEOUT", "90")
+                .define(PROGRAMS.formatted("'" + String.join("' '", AgentJvm.command()) + "'"));
+    }
+
+    private static Programs.Result workMem(
+            SingleContainer db, String role, Map<String, String> keys) {
+        String password =
+                keys.get(role.equals("postgres") ? "agent-password" : "replication-password");
+        String login =
+                "host=127.0.0.1 dbname=postgres port=%d user=%s password=%s"
+                        .formatted(db.port, role, password);
+        return Programs.run(
+                UpgradeCluster.LIMIT, List.of("psql", "-XwAt", login, "-c", "SHOW work_mem"));
+    }
+
+    /** The users that can log in with these passwords. */
+    private static List<String> admitted(SingleContainer db, Map<String, String> keys)
+            throws IOException, InterruptedException {
+        List<String> users = new ArrayList<>();
+        for (String role : List.of("postgres", "replicator")) {
+            if (workMem(db, role, keys).exitCode() == 0) {
+                users.add(role);
+            }
+        }
+        byte[] login = ("admin:" + keys.get("rest-password")).getBytes(StandardCharsets.UTF_8);
+        HttpRequest facts =
+                HttpRequest.newBuilder(URI.create("http://127.0.0.1:" + db.restPort + "/facts"))
+                        .header(
+                                "Authorization",
+                                "Basic " + Base64.getEncoder().encodeToString(login))
+                        .build();
+        try (HttpClient client =
+                HttpClient.newBuilder().version(HttpClient.Version.HTTP_1_1).build()) {
+            if (client.send(facts, HttpResponse.BodyHandlers.discarding()).statusCode() == 200) {
+                users.add("admin");
+            }
+        }
+        return users;
     }
 }
