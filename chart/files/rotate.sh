@@ -8,6 +8,11 @@ in_force() { # NAME...
     for name; do same {"$keys","$passwords"}"/$name-password" || return; done
 }
 
+# A stage follows only the one that it was chosen for. If a write's answer is lost, the next attempt reads that write's result.
+store_stage() { change_secret "$JOB_KEYS" "$keys" if_stage_is "$(stage)" "$@"; } # COMMAND...
+stage() { grep -a . "$keys"/*-password | sha256sum; }
+if_stage_is() { [ "$(stage)" != "$1" ] || "${@:2}"; } # STAGE COMMAND...
+
 offer_next() {
     cp "$passwords/agent-password" "$keys/agent-next-password"
     cp "$passwords/replication-password" "$keys/replication-next-password"
@@ -48,15 +53,15 @@ rotate_passwords() {
     while :; do
         if [ -s "$keys/rest-former-password" ]; then
             await "all members use the new passwords" adopted
-            change_secret "$JOB_KEYS" "$keys" truncate -s 0 "$keys/rest-former-password"
+            store_stage truncate -s 0 "$keys/rest-former-password"
         elif has_next; then
             ! has_etcd || await "the agents' roles have their new passwords" set_next
-            change_secret "$JOB_KEYS" "$keys" adopt_next
+            store_stage adopt_next
         elif ! in_force agent replication; then
-            change_secret "$JOB_KEYS" "$keys" offer_next
+            store_stage offer_next
         elif ! in_force rest; then
             briefly await "the members accept this Job's requests" reload_all
-            change_secret "$JOB_KEYS" "$keys" adopt_next
+            store_stage adopt_next
         else
             return 0
         fi

@@ -54,7 +54,8 @@ public final class JobPod {
                 command timeout "${words[@]}"
             }
             getent() { [ -n "${ports[$2/8008]:-}" ]; }
-            sleep() { :; }
+            # A pause takes no time, but it counts, so a wait that fails ends soon.
+            sleep() { SECONDS=$((SECONDS + $1)); }
             """;
 
     private final Path root;

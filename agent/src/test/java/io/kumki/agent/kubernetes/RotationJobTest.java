@@ -112,6 +112,28 @@ class RotationJobTest {
     }
 
     @Test
+    void aStageWhoseAnswerIsLostIsNotStoredTwice() throws Exception {
+        install(TWO, 2);
+        release.store(PASSWORDS, NEW);
+        AtomicInteger lost = new AtomicInteger();
+        release.api.writes = write -> {
+            if (write.apply()) {
+                lost.incrementAndGet();
+                write.loseAnswer();
+            } else {
+                write.answer();
+            }
+        };
+
+        JobPod.Result result = members.job("apply").run();
+
+        passwords.assertNoneIsLost();
+        assertThat(result.code()).as(result.output()).isZero();
+        assertThat(lost).hasValue(3);
+        passwords.assertRotated();
+    }
+
+    @Test
     void aRotationThatCannotSetTheRolesKeepsTheOldPasswordsAndALaterOneFollowsIt()
             throws Exception {
         install(TWO, 2);
