@@ -53,6 +53,7 @@ class EndpointSlicesTest {
     private final Vertx vertx = Vertx.vertx();
     private final LoopClock clock = new VertxClock(vertx, vertx.getOrCreateContext());
     private FakeApiServer api;
+    private int port;
     private EndpointSlices first;
     private EndpointSlices second;
 
@@ -65,7 +66,8 @@ class EndpointSlicesTest {
 
     @BeforeEach
     void firstLeads() throws Exception {
-        api = new FakeApiServer(vertx, account);
+        api = new FakeApiServer(vertx);
+        port = api.listenWithTls(account);
         for (String name : List.of("primary", "standbys")) {
             api.objects.merge(SLICES + name, JsonObject.of("kind", "EndpointSlice"));
         }
@@ -180,7 +182,7 @@ class EndpointSlicesTest {
     void aMissingSliceIsNamedWithItsUsualCause() {
         SliceSettings settings =
                 new SliceSettings(
-                        new HostPort("127.0.0.1", api.port), account, "dropped", Optional.empty());
+                        new HostPort("127.0.0.1", port), account, "dropped", Optional.empty());
 
         assertThatThrownBy(() ->
                         onLoop(() ->
@@ -220,7 +222,7 @@ class EndpointSlicesTest {
         return new EndpointSlices(
                 vertx,
                 new SliceSettings(
-                        new HostPort("127.0.0.1", api.port),
+                        new HostPort("127.0.0.1", port),
                         account,
                         "primary",
                         Optional.of("standbys")),

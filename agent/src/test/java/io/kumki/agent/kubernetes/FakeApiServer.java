@@ -8,6 +8,7 @@ import io.vertx.core.http.HttpServerRequest;
 import io.vertx.core.json.JsonObject;
 import io.vertx.core.net.PemKeyCertOptions;
 import java.nio.file.Path;
+import java.util.Objects;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.BiPredicate;
 
@@ -34,7 +35,7 @@ final class FakeApiServer {
         private int status;
 
         private Write(HttpServerRequest request, Buffer body) {
-            this.path = request.path();
+            this.path = pathOf(request);
             this.request = request;
             this.body = body;
         }
@@ -60,9 +61,7 @@ final class FakeApiServer {
         }
     }
 
-    final int port;
-
-    /** The same without TLS, whose handshakes would double the cost of a Job's tests. */
+    /** Without TLS, which would double the cost of the Jobs' tests. */
     final int plainPort;
 
     final ApiObjects objects = new ApiObjects();
@@ -74,19 +73,27 @@ final class FakeApiServer {
     /** Takes a verb of a Role, and a path. */
     volatile BiPredicate<String, String> allows = (_, _) -> true;
 
+    private final Vertx vertx;
+
+    FakeApiServer(Vertx vertx) {
+        this.vertx = vertx;
+        plainPort = listen(new HttpServerOptions());
+    }
+
     /**
+     * Opens a port with TLS, and returns its number.
+     *
      * @param keys the directory of {@code api.crt} and {@code api.key}
      */
-    FakeApiServer(Vertx vertx, Path keys) {
+    int listenWithTls(Path keys) {
         PemKeyCertOptions pair =
                 new PemKeyCertOptions()
                         .setCertPath(keys.resolve("api.crt").toString())
                         .setKeyPath(keys.resolve("api.key").toString());
-        port = listen(vertx, new HttpServerOptions().setSsl(true).setKeyCertOptions(pair));
-        plainPort = listen(vertx, new HttpServerOptions());
+        return listen(new HttpServerOptions().setSsl(true).setKeyCertOptions(pair));
     }
 
-    private int listen(Vertx vertx, HttpServerOptions options) {
+    private int listen(HttpServerOptions options) {
         return vertx.createHttpServer(options)
                 .connectionHandler(_ -> connections.incrementAndGet())
                 .requestHandler(request -> request.body().onSuccess(body -> answer(request, body)))
@@ -98,13 +105,17 @@ final class FakeApiServer {
     private void answer(HttpServerRequest request, Buffer body) {
         if (!("Bearer " + token).equals(request.getHeader("Authorization"))) {
             respond(request, 401);
-        } else if (!allows.test(verb(request.method()), request.path())) {
+        } else if (!allows.test(verb(request.method()), pathOf(request))) {
             respond(request, 403);
         } else if (request.method().equals(HttpMethod.GET)) {
-            respond(request, objects.get(request.path()).isPresent() ? 200 : 404);
+            respond(request, objects.get(pathOf(request)).isPresent() ? 200 : 404);
         } else {
             writes.handle(new Write(request, body));
         }
+    }
+
+    private static String pathOf(HttpServerRequest request) {
+        return Objects.requireNonNull(request.path());
     }
 
     private static String verb(HttpMethod method) {
@@ -118,7 +129,7 @@ final class FakeApiServer {
 
     /** Returns the status. Only an apply creates an object, and only with the right to do so. */
     private int write(HttpServerRequest request, Buffer body) {
-        String path = request.path();
+        String path = pathOf(request);
         if (request.method().equals(HttpMethod.DELETE)) {
             objects.deleteAll(path, request.getParam("labelSelector", ""));
             return 200;
@@ -141,7 +152,7 @@ final class FakeApiServer {
 
     private void respond(HttpServerRequest request, int status) {
         JsonObject body =
-                objects.get(request.path())
+                objects.get(pathOf(request))
                         .filter(_ -> status < 300)
                         .orElse(JsonObject.of("kind", "Status", "code", status));
         request.response().setStatusCode(status).end(body.encode());

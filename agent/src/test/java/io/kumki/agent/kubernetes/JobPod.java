@@ -40,8 +40,8 @@ public final class JobPod {
             port_of() { port=${ports[$1]:-} && [ -n "$port" ] || { echo "$1: no such host or port" >&2 && return 1; }; }
             timeout() {
                 local word words=() port
-                if [[ $PLAIN_API_PORT && $* == *" openssl s_client "*" -CAfile "* ]]; then
-                    { cat >&3 && cat <&3; } 3<>"/dev/tcp/127.0.0.1/$PLAIN_API_PORT"
+                if [[ $API_WITHOUT_TLS && $* == *" openssl s_client "*" -CAfile "* ]]; then
+                    { cat >&3 && cat <&3; } 3<>"/dev/tcp/127.0.0.1/$KUBERNETES_SERVICE_PORT"
                     return
                 fi
                 for word; do
@@ -59,6 +59,7 @@ public final class JobPod {
             """;
 
     private final Path root;
+    private final FakeApiServer api;
     private final String script;
     private final Map<String, String> environment = new TreeMap<>();
     private final StringBuilder prelude = new StringBuilder(NETWORK);
@@ -71,6 +72,7 @@ public final class JobPod {
 
     JobPod(Release release, JsonNode pod, Path root) throws IOException {
         this.root = root;
+        this.api = release.api;
         JsonNode container = pod.requiredAt("/containers/0");
         script = moved(expanded(container.requiredAt("/args/2")));
         variables(container).forEach((name, value) -> environment.put(name, moved(value)));
@@ -78,15 +80,14 @@ public final class JobPod {
         environment.put("HOME", root.toString());
         environment.put("JOB_TIMEOUT", String.valueOf(limit().dividedBy(6).toSeconds()));
         environment.put("KUBERNETES_SERVICE_HOST", "127.0.0.1");
-        environment.put("KUBERNETES_SERVICE_PORT", String.valueOf(release.api.port));
-        environment.put("PLAIN_API_PORT", String.valueOf(release.api.plainPort));
+        environment.put("KUBERNETES_SERVICE_PORT", String.valueOf(api.plainPort));
+        environment.put("API_WITHOUT_TLS", "true");
         environment.put("KUMKI_IMAGE_BIN_DIR", moved("/usr/lib/postgresql/17/bin"));
         assertThat(write("/usr/lib/postgresql/17/bin/postgres", "").toFile().setExecutable(true))
                 .isTrue();
         write("/etc/resolv.conf", "search default.svc.cluster.test svc.cluster.test\n");
         if (pod.required("automountServiceAccountToken").asBoolean()) {
-            write(ACCOUNT + "/token", release.api.token);
-            write(ACCOUNT + "/ca.crt", release.apiCertificate);
+            write(ACCOUNT + "/token", api.token);
         }
         mountVolumes(release, pod);
     }
@@ -121,8 +122,14 @@ public final class JobPod {
     }
 
     /** The script reaches the API server with the real {@code openssl s_client}. */
-    public JobPod overTls() {
-        return with("PLAIN_API_PORT", "");
+    JobPod overTls() throws IOException, InterruptedException {
+        new Openssl(root)
+                .run(
+                        "req -x509 -newkey ec -pkeyopt ec_paramgen_curve:P-256 -nodes -subj /CN=api"
+                                + " -addext subjectAltName=IP:127.0.0.1 -keyout api.key -out api.crt");
+        write(ACCOUNT + "/ca.crt", Files.readString(root.resolve("api.crt")));
+        return with("API_WITHOUT_TLS", "")
+                .with("KUBERNETES_SERVICE_PORT", String.valueOf(api.listenWithTls(root)));
     }
 
     /** Each wait of the script ends after its first attempt. */

@@ -11,6 +11,7 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CopyOnWriteArrayList;
@@ -35,7 +36,7 @@ class KeysJobTest {
     private Release release;
 
     @BeforeEach
-    void start() throws Exception {
+    void start() {
         release = new Release(home);
     }
 
@@ -46,7 +47,7 @@ class KeysJobTest {
 
     @Test
     void aJobThatIsKilledAfterEachWriteKeepsWhatItStoredAndFinishes() throws Exception {
-        release.apply("");
+        release.apply(Release.TWO_MEMBERS);
         List<String> stages = new CopyOnWriteArrayList<>();
         JobPod.Result result;
         do {
@@ -73,7 +74,7 @@ class KeysJobTest {
 
     @Test
     void aJobThatLosesARaceKeepsTheKeysOfTheOtherOne() throws Exception {
-        release.apply("");
+        release.apply(Release.TWO_MEMBERS);
         JobPod slow = release.job("keys");
         JobPod fast = release.job("keys");
         var held = new CompletableFuture<FakeApiServer.Write>();
@@ -102,14 +103,14 @@ class KeysJobTest {
 
     @Test
     void certificatesNameTheServicesAndNewNamesReplaceOnlyThatOfTheServers() throws Exception {
-        release.apply("").job("keys").exits(0);
+        release.apply(Release.TWO_MEMBERS).job("keys").exits(0);
         Map<String, String> before = release.secret(KEYS);
 
         release.apply(NEW_NAMES).job("keys").overTls().exits(0);
 
         Map<String, String> after = release.secret(KEYS);
         assertThat(after.keySet())
-                .filteredOn(key -> !after.get(key).equals(before.get(key)))
+                .filteredOn(key -> !Objects.equals(after.get(key), before.get(key)))
                 .containsExactly("server.crt", "server.key", "server.request");
         assertThat(after).doesNotContainKey("etcd-ca.key");
         release.write(KEYS, home);
@@ -162,7 +163,7 @@ class KeysJobTest {
 
     @Test
     void onlyTheNewestJobDeletesOthersAndItLeavesAnExistingSliceAlone() throws Exception {
-        JobPod outdated = release.apply("").job("keys").withoutWaiting();
+        JobPod outdated = release.apply(Release.TWO_MEMBERS).job("keys").withoutWaiting();
         String earlier = Release.JOBS + release.keysJob();
         release.apply(NEW_NAMES);
         ApiObjects objects = release.api.objects;

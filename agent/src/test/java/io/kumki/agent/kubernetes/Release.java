@@ -22,6 +22,7 @@ public final class Release implements AutoCloseable {
 
     public static final String KEYS = "shop-generated-keys";
     static final String PASSWORDS = "shop-passwords";
+    static final String TWO_MEMBERS = "replicas=2";
     static final String SECRETS = "/api/v1/namespaces/default/secrets/";
     static final String SERVICES = "/api/v1/namespaces/default/services/";
     static final String JOBS = "/apis/batch/v1/namespaces/default/jobs/";
@@ -30,20 +31,13 @@ public final class Release implements AutoCloseable {
     private static final Map<String, JsonNode> RENDERED = new ConcurrentHashMap<>();
 
     final Vertx vertx = Vertx.vertx();
-    final String apiCertificate;
     final FakeApiServer api;
     private final Path home;
     private volatile JsonNode objects = MissingNode.getInstance();
 
-    public Release(Path home) throws IOException, InterruptedException {
+    public Release(Path home) {
         this.home = home;
-        Path keys = Files.createTempDirectory(home, "api");
-        new Openssl(keys)
-                .run(
-                        "req -x509 -newkey ec -pkeyopt ec_paramgen_curve:P-256 -nodes -subj /CN=api"
-                                + " -addext subjectAltName=IP:127.0.0.1 -keyout api.key -out api.crt");
-        apiCertificate = Files.readString(keys.resolve("api.crt"));
-        api = new FakeApiServer(vertx, keys);
+        api = new FakeApiServer(vertx);
         api.allows = this::roleAllows;
     }
 

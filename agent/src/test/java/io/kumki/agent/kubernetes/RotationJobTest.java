@@ -2,6 +2,7 @@ package io.kumki.agent.kubernetes;
 
 import static io.kumki.agent.kubernetes.Release.KEYS;
 import static io.kumki.agent.kubernetes.Release.PASSWORDS;
+import static io.kumki.agent.kubernetes.Release.TWO_MEMBERS;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.kumki.agent.kubernetes.FakeMembers.Answer;
@@ -22,7 +23,6 @@ import org.junit.jupiter.api.io.TempDir;
 @Tag("extra")
 class RotationJobTest {
 
-    private static final String TWO = "replicas=2";
     private static final Map<String, String> NEW =
             Map.of("agent-password", "a2", "replication-password", "r2", "rest-password", "t2");
 
@@ -31,12 +31,11 @@ class RotationJobTest {
 
     private Release release;
     private FakeMembers members;
-    private FakePasswords passwords;
 
     @BeforeAll
     static void makeKeys(@TempDir Path home) throws Exception {
         try (Release first = new Release(home)) {
-            first.apply(TWO).job("keys").exits(0);
+            first.apply(TWO_MEMBERS).job("keys").exits(0);
             for (String name : List.of(PASSWORDS, KEYS, "shop-app-login")) {
                 JsonObject secret = first.api.objects.get(Release.SECRETS + name).orElseThrow();
                 secret.getJsonObject("metadata").remove("resourceVersion");
@@ -46,7 +45,7 @@ class RotationJobTest {
     }
 
     @BeforeEach
-    void start(@TempDir Path home) throws Exception {
+    void start(@TempDir Path home) {
         release = new Release(home);
         members = new FakeMembers(release, 2);
     }
@@ -58,10 +57,10 @@ class RotationJobTest {
 
     @Test
     void aJobThatIsKilledAfterEachChangeLosesNoPasswordAndFinishes() throws Exception {
-        install(TWO, 2);
+        FakePasswords passwords = install(TWO_MEMBERS, 2);
         Map<String, String> wantedBefore = release.secret(PASSWORDS);
         Map<String, String> keysBefore = release.secret(KEYS);
-        release.apply(TWO + ",database.passwordRotation=first");
+        release.apply(TWO_MEMBERS + ",database.passwordRotation=first");
 
         int kills = 0;
         JobPod.Result result;
@@ -90,53 +89,40 @@ class RotationJobTest {
     }
 
     @Test
-    void aConflictAtEachStageKeepsTheOtherWritersChange() throws Exception {
-        install(TWO, 2);
+    void eachStageIsStoredOnceAfterAConflictAndALostAnswer() throws Exception {
+        FakePasswords passwords = install(TWO_MEMBERS, 2);
         release.store(PASSWORDS, NEW);
         AtomicInteger writes = new AtomicInteger();
+        AtomicInteger lost = new AtomicInteger();
         release.api.writes =
                 write -> {
-                    // the first write only creates the Secret, and every second one repeats a
-                    // refused one
-                    if (write.path.endsWith(KEYS) && writes.incrementAndGet() % 2 == 0) {
+                    // one write creates the Secret, one completes its keys, and each stage needs
+                    // three
+                    if (write.path.endsWith(KEYS) && writes.incrementAndGet() % 3 == 0) {
                         release.store(KEYS, Map.of("other-" + release.api.conflicts, "kept"));
                     }
-                    write.complete();
+                    if (write.apply()) {
+                        lost.incrementAndGet();
+                        write.loseAnswer();
+                    } else {
+                        write.answer();
+                    }
                 };
-
-        members.job("apply").exits(0);
-
-        passwords.assertRotated();
-        assertThat(release.api.conflicts).hasValue(4);
-        assertThat(release.secret(KEYS)).containsKeys("other-0", "other-1", "other-2", "other-3");
-    }
-
-    @Test
-    void aStageWhoseAnswerIsLostIsNotStoredTwice() throws Exception {
-        install(TWO, 2);
-        release.store(PASSWORDS, NEW);
-        AtomicInteger lost = new AtomicInteger();
-        release.api.writes = write -> {
-            if (write.apply()) {
-                lost.incrementAndGet();
-                write.loseAnswer();
-            } else {
-                write.answer();
-            }
-        };
 
         JobPod.Result result = members.job("apply").run();
 
         passwords.assertNoneIsLost();
         assertThat(result.code()).as(result.output()).isZero();
-        assertThat(lost).hasValue(3);
         passwords.assertRotated();
+        assertThat(release.api.conflicts).hasValue(3);
+        assertThat(lost).hasValue(3);
+        assertThat(release.secret(KEYS)).containsKeys("other-0", "other-1", "other-2");
     }
 
     @Test
     void aRotationThatCannotSetTheRolesKeepsTheOldPasswordsAndALaterOneFollowsIt()
             throws Exception {
-        install(TWO, 2);
+        FakePasswords passwords = install(TWO_MEMBERS, 2);
         Map<String, String> before = release.secret(KEYS);
         release.store(PASSWORDS, NEW);
         assertThat(members.job("apply").withoutWaiting().exits(JobPod.REFUSED))
@@ -152,7 +138,7 @@ class RotationJobTest {
 
     @Test
     void aSingleServerNeedsOnlyReloads() throws Exception {
-        install("standalone=true", 1);
+        FakePasswords passwords = install("standalone=true", 1);
         release.store(PASSWORDS, Map.of("agent-password", "a2"));
 
         members.job("apply").exits(0);
@@ -163,7 +149,7 @@ class RotationJobTest {
 
     @Test
     void theRestPasswordStaysIfAMemberShutsTheJobOut() throws Exception {
-        install(TWO, 2);
+        install(TWO_MEMBERS, 2);
         Map<String, String> before = release.secret(KEYS);
         release.store(PASSWORDS, Map.of("rest-password", "t2"));
         members.on("shop-1 POST /reload", new Answer(403, ""));
@@ -174,8 +160,8 @@ class RotationJobTest {
         assertThat(release.secret(KEYS)).isEqualTo(before);
     }
 
-    private void install(String values, int count) throws Exception {
+    private FakePasswords install(String values, int count) throws Exception {
         INSTALLED.forEach(release.apply(values).api.objects::merge);
-        passwords = new FakePasswords(release, members, count);
+        return new FakePasswords(release, members, count);
     }
 }
