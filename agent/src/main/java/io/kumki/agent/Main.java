@@ -36,10 +36,15 @@ public final class Main {
               --print, -p               with the former: print the merged configuration if it is valid
               --dry-run                 print the whole configuration with the source of each value, secrets masked;
                                         with mistakes: name them all, exit 1; nothing is touched
+              --unknown-keys            print each key that would be ignored, exit 4 if there is one;
+                                        with mistakes: as --dry-run
               --self-test               run a node for a moment without touching anything, exit 0 or 1
               --version                 print the version
               --help, -h                print this text
             """;
+
+    /** 1 and 2 mean mistakes and wrong usage, and a JVM without memory ends with 3. */
+    private static final int UNKNOWN_KEYS = 4;
 
     private Main() {}
 
@@ -66,6 +71,7 @@ public final class Main {
                         "--print",
                         "-p",
                         "--dry-run",
+                        "--unknown-keys",
                         "--self-test");
         Optional<String> unknown =
                 options.stream().filter(option -> !known.contains(option)).findFirst();
@@ -101,6 +107,11 @@ public final class Main {
             }
             if (options.contains("--dry-run")) {
                 return dryRun(local);
+            }
+            if (options.contains("--unknown-keys")) {
+                List<String> unknown = NodeConfigReader.unknownKeys(local);
+                unknown.forEach(System.out::println);
+                return unknown.isEmpty() ? 0 : UNKNOWN_KEYS;
             }
             return AgentProcess.run(loader, NodeConfigReader.read(local));
         } catch (InvalidConfigException e) {

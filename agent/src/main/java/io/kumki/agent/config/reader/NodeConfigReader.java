@@ -41,7 +41,6 @@ import java.util.Locale;
 import java.util.Map;
 import java.util.Optional;
 import java.util.OptionalInt;
-import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /** Turns the tree of a local configuration into a {@link NodeConfig}, or says all that is wrong. */
@@ -90,14 +89,26 @@ public final class NodeConfigReader {
         return new Reading(config, reader.warnings);
     }
 
+    /**
+     * The keys that are ignored, each with the known key that may be meant.
+     *
+     * @throws InvalidConfigException as {@link #read} does
+     */
+    public static List<String> unknownKeys(LocalConfig local) throws InvalidConfigException {
+        read(local);
+        return unknownKeys(OldLayouts.renewed(local.tree()));
+    }
+
+    private static List<String> unknownKeys(Map<String, @Nullable Object> tree) {
+        return KnownKeys.unknown(tree).stream().map(NodeConfigReader::withMeaning).toList();
+    }
+
     private NodeConfig config(Optional<ImageSetup> image) {
-        List<String> unknown = KnownKeys.unknown(tree);
+        List<String> unknown = unknownKeys(tree);
         if (!unknown.isEmpty()) {
             warnings.add(
                     "unknown keys are ignored: "
-                            + unknown.stream()
-                                    .map(NodeConfigReader::withMeaning)
-                                    .collect(Collectors.joining(", "))
+                            + String.join(", ", unknown)
                             + "; check their spelling and place");
         }
         for (String store :
