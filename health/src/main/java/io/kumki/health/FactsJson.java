@@ -56,6 +56,7 @@ public final class FactsJson {
         Map<String, Object> fields = new LinkedHashMap<>();
         fields.put("severity", finding.severity().label());
         fields.put("check", finding.check().name());
+        finding.code().ifPresent(code -> fields.put("code", code));
         fields.put("problem", finding.problem());
         fields.put("remedy", finding.remedy());
         finding.openProblem().ifPresent(text -> fields.put("open_problem", text));
@@ -111,6 +112,7 @@ public final class FactsJson {
         return new Finding(
                 named(fields.path("severity").asText(), Severity.UNKNOWN),
                 named(fields.path("check").asText(), Check.members),
+                text(fields, "code"),
                 fields.path("problem").asText(),
                 fields.path("remedy").asText(),
                 text(fields, "open_problem"),

@@ -12,12 +12,14 @@ import java.util.TreeMap;
  * Something that a check found.
  *
  * @param check a stable name for scripts and {@code --skip}
+ * @param code a stable name of this very problem, where a script must tell it from others
  * @param openProblem what readers without a password see instead of {@code problem}
  * @param effects for each question that it affects, the best answer that remains possible
  */
 public record Finding(
         Severity severity,
         Check check,
+        Optional<String> code,
         String problem,
         String remedy,
         Optional<String> openProblem,
@@ -94,7 +96,8 @@ public record Finding(
         }
 
         private Finding finding(Severity severity, String problem, String remedy) {
-            return new Finding(severity, this, problem, remedy, Optional.empty(), Map.of());
+            return new Finding(
+                    severity, this, Optional.empty(), problem, remedy, Optional.empty(), Map.of());
         }
 
         /** The questions that every problem of this subject affects. */
@@ -123,7 +126,7 @@ public record Finding(
 
     public Finding criticalIf(boolean urgent) {
         return urgent
-                ? new Finding(Severity.CRITICAL, check, problem, remedy, openProblem, effects)
+                ? new Finding(Severity.CRITICAL, check, code, problem, remedy, openProblem, effects)
                 : this;
     }
 
@@ -134,16 +137,23 @@ public record Finding(
     private Finding answers(Answer answer, List<Question> questions) {
         Map<Question, Answer> all = new TreeMap<>(effects);
         questions.forEach(question -> all.put(question, answer));
-        return new Finding(severity, check, problem, remedy, openProblem, all);
+        return new Finding(severity, check, code, problem, remedy, openProblem, all);
     }
 
     public Finding answersIf(boolean condition, Answer answer, Question... questions) {
         return condition ? answers(answer, questions) : this;
     }
 
+    Finding withCodeIf(boolean condition, String name) {
+        return condition
+                ? new Finding(
+                        severity, check, Optional.of(name), problem, remedy, openProblem, effects)
+                : this;
+    }
+
     /** Marks problem and remedy as confidential, and gives the text for other readers. */
     public Finding openly(String text) {
-        return new Finding(severity, check, problem, remedy, Optional.of(text), effects);
+        return new Finding(severity, check, code, problem, remedy, Optional.of(text), effects);
     }
 
     /** As a reader without a password may see it. */
@@ -153,6 +163,7 @@ public record Finding(
                         new Finding(
                                 severity,
                                 check,
+                                code,
                                 text,
                                 "kumkictl doctor shows the details.",
                                 Optional.empty(),
@@ -165,6 +176,7 @@ public record Finding(
         return new Finding(
                 severity,
                 check,
+                code,
                 subject + ": " + problem,
                 remedy,
                 openProblem.map(text -> subject + ": " + text),

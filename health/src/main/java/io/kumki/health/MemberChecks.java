@@ -166,6 +166,9 @@ final class MemberChecks {
                                         .warning(
                                                 "the pooler of " + name + ": " + problem.asText(),
                                                 "See docs/tasks/pooler.md.")
+                                        .withCodeIf(
+                                                problem.equals(pooler.path("hba_problem")),
+                                                "pooler-hba-rules")
                                         .answersIf(down, Answer.at_risk, Question.write)));
         if (!pooler.has("problems") && down) {
             findings.add(

@@ -85,6 +85,17 @@ class VerdictTest {
         assertFound(problem, summary);
     }
 
+    @Test
+    void onlyThePoolersProblemWithItsRulesHasTheCodeThatTheChartMatches() {
+        scene.status(2, "'pooler': {'problems': ['rules', 'port'], 'hba_problem': 'rules'}");
+
+        String json = JsonText.write(VerdictJson.write(scene.verdict(), Optional.empty()));
+
+        assertThat(FactsJson.parse(json).path("findings"))
+                .extracting(finding -> finding.path("code").asText())
+                .containsExactly("pooler-hba-rules", "");
+    }
+
     @ParameterizedTest
     @CsvSource(
             delimiter = '|',

@@ -75,8 +75,24 @@ public interface BackupControl {
         }
     }
 
+    /** What a {@link Finding} is about. Scripts match these names, so they never change. */
+    enum Check {
+        /** The member's last backup, or its last look at the repository. */
+        LAST_ATTEMPT,
+        /** The repository can be read. */
+        REPOSITORY,
+        /** The newest backup is intact, on this timeline, and not late. */
+        NEWEST_BACKUP,
+        /** The standby that should take the backups does so. */
+        STANDBY,
+        /** The leader's WAL reaches the repository. */
+        ARCHIVE,
+        /** pgBackRest on a standby reaches the primary. */
+        PRIMARY
+    }
+
     /** One result of {@link #check}. */
-    record Finding(boolean ok, String text) {}
+    record Finding(Check check, boolean ok, String text) {}
 
     /** This member can't do that now. The message has the reason and the remedy. */
     final class Refused extends RuntimeException {

@@ -140,6 +140,8 @@ public record NodeSnapshot(
      * @param copying the base backup that is running here
      * @param parameterProblems server parameters that aren't in force as configured, one sentence
      *     each
+     * @param rejectedParameters those of the problems that say that a value was corrected or left
+     *     out
      * @param slotsReady for each logical slot of a standby, whether it would survive a promotion
      *     now
      * @param standstill present if this standby makes no progress although its leader is ahead
@@ -155,6 +157,7 @@ public record NodeSnapshot(
             SortedMap<String, ParameterChange> pendingRestart,
             Optional<CloneProgress> copying,
             List<String> parameterProblems,
+            List<String> rejectedParameters,
             SortedMap<String, Boolean> slotsReady,
             Optional<Standstill> standstill,
             Optional<Rejoin> rejoin)
@@ -162,6 +165,7 @@ public record NodeSnapshot(
 
         public ServerStatus {
             parameterProblems = List.copyOf(parameterProblems);
+            rejectedParameters = List.copyOf(rejectedParameters);
             slotsReady = Collections.unmodifiableSortedMap(new TreeMap<>(slotsReady));
         }
 
@@ -182,6 +186,7 @@ public record NodeSnapshot(
                     systemIdentifier,
                     pendingRestart,
                     Optional.empty(),
+                    List.of(),
                     List.of(),
                     new TreeMap<>(),
                     standstill,
@@ -268,9 +273,9 @@ public record NodeSnapshot(
         return withServer(server.withCopying(Optional.of(progress)));
     }
 
-    /** Returns a copy with these parameter problems. */
-    public NodeSnapshot withParameterProblems(List<String> problems) {
-        return withServer(server.withParameterProblems(problems));
+    /** Returns a copy with these parameter problems, of which some are rejections. */
+    public NodeSnapshot withParameterProblems(List<String> problems, List<String> rejected) {
+        return withServer(server.withParameterProblems(problems).withRejectedParameters(rejected));
     }
 
     /** Returns a copy with these logical slots. */

@@ -13,10 +13,14 @@ import java.util.TreeMap;
  * A member's pooler. It has only totals, because anyone may read it.
  *
  * @param ports {@code primary}, and {@code standby} if that is configured
+ * @param hbaProblem the one of the problems that is about rules which PgBouncer can't check
  * @param namedStatements whether named prepared statements outlast a transaction
  */
 public record PoolerStatus(
-        SortedMap<String, Port> ports, List<String> problems, Optional<Boolean> namedStatements) {
+        SortedMap<String, Port> ports,
+        List<String> problems,
+        Optional<String> hbaProblem,
+        Optional<Boolean> namedStatements) {
 
     public PoolerStatus {
         ports = Collections.unmodifiableSortedMap(new TreeMap<>(ports));
@@ -61,6 +65,7 @@ public record PoolerStatus(
         if (!problems.isEmpty()) {
             document.put("problems", problems);
         }
+        hbaProblem.ifPresent(problem -> document.put("hba_problem", problem));
         return document;
     }
 }

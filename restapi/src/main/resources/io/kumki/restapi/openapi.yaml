@@ -1412,7 +1412,15 @@ paths:
           description: the findings, good and bad
           content:
             application/json:
-              schema: {type: array, items: {type: object, required: [ok, text], properties: {ok: {type: boolean}, text: {type: string}}}}
+              schema:
+                type: array
+                items:
+                  type: object
+                  required: [check, ok, text]
+                  properties:
+                    check: {type: string, enum: [last_attempt, repository, newest_backup, standby, archive, primary]}
+                    ok: {type: boolean}
+                    text: {type: string}
         '401': {$ref: '#/components/responses/Unauthorized'}
         '403': {$ref: '#/components/responses/Forbidden'}
         '409': {$ref: '#/components/responses/BackupError'}
@@ -1798,6 +1806,7 @@ components:
       properties:
         severity: {type: string, enum: [critical, warning, unknown, note]}
         check: {type: string}
+        code: {type: string, description: a stable name of this very problem; only some findings have one}
         problem: {type: string}
         remedy: {type: string}
         open_problem: {type: string, description: the text for readers without a password}
@@ -1905,6 +1914,7 @@ components:
             reason: {type: string}
             since: {type: string}
         parameter_problems: {type: array, items: {type: string}}
+        rejected_parameters: {type: array, items: {type: string}, description: those of parameter_problems that say that a value isn't in force}
         logical_slots_ready: {type: object, additionalProperties: {type: boolean}}
         logical_slots_lost: {type: object, additionalProperties: {type: string}}
         clone: {$ref: '#/components/schemas/Clone'}
@@ -1944,6 +1954,7 @@ components:
         standby: {$ref: '#/components/schemas/PoolerPort'}
         named_statements: {type: boolean, description: whether named prepared statements outlast a transaction}
         problems: {type: array, items: {type: string}}
+        hba_problem: {type: string, description: the one of the problems that is about pg_hba rules which PgBouncer can't check}
     PoolerPort:
       type: object
       required: [port, state, pools, clients, waiting, servers, longest_wait_ms]

@@ -1,5 +1,6 @@
 package io.kumki.agent.backup;
 
+import io.kumki.restapi.BackupControl.Check;
 import io.kumki.restapi.BackupControl.Finding;
 import io.kumki.restapi.BackupControl.Stored;
 import io.kumki.restapi.BackupStatus;
@@ -24,25 +25,32 @@ record Checkup(PgBackRest tool, Optional<Duty> duty, BackupStatus status) {
         List<Finding> findings = new ArrayList<>();
         status.error()
                 .ifPresent(error ->
-                        findings.add(new Finding(false, "the last attempt failed: " + error)));
+                        findings.add(
+                                new Finding(
+                                        Check.LAST_ATTEMPT,
+                                        false,
+                                        "the last attempt failed: " + error)));
+        Check running = Check.REPOSITORY;
         try {
             List<Stored> backups = tool.list();
-            findings.add(new Finding(true, "the repository can be read"));
+            findings.add(new Finding(Check.REPOSITORY, true, "the repository can be read"));
             if (duty.isPresent()) {
                 if (duty.get().leads()) {
                     findings.add(newest(backups, duty.get().timeline()));
                     missingStandby(duty.get()).ifPresent(findings::add);
                 }
+                running = duty.get().leads() ? Check.ARCHIVE : Check.PRIMARY;
                 tool.check(duty.get().source());
                 findings.add(
                         new Finding(
+                                running,
                                 true,
                                 duty.get().leads()
                                         ? "WAL reaches the repository"
                                         : "pgBackRest reaches the primary"));
             }
         } catch (IOException e) {
-            findings.add(new Finding(false, String.valueOf(e.getMessage())));
+            findings.add(new Finding(running, false, String.valueOf(e.getMessage())));
         }
         return findings;
     }
@@ -50,11 +58,12 @@ record Checkup(PgBackRest tool, Optional<Duty> duty, BackupStatus status) {
     private Finding newest(List<Stored> backups, int timeline) {
         Optional<Stored> newest = Schedule.newest(backups);
         if (newest.isEmpty()) {
-            return new Finding(false, "there is no complete backup yet");
+            return new Finding(Check.NEWEST_BACKUP, false, "there is no complete backup yet");
         }
         String text = "the newest backup ended at " + newest.get().ended();
         if (newest.get().damaged()) {
             return new Finding(
+                    Check.NEWEST_BACKUP,
                     false,
                     text
                             + " and has pages with wrong checksums; see pgbackrest info --set="
@@ -62,6 +71,7 @@ record Checkup(PgBackRest tool, Optional<Duty> duty, BackupStatus status) {
         }
         if (newest.get().timeline() != timeline) {
             return new Finding(
+                    Check.NEWEST_BACKUP,
                     false,
                     text
                             + " on another timeline, so the archive may have a gap until the next backup is complete");
@@ -69,12 +79,13 @@ record Checkup(PgBackRest tool, Optional<Duty> duty, BackupStatus status) {
         return Schedule.due(tool.settings(), backups, status.time().minus(GRACE))
                 .map(type ->
                         new Finding(
+                                Check.NEWEST_BACKUP,
                                 false,
                                 text
                                         + ", and a "
                                         + type
                                         + " backup has been due for over a day; see the agent's log"))
-                .orElse(new Finding(true, text));
+                .orElse(new Finding(Check.NEWEST_BACKUP, true, text));
     }
 
     private static Optional<Finding> missingStandby(Duty duty) {
@@ -83,6 +94,7 @@ record Checkup(PgBackRest tool, Optional<Duty> duty, BackupStatus status) {
                 .filter(name -> !name.equals(duty.takenBy().value()))
                 .map(name ->
                         new Finding(
+                                Check.STANDBY,
                                 false,
                                 "backup.standby is "
                                         + name

@@ -50,6 +50,11 @@ public interface ConfigurationSource {
         return List.of();
     }
 
+    /** Those of the {@link #parameterProblems} that say that a value isn't in force. */
+    default List<String> rejectedParameters() {
+        return List.of();
+    }
+
     /** The local copy of the dynamic configuration, for a store that has none. */
     Map<String, Object> ownDynamicConfig();
 }

@@ -93,6 +93,8 @@ public final class NodePublisher {
     void publish() {
         List<String> problems = new ArrayList<>(parts.config().parameterProblems());
         problems.addAll(parts.server().parameterProblems());
+        List<String> rejected = new ArrayList<>(parts.config().rejectedParameters());
+        rejected.addAll(parts.server().rejectedParameters());
         snapshot =
                 maker.snapshot(
                                 knowledge.now(),
@@ -101,7 +103,7 @@ public final class NodePublisher {
                                 pace.planned(),
                                 failsafeUntil(),
                                 primaries.primaries())
-                        .withParameterProblems(problems)
+                        .withParameterProblems(problems, rejected)
                         .withSlotsReady(parts.server().slotsReady())
                         .withRejoin(decisions.rejoin());
         snapshotNanos = OptionalLong.of(clock.nanos());

@@ -184,6 +184,7 @@ final class LocalPooler {
         return new PoolerStatus(
                 ports,
                 problems.all(),
+                problems.about(SharedFiles.HBA_PROBLEM),
                 files.installed()
                         .map(program ->
                                 program.hasPreparedStatements()

@@ -257,6 +257,7 @@ public final class Pooler implements Companion, RoleListener, ClientHold, Pooler
                                                                         new PoolerStatus(
                                                                                 new TreeMap<>(),
                                                                                 problems.all(),
+                                                                                Optional.empty(),
                                                                                 Optional.empty())),
                                                         clock.nanos()))));
     }

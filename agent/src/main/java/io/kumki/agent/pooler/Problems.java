@@ -5,6 +5,7 @@ import java.nio.file.FileSystemException;
 import java.sql.SQLException;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.concurrent.ConcurrentSkipListMap;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -65,6 +66,11 @@ final class Problems {
 
     List<String> all() {
         return byTopic.values().stream().map(Problem::shown).toList();
+    }
+
+    /** The topic's entry in {@link #all}. */
+    Optional<String> about(String topic) {
+        return Optional.ofNullable(byTopic.get(topic)).map(Problem::shown);
     }
 
     private void put(String topic, Problem problem) {

@@ -33,6 +33,9 @@ final class SharedFiles {
     /** Written last. */
     static final String SETTINGS = "settings.ini";
 
+    static final String HBA_PROBLEM =
+            "PgBouncer can't check some pg_hba rules, so it refuses the clients that depend on them";
+
     private static final Logger LOG = LoggerFactory.getLogger(SharedFiles.class);
 
     /** How soon a database that wasn't made from {@code template1} gets the login function. */
@@ -278,9 +281,7 @@ final class SharedFiles {
         AccessRules translation = new AccessRules(lines, members);
         write("hba.conf", translation.text());
         translated = lines;
-        problems.list(
-                "PgBouncer can't check some pg_hba rules, so it refuses the clients that depend on them",
-                translation.untranslated());
+        problems.list(HBA_PROBLEM, translation.untranslated());
     }
 
     private String settings(Inputs in, PgBouncerProgram installed) {

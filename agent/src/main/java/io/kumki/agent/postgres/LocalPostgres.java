@@ -339,6 +339,11 @@ public final class LocalPostgres implements PostgresServer {
     }
 
     @Override
+    public List<String> rejectedParameters() {
+        return operations.rejectedParameters();
+    }
+
+    @Override
     public Future<Void> reload() {
         return run(() -> operations.configuration().reload());
     }

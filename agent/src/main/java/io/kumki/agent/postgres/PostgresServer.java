@@ -234,6 +234,11 @@ public interface PostgresServer {
         return List.of();
     }
 
+    /** Those of the {@link #parameterProblems} that say that a value isn't in force. */
+    default List<String> rejectedParameters() {
+        return List.of();
+    }
+
     /** Writes the files again and reloads the server, as on SIGHUP. */
     Future<Void> reload();
 

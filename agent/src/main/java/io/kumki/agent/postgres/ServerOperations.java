@@ -215,6 +215,10 @@ final class ServerOperations {
         return installation.parameterProblems();
     }
 
+    List<String> rejectedParameters() {
+        return installation.rejectedParameters();
+    }
+
     ServerConfiguration configuration() {
         return configuration;
     }

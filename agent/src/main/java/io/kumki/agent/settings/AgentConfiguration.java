@@ -363,6 +363,11 @@ public final class AgentConfiguration implements ConfigurationSource {
     }
 
     @Override
+    public List<String> rejectedParameters() {
+        return effective.rejectedParameters();
+    }
+
+    @Override
     public Map<String, Object> ownDynamicConfig() {
         Map<String, Object> values = new LinkedHashMap<>();
         dynamic.forEach((key, value) -> {

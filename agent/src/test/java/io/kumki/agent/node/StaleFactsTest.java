@@ -43,6 +43,8 @@ class StaleFactsTest {
                             new TreeMap<>(),
                             "parameterProblems",
                             List.of(),
+                            "rejectedParameters",
+                            List.of(),
                             "cloneProgress",
                             Optional.empty()));
 
@@ -54,9 +56,14 @@ class StaleFactsTest {
                     answering(
                             ConfigurationSource.class,
                             Map.of(
-                                    "initialSettings", ClusterSettings.DEFAULT,
-                                    "self", PlainSelf.named(ME),
-                                    "parameterProblems", List.of())),
+                                    "initialSettings",
+                                    ClusterSettings.DEFAULT,
+                                    "self",
+                                    PlainSelf.named(ME),
+                                    "parameterProblems",
+                                    List.of(),
+                                    "rejectedParameters",
+                                    List.of())),
                     answering(ClusterStore.class, store),
                     answering(PostgresServer.class, server),
                     answering(Peers.class, Map.of()),

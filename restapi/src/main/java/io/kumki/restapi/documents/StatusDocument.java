@@ -136,6 +136,8 @@ public final class StatusDocument {
         }
         if (!node.server().parameterProblems().isEmpty()) {
             document.put("parameter_problems", node.server().parameterProblems());
+            // also if it is empty, because its absence marks an agent before 0.5
+            document.put("rejected_parameters", node.server().rejectedParameters());
         }
         if (!node.server().slotsReady().isEmpty()) {
             document.put("logical_slots_ready", node.server().slotsReady());

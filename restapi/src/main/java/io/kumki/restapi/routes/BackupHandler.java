@@ -12,6 +12,7 @@ import io.kumki.restapi.http.Refusal;
 import io.vertx.core.Future;
 import java.io.IOException;
 import java.util.LinkedHashMap;
+import java.util.Locale;
 import java.util.Map;
 import java.util.TreeMap;
 import java.util.function.Function;
@@ -138,6 +139,13 @@ final class BackupHandler {
     }
 
     private static Map<String, Object> document(BackupControl.Finding finding) {
-        return new TreeMap<>(Map.of("ok", finding.ok(), "text", finding.text()));
+        return new TreeMap<>(
+                Map.of(
+                        "check",
+                        finding.check().name().toLowerCase(Locale.ROOT),
+                        "ok",
+                        finding.ok(),
+                        "text",
+                        finding.text()));
     }
 }

@@ -59,7 +59,9 @@ class BackupRoutesTest {
                     .doesNotContain("bucket");
             assertThat(api.get("/backup").body()).contains("no such bucket", "20261218-090000F");
             assertThat(api.get("/backups").status()).isEqualTo(502);
-            assertThat(api.call("POST", "/checkbackup", null).body()).contains("no such bucket");
+            assertThat(api.call("POST", "/checkbackup", null).body())
+                    .isEqualTo(
+                            "[{\"check\": \"repository\", \"ok\": false, \"text\": \"no such bucket\"}]");
         }
     }
 
@@ -168,7 +170,8 @@ class BackupRoutesTest {
 
         @Override
         public Future<List<Finding>> check() {
-            return Future.succeededFuture(List.of(new Finding(false, "no such bucket")));
+            return Future.succeededFuture(
+                    List.of(new Finding(Check.REPOSITORY, false, "no such bucket")));
         }
     }
 }

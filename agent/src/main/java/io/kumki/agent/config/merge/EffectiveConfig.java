@@ -50,8 +50,16 @@ public record EffectiveConfig(
         return findings.stream().map(ConfigWarning::text).toList();
     }
 
-    /** Those of the warnings that are about server parameters. */
+    /** Those of the warnings that are about server parameters or {@code pg_hba}. */
     public List<String> parameterProblems() {
+        return findings.stream()
+                .filter(warning -> !(warning instanceof ConfigWarning.General))
+                .map(ConfigWarning::text)
+                .toList();
+    }
+
+    /** Those of the warnings that say that a server parameter's value isn't in force. */
+    public List<String> rejectedParameters() {
         return findings.stream()
                 .filter(ConfigWarning.Parameter.class::isInstance)
                 .map(ConfigWarning::text)

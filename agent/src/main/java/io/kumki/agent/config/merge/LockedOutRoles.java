@@ -42,7 +42,7 @@ final class LockedOutRoles {
 
     private static ConfigWarning warning(String role, String database, String consequence) {
         String rule = "host " + database + " " + role + " NETWORK scram-sha-256";
-        return new ConfigWarning.Parameter(
+        return new ConfigWarning.Access(
                 "pg_hba: no rule admits the role %s, so %s; add one such as '%s'"
                         .formatted(role, consequence, rule));
     }

@@ -47,8 +47,8 @@ public final class ParameterCheck {
             try {
                 run = ask(adapted.parameters());
             } catch (IOException e) {
-                warnings.add("parameters can't be checked: " + e);
-                return new Adapted(adapted.parameters(), warnings);
+                return new Adapted(adapted.parameters(), warnings)
+                        .unchecked("parameters can't be checked: " + e);
             }
             if (run.succeeded()) {
                 Adapted together = ParameterRules.together(adapted.parameters());
@@ -60,14 +60,17 @@ public final class ParameterCheck {
             }
             Adapted next = ParameterRules.answer(adapted.parameters(), Complaint.in(run.stderr()));
             if (next.warnings().isEmpty()) {
-                warnings.add("parameters can't be checked by the server: " + run.summary());
-                return new Adapted(adapted.parameters(), warnings);
+                return new Adapted(adapted.parameters(), warnings)
+                        .unchecked("parameters can't be checked by the server: " + run.summary());
             }
             adapted = next;
             warnings.addAll(next.warnings());
         }
-        warnings.add("the server still complains after " + MAX_ROUNDS + " rounds of corrections");
-        return new Adapted(adapted.parameters(), warnings);
+        return new Adapted(adapted.parameters(), warnings)
+                .unchecked(
+                        "the server still complains after "
+                                + MAX_ROUNDS
+                                + " rounds of corrections");
     }
 
     private ProgramRun ask(SortedMap<String, String> parameters) throws IOException {

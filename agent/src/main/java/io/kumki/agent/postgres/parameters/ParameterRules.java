@@ -18,12 +18,27 @@ public final class ParameterRules {
     /**
      * Parameters that fit, and what was changed.
      *
-     * @param warnings one sentence for each parameter that was changed or left out
+     * @param warnings the rejections, and perhaps why the check is incomplete
+     * @param rejections one sentence for each parameter that was changed or left out
      */
-    public record Adapted(SortedMap<String, String> parameters, List<String> warnings) {
+    public record Adapted(
+            SortedMap<String, String> parameters, List<String> warnings, List<String> rejections) {
         public Adapted {
             parameters = Collections.unmodifiableSortedMap(new TreeMap<>(parameters));
             warnings = List.copyOf(warnings);
+            rejections = List.copyOf(rejections);
+        }
+
+        /** Each of the warnings names a value that was corrected or left out. */
+        public Adapted(SortedMap<String, String> parameters, List<String> warnings) {
+            this(parameters, warnings, warnings);
+        }
+
+        /** Adds the reason why the check is incomplete. That is a warning, but no rejection. */
+        Adapted unchecked(String reason) {
+            List<String> all = new ArrayList<>(warnings);
+            all.add(reason);
+            return new Adapted(parameters, all, rejections);
         }
     }
 

@@ -14,6 +14,7 @@ import java.util.Optional;
 import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.concurrent.atomic.AtomicReference;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -35,7 +36,8 @@ public final class Installation {
             PostgresConfig.Files files,
             SortedMap<String, String> wanted,
             SortedMap<String, String> taken,
-            List<String> problems) {}
+            List<String> problems,
+            List<String> rejections) {}
 
     private final AtomicReference<@Nullable NotStartable> notStartable = new AtomicReference<>();
 
@@ -109,7 +111,8 @@ public final class Installation {
                             now.files(),
                             new TreeMap<>(wanted),
                             adapted.parameters(),
-                            adapted.warnings());
+                            adapted.warnings(),
+                            adapted.rejections());
             checked.set(known);
         }
         SortedMap<String, String> parameters = new TreeMap<>(known.taken);
@@ -135,12 +138,23 @@ public final class Installation {
         Checked known = checked.get();
         if (known != null) {
             problems.addAll(known.problems);
-            NotStartable without = notStartable.get();
-            if (without != null && without.equals(notStartable(known, without.problem))) {
-                problems.add(without.problem);
-            }
+            failedStart(known).ifPresent(problems::add);
         }
         return problems;
+    }
+
+    /** Those of the {@link #parameterProblems} that say that a value isn't in force. */
+    public List<String> rejectedParameters() {
+        Checked known = checked.get();
+        return known == null
+                ? List.of()
+                : Stream.concat(known.rejections.stream(), failedStart(known).stream()).toList();
+    }
+
+    private Optional<String> failedStart(Checked known) {
+        return Optional.ofNullable(notStartable.get())
+                .filter(without -> without.equals(notStartable(known, without.problem)))
+                .map(NotStartable::problem);
     }
 
     /**

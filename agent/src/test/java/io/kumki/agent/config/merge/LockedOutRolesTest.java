@@ -33,10 +33,18 @@ class LockedOutRolesTest {
         assertThat(problems("[]")).isEmpty();
     }
 
+    @Test
+    void theRulesStillTakeEffectSoNothingIsRejected() throws Exception {
+        assertThat(merged("[local all all peer]").rejectedParameters()).isEmpty();
+    }
+
     private static List<String> problems(String rules) throws Exception {
+        return merged(rules).parameterProblems();
+    }
+
+    private static EffectiveConfig merged(String rules) throws Exception {
         return EffectiveConfig.merge(
-                        Configs.readingWith(ROLES).config(),
-                        Configs.tree("postgresql: {pg_hba: " + rules + "}"))
-                .parameterProblems();
+                Configs.readingWith(ROLES).config(),
+                Configs.tree("postgresql: {pg_hba: " + rules + "}"));
     }
 }

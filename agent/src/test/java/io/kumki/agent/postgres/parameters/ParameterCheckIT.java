@@ -114,6 +114,7 @@ class ParameterCheckIT {
 
         assertThat(adapted.parameters()).isEmpty();
         assertThat(adapted.warnings()).singleElement().asString().contains("fsync");
+        assertThat(adapted.rejections()).isEqualTo(adapted.warnings());
     }
 
     @Test
@@ -127,6 +128,7 @@ class ParameterCheckIT {
                 .singleElement()
                 .asString()
                 .startsWith("parameters can't be checked by the server: could not be started");
+        assertThat(adapted.rejections()).isEmpty();
     }
 
     private static ParameterCheck check(Path bin) {
