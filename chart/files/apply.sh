@@ -11,8 +11,8 @@ configure() {
     await "the cluster exists" shows "${pods[0]}" /config '"ttl"'
     said=$(kumkictl edit-config --force --apply - -s "postgresql.parameters=$JOB_PARAMETERS" <<<"$SETUP_DYNAMIC")
     echo "$said"
-    # Members apply a change within one loop iteration, and only then report a pending restart.
-    [[ $said == *"Not changed"* ]] || sleep $(($(setting "${pods[0]}" loop_wait 10) + 1))
+    # Members apply a change within one loop iteration, and only then report a pending restart. A change shows as a unified diff.
+    [[ $said != *$'\n@@ '* ]] || sleep $(($(setting "${pods[0]}" loop_wait 10) + 1))
 }
 
 # The pods stay, and so do the clients of their poolers.

@@ -1,30 +1,48 @@
 # Checks that the values took effect, for apply.sh and test.sh.
-json_text='([^"\\]|\\.)*'
 
-# Other problems in this list, such as a doubtful pg_hba rule, are only warnings.
+# Runs Perl code with the body of an HTTP answer in $_. It fails if that isn't JSON.
+json() { perl -0777 -CO -MJSON::PP -e '$_ = decode_json(<STDIN> =~ s/.*?\r\n\r\n//sr);' -e "$1"; } # CODE
+list() { json "print qq(\$_\n) for @{\$_->{$1}}"; } # FIELD
+
+# The other problems in "parameter_problems", such as a doubtful pg_hba rule, are only warnings.
 check_parameters() {
-    local pod status problems
+    local pod status rejected
     for pod in "${pods[@]}"; do
         status=$(request "$pod" 30 'GET /patroni?fresh=true HTTP/1.0')
-        if problems=$(grep -oE "\"(postgresql parameter|the server doesn't start with) $json_text\"" <<<"$status"); then
-            refuse "a parameter didn't take effect on $pod; correct database.config:"$'\n'"${problems//\\\"/\'}"
-        fi
+        case $status in
+            *'"rejected_parameters":'*) rejected=$(list rejected_parameters <<<"$status") ;;
+            *'"parameter_problems":'*) rejected=$(list parameter_problems <<<"$status" | earlier_rejected_parameters) ;;
+            *) continue ;;
+        esac
+        [ -z "$rejected" ] || refuse "a parameter didn't take effect on $pod; correct database.config:"$'\n'"$rejected"
     done
+}
+
+backup_check_passed() { # CHECK ANSWER
+    json "exit !grep { \$_->{check} eq '$1' && \$_->{ok} } @\$_" <<<"$2" 2>/dev/null || earlier_backup_check_passed "$@"
+}
+
+# A REST allowlist may shut the Jobs out. The open routes tell less.
+backups_seem_to_work() { # POD
+    local found
+    if ! get "$1" /patroni | json 'exit !!$_->{backup}{failing}'; then
+        echo "Check the values of walg. The backups on $1 fail, or it doesn't answer."
+        return 1
+    fi
+    found=$(findings "$1") || return
+    ! grep -E '^(critical|warning) archiver:' <<<"$found"
 }
 
 # Unlike "kumkictl backup check", it needs no complete backup. One is due after each change of leader, and may take hours.
 backups_work() {
     local pod answer wanted
     for pod in "${pods[@]}"; do
-        wanted="WAL reaches the repository"
-        if shows "$pod" /patroni '"role": "replica"'; then wanted="the repository can be read"; fi
+        wanted=archive
+        if shows "$pod" /patroni '"role": "replica"'; then wanted=repository; fi
         answer=$(post "$pod" /checkbackup) || answer="no answer"
-        # A REST allowlist may shut the Jobs out. The open route tells less.
         if [[ $answer == HTTP/1.?" 403"* ]]; then
-            ! findings "$pod" | grep -E '^(critical|warning) (archiver: |backups: the backups on)' || return 1
-            continue
-        fi
-        if [[ $answer != *"\"$wanted\""* ]]; then
+            backups_seem_to_work "$pod" || return
+        elif ! backup_check_passed "$wanted" "$answer"; then
             echo "Check the values of walg. $pod reports: ${answer#*$'\r\n\r\n'}"
             return 1
         fi
@@ -73,10 +91,11 @@ old_ports_closed() {
     etcd_listens 0 2389 && etcd_listens 1 2389 && etcd_listens 2 2389 && ! has_old_ports
 }
 
-# One line for each finding of the verdict. An agent before 0.4 has none.
+# One line for each finding of the verdict, which ends with its code if it has one. An agent before 0.4 has none.
 findings() { # POD
     request "$1" 30 'GET /verdict HTTP/1.0' |
-        perl -0777 -CO -MJSON::PP -ne 'print "$_->{severity} $_->{check}: $_->{problem}. $_->{remedy}\n" for @{decode_json(s/.*?\r\n\r\n//sr)->{findings}}'
+        json 'print "$_->{severity} $_->{check}: $_->{problem}. $_->{remedy}", $_->{code} ? " [$_->{code}]" : "", "\n" for @{$_->{findings}}' |
+        earlier_finding_codes
 }
 
 # Only findings that say that a value doesn't work. Others, such as a full disk, must not undo an upgrade that may be their repair.
@@ -84,7 +103,7 @@ findings() { # POD
 verdict_agrees() {
     local found
     found=$(findings "${pods[0]}") || return
-    ! grep -E '^(critical (members|archiver)|(critical|warning) (settings|restarts|pooler)):' <<<"$found" | grep -v "can't check some pg_hba"
+    ! grep -E '^(critical (members|archiver)|(critical|warning) (settings|restarts|pooler)):' <<<"$found" | grep -v ' \[pooler-hba-rules\]$'
 }
 
 check_effects() {

@@ -68,13 +68,20 @@ check_image() {
     check_configuration
 }
 
+as_member() { KUMKI_CONFIGURATION=$JOB_MEMBER_CONFIGURATION KUMKI_REPLICATION_PASSWORD=unused kumki "$1" /etc/kumki/kumki.yml; } # OPTION
+
 # The agent only warns of an unknown key.
 check_configuration() {
-    local said
+    local unknown code=0
     [ "$JOB_MEMBER_CONFIGURATION" != '{}' ] || return 0
-    # A Job lacks a member's volumes, so other complaints mean nothing.
-    said=$(KUMKI_CONFIGURATION=$JOB_MEMBER_CONFIGURATION KUMKI_REPLICATION_PASSWORD=unused kumki --dry-run /etc/kumki/kumki.yml 2>&1) || true
-    if said=$(grep -o 'unknown keys are ignored.*' <<<"$said"); then refuse "correct the values configuration or cluster: $said"; fi
+    unknown=$(as_member --unknown-keys 2>/dev/null) || code=$?
+    case $code in
+        4) ;;
+        2) unknown=$(earlier_unknown_keys) ;;
+        # A Job lacks a member's volumes, so other complaints mean nothing.
+        *) return 0 ;;
+    esac
+    [ -z "$unknown" ] || refuse "correct the values configuration or cluster: unknown keys are ignored: ${unknown//$'\n'/, }"
 }
 
 # A server that doesn't answer passes, because the new image may be its repair.

@@ -32,10 +32,17 @@ class ContainerSuccessIT {
     /** The programs and the primary's Service on this machine. No pause lasts over a short loop. */
     private static final String PROGRAMS =
             """
-            sleep() { command sleep $(($1 < 2 ? $1 : 2)); }
+            sleep() { echo "pause of $1 s" && command sleep $(($1 < 2 ? $1 : 2)); }
             psql() { command psql "$@" -h 127.0.0.1 -p "$PGPORT"; }
             setsid() { PGHOST=127.0.0.1 command setsid "$@"; }
-            kumkictl() { %s io.kumki.ctl.Main "$@"; }
+            kumkictl() { "${jvm[@]}" io.kumki.ctl.Main "$@"; }
+            # Without the image's conventions, which would examine this machine's volumes. No fallback may hide a changed option.
+            kumki() {
+                cat ../packaging/image/kumki.yml - <<<"$KUMKI_CONFIGURATION" >"$HOME/kumki.yml"
+                [ "$1" = --unknown-keys ] &&
+                    env -u KUMKI_IMAGE_BIN_DIR KUMKI_NAME=job KUMKI_{RESTAPI,POSTGRESQL}_CONNECT_ADDRESS=192.0.2.1:1 \\
+                        "${jvm[@]}" io.kumki.agent.Main "$1" "$HOME/kumki.yml"
+            }
             """;
 
     @TempDir Path home;
@@ -91,7 +98,7 @@ class ContainerSuccessIT {
 
             release.apply(values + "database.passwordRotation=first,database.config.work_mem=7MB");
             assertThat(job(release, db, "apply").exits(0))
-                    .contains("shows the current certificate");
+                    .contains("pause of 2 s", "shows the current certificate");
             job(release, db, "test").exits(0);
             Map<String, String> after = release.secret(Release.KEYS);
             assertThat(workMem(db, "postgres", after).output()).isEqualTo("7MB\n");
@@ -102,6 +109,10 @@ class ContainerSuccessIT {
             assertThat(admitted(db, after)).containsExactly("postgres", "replicator", "admin");
 
             db.await("a backup", () -> db.log().contains("the backup is complete"));
+            assertThat(rest(db, after, "POST", "/checkbackup").body())
+                    .contains(
+                            "\"check\": \"repository\", \"ok\": true",
+                            "\"check\": \"archive\", \"ok\": true");
             Files.move(repository, home.resolve("elsewhere"));
             // the same wait for a healthy cluster would only cost another JVM
             JobPod test = job(release, db, "test").define("kumkictl() { :; }");
@@ -116,6 +127,13 @@ class ContainerSuccessIT {
                             "max_conections = 200 is left out",
                             "work_mem = 64mb is left out",
                             "wal_level=logicl failed");
+            assertThat(rest(db, after, "GET", "/patroni").body())
+                    .containsPattern("\"rejected_parameters\": \\[\"");
+
+            JobPod prepare =
+                    job(release, db, "prepare")
+                            .with("JOB_MEMBER_CONFIGURATION", "log: {levl: INFO}");
+            assertThat(prepare.exits(JobPod.REFUSED)).contains("log.levl (log.level?)");
         }
     }
 
@@ -145,7 +163,8 @@ class ContainerSuccessIT {
                 .with("JOB_TEMPLATE", "shop")
                 .with("JOB_BACKUPS", "true")
                 .with("JOB_TIMEOUT", "90")
-                .define(PROGRAMS.formatted("'" + String.join("' '", AgentJvm.command()) + "'"));
+                .define("jvm=('" + String.join("' '", AgentJvm.command()) + "')")
+                .define(PROGRAMS);
     }
 
     private static Programs.Result workMem(
@@ -168,19 +187,26 @@ class ContainerSuccessIT {
                 users.add(role);
             }
         }
+        if (rest(db, keys, "GET", "/facts").statusCode() == 200) {
+            users.add("admin");
+        }
+        return users;
+    }
+
+    private static HttpResponse<String> rest(
+            SingleContainer db, Map<String, String> keys, String method, String path)
+            throws IOException, InterruptedException {
         byte[] login = ("admin:" + keys.get("rest-password")).getBytes(StandardCharsets.UTF_8);
-        HttpRequest facts =
-                HttpRequest.newBuilder(URI.create("http://127.0.0.1:" + db.restPort + "/facts"))
+        HttpRequest request =
+                HttpRequest.newBuilder(URI.create("http://127.0.0.1:" + db.restPort + path))
+                        .version(HttpClient.Version.HTTP_1_1)
+                        .method(method, HttpRequest.BodyPublishers.noBody())
                         .header(
                                 "Authorization",
                                 "Basic " + Base64.getEncoder().encodeToString(login))
                         .build();
-        try (HttpClient client =
-                HttpClient.newBuilder().version(HttpClient.Version.HTTP_1_1).build()) {
-            if (client.send(facts, HttpResponse.BodyHandlers.discarding()).statusCode() == 200) {
-                users.add("admin");
-            }
+        try (HttpClient client = HttpClient.newHttpClient()) {
+            return client.send(request, HttpResponse.BodyHandlers.ofString());
         }
-        return users;
     }
 }

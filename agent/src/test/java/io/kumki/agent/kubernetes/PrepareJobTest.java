@@ -36,7 +36,7 @@ class PrepareJobTest {
 
     @BeforeEach
     void start(@TempDir Path home) throws Exception {
-        release = new Release(home).apply("replicas=2");
+        release = new Release(home).apply(Release.TWO_MEMBERS);
         members = new FakeMembers(release, 4);
         members.on("kumkictl list -f tsv", new Answer(0, MEMBERS));
     }
@@ -127,6 +127,28 @@ class PrepareJobTest {
 
         assertThat(log).contains("http shop-etcd-0.default.svc:2379,").doesNotContain(":2389");
         assertThat(changes()).contains(SWITCHOVER);
+    }
+
+    @Test
+    void unknownKeysAreRefusedAlsoByAnImageBefore05() throws Exception {
+        members.on("shop-1 GET /leader", PASSES);
+        String option = "kumki --unknown-keys .*";
+        String refusal = "unknown keys are ignored: log.levl";
+        members.on(option, new Answer(4, "log.levl"));
+        assertThat(configured().exits(JobPod.REFUSED)).contains(refusal);
+        members.on(option, new Answer(0, "a warning of the JVM"));
+        configured().exits(0);
+
+        members.on(option, new Answer(2, ""));
+        members.on(
+                "kumki --dry-run .*", new Answer(0, refusal + "; check their spelling and place"));
+        assertThat(configured().exits(JobPod.REFUSED)).contains(refusal);
+        members.on("kumki --dry-run .*", new Answer(1, "a file is missing"));
+        configured().exits(0);
+    }
+
+    private JobPod configured() throws Exception {
+        return installed().with("JOB_MEMBER_CONFIGURATION", "{\"log\":{}}");
     }
 
     private void standbysStream() {
