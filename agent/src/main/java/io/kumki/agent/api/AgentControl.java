@@ -189,7 +189,9 @@ public final class AgentControl implements NodeControl {
 
     @Override
     public Future<RestartResult> restart(ScheduledRestart.Conditions conditions) {
-        return clock.onLoop(() -> loop.requests().restart(conditions));
+        // A caller who reads the status next must not find the server that ran before.
+        return clock.onLoop(() -> loop.requests().restart(conditions))
+                .compose(result -> clock.onLoop(() -> loop.fresh(Duration.ZERO)).map(result));
     }
 
     @Override
