@@ -20,7 +20,7 @@ class EtcdRestoreIT {
             Path backup = cluster.etcd.backup();
             former.freezeAgent();
             former.killPostmaster();
-            cluster.expireLeaseOf(former);
+            // the lease runs out, because the frozen agent must find it ended by its own clock
             cluster.awaitLeaderOtherThan(former, TestCluster.HEALTHY);
             successor.execute("CREATE TABLE orders AS SELECT generate_series(1, 100) AS id");
 

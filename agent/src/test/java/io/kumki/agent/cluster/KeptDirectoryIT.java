@@ -2,7 +2,6 @@ package io.kumki.agent.cluster;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.kumki.agent.postgres.InstalledPostgres;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.attribute.PosixFilePermissions;
@@ -97,27 +96,10 @@ class KeptDirectoryIT {
 
     /** The crashed server runs once more without an agent, and writes what nobody else has. */
     private static void divergedBy(TestNode node, String sql) throws Exception {
-        control(node, "start");
+        node.awaitEndOfKilledServer();
+        node.pgCtl("-w", "-o", "-p " + node.pgPort, "start");
         node.execute(sql);
-        control(node, "stop");
-    }
-
-    private static void control(TestNode node, String command) throws Exception {
-        Process program =
-                new ProcessBuilder(
-                                InstalledPostgres.BIN + "/pg_ctl",
-                                "-w",
-                                "-D",
-                                node.data().toString(),
-                                "-o",
-                                "-p " + node.pgPort,
-                                "-l",
-                                node.dir.resolve("by-hand.log").toString(),
-                                command)
-                        .redirectErrorStream(true)
-                        .redirectOutput(node.dir.resolve("pg_ctl.log").toFile())
-                        .start();
-        assertThat(program.waitFor()).as(command).isZero();
+        node.pgCtl("-w", "stop");
     }
 
     /** Files of tables, by path. */

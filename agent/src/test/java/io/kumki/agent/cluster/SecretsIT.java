@@ -62,7 +62,8 @@ class SecretsIT {
             askWithMistakes(old, shown);
 
             // a rewind, which first can't log in
-            cluster.killAndExpire(old);
+            old.killAll();
+            etcd.expireLeaseOf("/service/it/members/" + old.name, ROOT);
             Await.until("the next leader", SOON, () -> writes(next), cluster::describe);
             execute(next, "ALTER ROLE rewinder PASSWORD 'something else'");
             execute(next, "ALTER ROLE replicator PASSWORD 'something else'");

@@ -127,6 +127,19 @@ final class TestNode {
         }
     }
 
+    /**
+     * PostgreSQL takes a killed server for a running one until the system has collected its
+     * process. A test that starts a server by hand waits for that.
+     */
+    void awaitEndOfKilledServer() throws IOException {
+        String pid = Files.readAllLines(data().resolve("postmaster.pid")).getFirst().strip();
+        Await.until(
+                "the end of process " + pid,
+                Duration.ofSeconds(30),
+                () -> Files.notExists(Path.of("/proc", pid)),
+                this::logTail);
+    }
+
     /** Runs pg_ctl on the data directory, as an operator would. */
     void pgCtl(String... arguments) {
         List<String> command =

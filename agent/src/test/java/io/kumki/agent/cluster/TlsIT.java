@@ -186,6 +186,7 @@ class TlsIT {
 
     /** Writes to the dead primary what nobody got. */
     static void diverge(TestNode node) throws Exception {
+        node.awaitEndOfKilledServer();
         Process single =
                 new ProcessBuilder(
                                 InstalledPostgres.BIN + "/postgres",

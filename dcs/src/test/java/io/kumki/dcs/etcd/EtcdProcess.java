@@ -256,11 +256,17 @@ public final class EtcdProcess implements AutoCloseable {
      * lease may have ended already.
      */
     public void expireLeaseOf(String key) {
+        expireLeaseOf(key, "--user=");
+    }
+
+    /** For an etcd that asks for a login, given as etcdctl's option. */
+    public void expireLeaseOf(String key, String login) {
         Matcher lease =
-                Pattern.compile("\"Lease\" : (\\d+)").matcher(ctl("get", key, "-w", "fields"));
+                Pattern.compile("\"Lease\" : (\\d+)")
+                        .matcher(ctl(login, "get", key, "-w", "fields"));
         try {
             if (lease.find()) {
-                ctl("lease", "revoke", Long.toHexString(Long.parseLong(lease.group(1))));
+                ctl(login, "lease", "revoke", Long.toHexString(Long.parseLong(lease.group(1))));
             }
         } catch (IllegalStateException failure) {
             if (!String.valueOf(failure.getMessage()).contains("lease not found")) {
