@@ -1,5 +1,5 @@
 # The steps that take one release through its life, with backups to a real S3 server. They run in this order, on the test's own cluster.
-life_steps=(last-release new-chart rollback new-chart close-etcd lost-etcd certificate passwords major clone recover apply wrong-bucket)
+life_steps=(last-release open-etcd new-chart rollback new-chart close-etcd lost-etcd certificate passwords major clone recover apply wrong-bucket)
 
 start_s3() {
     local home=$CLUSTER_DIR/s3
@@ -25,13 +25,29 @@ secret() { field "secret/$1" ".data.${2//./\\.}" | base64 -d; } # NAME KEY
 doctor_says() { [[ $(ctl doctor 2>&1) == *"$1"* ]]; }
 processes() { kubectl get pods -l app.kubernetes.io/component=member -o 'jsonpath={..containerID}'; }
 
-step_last_release() {
-    start_s3
-    namespace_with_bucket
-    git archive da39bce4 chart | tar -x -C "$work"
-    helm install shop "$work/chart" "${with_backups[@]}" --set image.tag=last-release,database.version=15,pgbouncer.enabled=true
+install_release() { # COMMIT HELM-ARGUMENT...
+    git archive "--prefix=$1/" "$1" chart | tar -x -C "$work"
+    helm install shop "$work/$1/chart" "${@:2}" --set "image.tag=$1,database.version=15,pgbouncer.enabled=true"
     create_tables
     start_writers
+}
+
+step_last_release() {
+    new_namespace
+    install_release 2a9aefd8
+    # The new Jobs also work with the earlier image.
+    upgrade --set database.config.work_mem=5MB
+    expect work_mem "$(sql "$(leader)" 'SHOW work_mem')" 5MB
+    upgrade --set image.tag=latest
+    check_cluster
+    helm rollback shop 1
+}
+
+# The last release whose etcd has no TLS.
+step_open_etcd() {
+    start_s3
+    namespace_with_bucket
+    install_release da39bce4 "${with_backups[@]}"
     ctl edit-config --force -s retry_timeout=9 >/dev/null
 }
 
