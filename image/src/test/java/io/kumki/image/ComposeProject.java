@@ -46,6 +46,10 @@ final class ComposeProject implements AutoCloseable {
     }
 
     String compose(String... arguments) {
+        if (List.of(arguments).contains("down")) {
+            lines(Docker.docker("ps", "-a", "--filter", LABEL + name, "--format", "{{.Names}}"))
+                    .forEach(Docker::keepLog);
+        }
         List<String> command = new ArrayList<>(program());
         command.addAll(List.of("-f", file.toString()));
         command.addAll(List.of(arguments));

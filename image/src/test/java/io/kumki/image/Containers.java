@@ -30,7 +30,7 @@ final class Containers implements BeforeEachCallback, AfterEachCallback {
     @Override
     public void afterEach(ExtensionContext context) {
         if (!Docker.RUN.isEmpty()) {
-            started.forEach(container -> Docker.tryDocker("rm", "-fv", container));
+            started.forEach(Docker::remove);
             docker("volume", "rm", "-f", name);
             docker("network", "rm", name);
         }

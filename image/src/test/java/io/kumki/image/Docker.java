@@ -1,8 +1,14 @@
 package io.kumki.image;
 
+import static java.nio.file.StandardOpenOption.APPEND;
+import static java.nio.file.StandardOpenOption.CREATE;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import io.kumki.image.Programs.Result;
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -32,6 +38,8 @@ final class Docker {
 
     private static final Duration LIMIT = Duration.ofSeconds(90);
 
+    private static final Path LOGS = Path.of("target", "failsafe-reports", "container-logs");
+
     private Docker() {}
 
     private static String variable(String name) {
@@ -49,6 +57,36 @@ final class Docker {
     /** Of a call that may fail. */
     static Result tryDocker(String... arguments) {
         return Programs.run(LIMIT, Map.of(), command(arguments));
+    }
+
+    /** Removes containers with their volumes, and keeps their logs. */
+    static void remove(String... containers) {
+        for (String container : containers) {
+            if (keepLog(container)) {
+                docker("rm", "-fv", container);
+            }
+        }
+    }
+
+    /**
+     * Adds a container's whole log to the reports, because it may go before its test fails. Returns
+     * false if there is no such container.
+     */
+    static boolean keepLog(String container) {
+        Result log = tryDocker("logs", container);
+        if (log.exitCode() != 0) {
+            return false;
+        }
+        try {
+            Files.writeString(
+                    Files.createDirectories(LOGS).resolve(container + ".log"),
+                    log.output() + "\n",
+                    CREATE,
+                    APPEND);
+            return true;
+        } catch (IOException e) {
+            throw new UncheckedIOException(e);
+        }
     }
 
     private static List<String> command(String... arguments) {

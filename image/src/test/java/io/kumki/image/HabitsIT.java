@@ -35,7 +35,7 @@ class HabitsIT {
         until(node, "the script", () -> docker("logs", node).contains("initdb.d/1.sh"));
         assertThat(Docker.tryDocker("exec", node, "pg_isready", "-h", "a").output())
                 .contains("no response");
-        docker("rm", "-fv", node);
+        Docker.remove(node);
 
         assertThat(ended(containers.run("a", mounts, member, "")))
                 .contains("The first start was interrupted");

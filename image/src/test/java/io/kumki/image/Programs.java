@@ -2,6 +2,7 @@ package io.kumki.image;
 
 import java.io.IOException;
 import java.io.UncheckedIOException;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -33,7 +34,8 @@ final class Programs {
             Duration allowed = Await.underLoad(limit);
             boolean ended = process.waitFor(allowed.toMillis(), TimeUnit.MILLISECONDS);
             Duration took = Duration.ofNanos(System.nanoTime() - begin);
-            String text = Files.readString(output).stripTrailing();
+            String text =
+                    new String(Files.readAllBytes(output), StandardCharsets.UTF_8).stripTrailing();
             Files.delete(output);
             if (!ended) {
                 process.destroyForcibly();

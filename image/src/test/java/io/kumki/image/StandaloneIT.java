@@ -83,7 +83,7 @@ class StandaloneIT {
                 () ->
                         docker("exec", node, "cat", "/var/lib/postgresql/data/patroni.dynamic.json")
                                 .contains("jit"));
-        docker("rm", "-fv", node);
+        Docker.remove(node);
     }
 
     private void aNewContainerKeepsDataAndConfiguration() {
@@ -142,7 +142,7 @@ class StandaloneIT {
         assertThat(login(standby, "host=a password=new").output()).contains("no pg_hba.conf entry");
         assertThat(docker("exec", standby, "kumkictl", "list"))
                 .contains("postgres-cluster", "Leader");
-        docker("rm", "-fv", leader, standby);
+        Docker.remove(leader, standby);
     }
 
     private void script(String name, String text) throws IOException {

@@ -334,7 +334,6 @@ final class TestCluster implements AutoCloseable {
     @Override
     public void close() {
         nodes.forEach(TestNode::end);
-        TestDirectories.keepLogs(etcd.directory(), home.getFileName() + "/etcd");
         etcd.close();
         TestDirectories.release(home);
         nodes.forEach(node ->

@@ -22,6 +22,7 @@ import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.TimeUnit;
+import java.util.function.Consumer;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
@@ -48,6 +49,8 @@ public final class EtcdProcess implements AutoCloseable {
 
     /** {@code -Detcd.newer=true} runs every test against the newer etcd. */
     private static final Path DEFAULT = Boolean.getBoolean("etcd.newer") ? NEWER : SYSTEM;
+
+    private static volatile Consumer<Path> logKeeper = _ -> {};
 
     private final Path programs;
     private final Path directory;
@@ -115,11 +118,6 @@ public final class EtcdProcess implements AutoCloseable {
     /** Starts an etcd cluster of three; returns when it has a leader. */
     public static EtcdProcess three(String... options) {
         return new EtcdProcess(DEFAULT, 3, "http", List.of(options));
-    }
-
-    /** Has the members' data and logs, until {@link #close}. */
-    public Path directory() {
-        return directory;
     }
 
     /** The client URLs of all members. */
@@ -366,7 +364,13 @@ public final class EtcdProcess implements AutoCloseable {
     public void close() {
         killAll();
         Runtime.getRuntime().removeShutdownHook(endWithJvm);
+        logKeeper.accept(directory);
         delete(directory);
+    }
+
+    /** From now on, the keeper gets the directory of each etcd before that is removed. */
+    public static void keepLogsWith(Consumer<Path> keeper) {
+        logKeeper = keeper;
     }
 
     private static void delete(Path directory) {
