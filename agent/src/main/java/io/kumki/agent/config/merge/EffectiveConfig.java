@@ -5,10 +5,12 @@ import io.kumki.agent.config.NodeConfig;
 import io.kumki.agent.config.PostgresConfig;
 import io.kumki.agent.config.RefusedConfigException;
 import io.kumki.config.Section;
+import io.kumki.dcs.cluster.ClusterSetting;
 import io.kumki.dcs.cluster.ClusterSettings;
 import io.kumki.dcs.cluster.ClusterSettings.Timing;
 import io.kumki.dcs.cluster.DynamicConfig;
 import io.kumki.dcs.cluster.LenientValues;
+import io.kumki.dcs.cluster.SettingType.LoopTime;
 import io.kumki.dcs.cluster.SettingsCheck;
 import io.kumki.dcs.json.ConfigPatch;
 import java.util.ArrayList;
@@ -19,6 +21,7 @@ import java.util.Map;
 import java.util.OptionalLong;
 import java.util.SortedMap;
 import java.util.TreeMap;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -41,9 +44,15 @@ public record EffectiveConfig(
         findings = List.copyOf(findings);
     }
 
+    private static final List<String> LOOP_TIMES =
+            Stream.of(ClusterSetting.values())
+                    .filter(setting -> setting.type() instanceof LoopTime)
+                    .map(ClusterSetting::key)
+                    .toList();
+
     /** The keys of which a wrong value refuses the configuration. */
     public static final List<String> REFUSABLE =
-            List.of("ttl", "loop_wait", "retry_timeout", "postgresql");
+            Stream.concat(LOOP_TIMES.stream(), Stream.of("postgresql")).toList();
 
     /** One sentence for each finding. */
     public List<String> warnings() {
@@ -144,7 +153,7 @@ public record EffectiveConfig(
 
     private static List<String> refusals(Map<String, ?> dynamic) {
         List<String> refusals = new ArrayList<>();
-        for (String key : List.of("ttl", "loop_wait", "retry_timeout")) {
+        for (String key : LOOP_TIMES) {
             @Nullable Object value = dynamic.get(key);
             if (value != null && LenientValues.integer(value).isEmpty()) {
                 refusals.add(key + " = " + value + " must be an integer number of seconds");
@@ -180,13 +189,9 @@ public record EffectiveConfig(
                             + timing.ttl().toSeconds()
                             + ", adjusting...");
         }
-        long wait = asked.integer("loop_wait").orElse(Timing.DEFAULT.loopWait().toSeconds());
-        long retry =
-                asked.integer("retry_timeout").orElse(Timing.DEFAULT.retryTimeout().toSeconds());
-        warnOfMinimum("loop_wait", wait, 1, warnings);
-        warnOfMinimum("retry_timeout", retry, 3, warnings);
-        if (Math.max(wait, 1) != timing.loopWait().toSeconds()
-                || Math.max(retry, 3) != timing.retryTimeout().toSeconds()) {
+        long wait = raisedToMinimum(ClusterSetting.LOOP_WAIT, asked, warnings);
+        long retry = raisedToMinimum(ClusterSetting.RETRY_TIMEOUT, asked, warnings);
+        if (wait != timing.loopWait().toSeconds() || retry != timing.retryTimeout().toSeconds()) {
             warnings.add(
                     "Violated the rule \"loop_wait + 2*retry_timeout <= ttl\", where ttl="
                             + timing.ttl().toSeconds()
@@ -206,10 +211,16 @@ public record EffectiveConfig(
         return adjusted;
     }
 
-    private static void warnOfMinimum(String name, long asked, long least, List<String> warnings) {
-        if (asked < least) {
-            warnings.add(name + "=" + asked + " can't be smaller than " + least + ", adjusting...");
+    private static long raisedToMinimum(
+            ClusterSetting setting, Section asked, List<String> warnings) {
+        LoopTime time = (LoopTime) setting.type();
+        long seconds = asked.integer(setting.key()).orElse(time.standard());
+        if (seconds < time.least()) {
+            warnings.add(
+                    "%s=%s can't be smaller than %s, adjusting..."
+                            .formatted(setting.key(), seconds, time.least()));
         }
+        return Math.max(seconds, time.least());
     }
 
     private static void replace(
