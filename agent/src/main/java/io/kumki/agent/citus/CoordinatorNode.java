@@ -140,7 +140,7 @@ final class CoordinatorNode implements CitusNode {
     private boolean guardedPass() throws InterruptedException {
         try {
             return pass();
-        } catch (RuntimeException defect) {
+        } catch (RuntimeException | Error defect) {
             registrar.close();
             LOG.atError()
                     .setCause(defect)

@@ -4,6 +4,7 @@ import io.kumki.agent.postgres.programs.ProgramCall;
 import io.kumki.agent.postgres.programs.ProgramRun;
 import io.kumki.agent.postgres.programs.Programs;
 import io.kumki.agent.time.Deadline;
+import io.kumki.common.background.PeriodicWork;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
@@ -30,19 +31,20 @@ final class BackupServer {
     }
 
     private static void keepRunning() {
-        try {
-            while (true) {
-                ProgramRun run =
-                        Programs.run(
-                                ProgramCall.of(List.of("pgbackrest", "server")).within(LIFETIME));
-                LOG.atError()
-                        .addKeyValue("error", run.summary())
-                        .log(
-                                "pgbackrest server ended and will be restarted; check PGBACKREST_TLS_SERVER_*");
-                Deadline.in(RESTART_PAUSE).pause(RESTART_PAUSE);
-            }
-        } catch (InterruptedException _) {
-            Thread.currentThread().interrupt();
-        }
+        PeriodicWork.repeatHere(
+                LOG,
+                "can't run pgbackrest server; trying again",
+                RESTART_PAUSE,
+                BackupServer::runOnce);
+    }
+
+    private static void runOnce() throws InterruptedException {
+        ProgramRun run =
+                Programs.run(ProgramCall.of(List.of("pgbackrest", "server")).within(LIFETIME));
+        LOG.atError()
+                .addKeyValue("error", run.summary())
+                .log(
+                        "pgbackrest server ended and will be restarted; check PGBACKREST_TLS_SERVER_*");
+        Deadline.in(RESTART_PAUSE).pause(RESTART_PAUSE);
     }
 }

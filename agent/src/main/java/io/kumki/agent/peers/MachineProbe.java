@@ -2,6 +2,8 @@ package io.kumki.agent.peers;
 
 import io.kumki.agent.peers.Peers.Pulse;
 import io.kumki.agent.time.Deadline;
+import io.kumki.common.background.Background;
+import io.kumki.common.background.PeriodicWork;
 import io.kumki.dcs.cluster.Member;
 import io.kumki.dcs.cluster.UrlPlace;
 import java.io.IOException;
@@ -48,9 +50,14 @@ final class MachineProbe {
     private static final Duration PAUSE = Duration.ofMillis(500);
 
     private final Consumer<Pulse> listener;
+    private final PeriodicWork lookup =
+            new PeriodicWork(
+                    Background.platform("machine-names"),
+                    LOG,
+                    "can't look up a member's address, so the last one stays");
     private volatile InetSocketAddress agent;
     private volatile InetSocketAddress server;
-    private @Nullable Thread lookup;
+    private boolean broken;
     private @Nullable Pulse last;
 
     private MachineProbe(
@@ -87,16 +94,13 @@ final class MachineProbe {
     }
 
     private void run() {
-        boolean broken = false;
-        try {
-            while (!Thread.currentThread().isInterrupted()) {
-                Deadline next = Deadline.in(PAUSE);
-                broken = watch(broken ? ATTEMPTS_AFTER_BREAK : ATTEMPTS);
-                next.pause(PAUSE);
-            }
-        } catch (InterruptedException _) {
-            Thread.currentThread().interrupt();
-        }
+        PeriodicWork.repeatHere(LOG, "the check of a member's machine failed", PAUSE, this::check);
+    }
+
+    private void check() throws InterruptedException {
+        Deadline next = Deadline.in(PAUSE);
+        broken = watch(broken ? ATTEMPTS_AFTER_BREAK : ATTEMPTS);
+        next.pause(PAUSE);
     }
 
     /** Connects, and returns whether that connection broke. */
@@ -118,16 +122,12 @@ final class MachineProbe {
      * On another thread, because the name server may have died too, and no verdict may wait for it.
      */
     private void lookUpAgain() {
-        if (lookup == null || !lookup.isAlive()) {
-            lookup =
-                    Thread.ofPlatform()
-                            .name("machine-names")
-                            .daemon()
-                            .start(() -> {
-                                agent = resolved(agent);
-                                server = resolved(server);
-                            });
-        }
+        lookup.startIfDue(
+                Duration.ZERO,
+                () -> {
+                    agent = resolved(agent);
+                    server = resolved(server);
+                });
     }
 
     private @Nullable SocketChannel connect(int attempts) throws IOException {

@@ -5,6 +5,7 @@ import io.kumki.agent.postgres.files.AtomicFiles;
 import io.kumki.agent.postgres.sql.RoleSql;
 import io.kumki.agent.time.Deadline;
 import io.kumki.agent.time.LoopClock;
+import io.kumki.common.background.Background;
 import io.kumki.config.HostPort;
 import io.kumki.restapi.PoolerStatus;
 import io.kumki.restapi.PoolerStatus.Counts;
@@ -21,7 +22,6 @@ import java.util.Objects;
 import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.Set;
-import java.util.concurrent.Executor;
 import java.util.concurrent.Executors;
 import java.util.concurrent.atomic.AtomicReference;
 import org.jspecify.annotations.Nullable;
@@ -81,9 +81,10 @@ final class PoolerDriver {
     private final Problems problems;
     private final PoolerProcess process;
     private final DumpWatch dumps;
-    private final Executor thread =
-            Executors.newSingleThreadExecutor(
-                    Thread.ofPlatform().name("pooler").daemon().factory());
+    private final Background thread =
+            new Background(
+                    Executors.newSingleThreadExecutor(
+                            Thread.ofPlatform().name("pooler").daemon().factory()));
 
     private volatile Optional<Goal> goal = Optional.empty();
 
@@ -173,26 +174,31 @@ final class PoolerDriver {
             return next.future();
         }
         passing = true;
-        Promise<Seen> done = Promise.promise();
         Optional<Goal> wanted = goal.filter(now -> now.route().state() != Route.State.CUT_OFF);
-        thread.execute(() -> {
-            AtomicReference<Seen> result = new AtomicReference<>(Seen.DOWN);
-            if (!problems.attempt(
-                    topic, () -> result.set(wanted.isPresent() ? apply(wanted.get()) : end()))) {
-                forget();
-            }
-            clock.execute(() -> {
-                seen = Objects.requireNonNull(result.get());
-                passing = false;
-                Promise<Seen> waiting = next;
-                next = null;
-                if (waiting != null) {
-                    pass().onComplete(waiting);
-                }
-                done.complete(seen);
-            });
-        });
-        return done.future();
+        return thread.call(() -> attempt(wanted), clock::execute)
+                .onFailure(failure -> problems.failed(topic, failure))
+                .otherwise(Seen.DOWN)
+                .map(this::passed);
+    }
+
+    private Seen passed(Seen result) {
+        seen = result;
+        passing = false;
+        Promise<Seen> waiting = next;
+        next = null;
+        if (waiting != null) {
+            pass().onComplete(waiting);
+        }
+        return result;
+    }
+
+    private Seen attempt(Optional<Goal> wanted) {
+        AtomicReference<Seen> result = new AtomicReference<>(Seen.DOWN);
+        if (!problems.attempt(
+                topic, () -> result.set(wanted.isPresent() ? apply(wanted.get()) : end()))) {
+            forget();
+        }
+        return Objects.requireNonNull(result.get());
     }
 
     private Seen end() throws IOException, InterruptedException {

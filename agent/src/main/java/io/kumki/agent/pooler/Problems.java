@@ -30,18 +30,22 @@ final class Problems {
             work.run();
             clear(topic);
             return true;
-        } catch (IOException | SQLException | RuntimeException e) {
-            String text =
-                    topic
-                            + ": "
-                            + (e instanceof RuntimeException || e instanceof FileSystemException
-                                    ? e.toString()
-                                    : e.getMessage());
-            put(topic, new Problem(text, text));
+        } catch (IOException | SQLException | RuntimeException | Error e) {
+            failed(topic, e);
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
         }
         return false;
+    }
+
+    /** The failure is the topic's problem until the next success. */
+    void failed(String topic, Throwable failure) {
+        boolean explainsItself =
+                failure instanceof SQLException
+                        || failure instanceof IOException
+                                && !(failure instanceof FileSystemException);
+        String text = topic + ": " + (explainsItself ? failure.getMessage() : failure.toString());
+        put(topic, new Problem(text, text));
     }
 
     /**

@@ -25,6 +25,21 @@ class ProblemsTest {
         assertThat(document()).containsEntry("hba_problem", shown);
     }
 
+    @Test
+    void anErrorIsAProblemUntilTheNextSuccess() {
+        assertThat(
+                        problems.attempt(
+                                "listen",
+                                () -> {
+                                    throw new OutOfMemoryError("no thread");
+                                }))
+                .isFalse();
+        assertThat(problems.all()).containsExactly("listen: java.lang.OutOfMemoryError: no thread");
+
+        assertThat(problems.attempt("listen", () -> {})).isTrue();
+        assertThat(problems.all()).isEmpty();
+    }
+
     private Map<String, Object> document() {
         return new PoolerStatus(
                         new TreeMap<>(),

@@ -44,6 +44,33 @@ public final class PeriodicWork {
         this.nanoClock = nanoClock;
     }
 
+    /**
+     * For work that waits for events, and so has a thread of its own. Repeats it on the calling
+     * thread until that is interrupted.
+     *
+     * @param pause the time from a failed run to the next
+     */
+    public static void repeatHere(Logger log, String failureMessage, Duration pause, Work work) {
+        PeriodicWork runs = new PeriodicWork(new Background(Runnable::run), log, failureMessage);
+        Thread thread = Thread.currentThread();
+        try {
+            while (!thread.isInterrupted()) {
+                runs.startSoon(() -> {
+                    try {
+                        work.run();
+                    } catch (InterruptedException _) {
+                        thread.interrupt();
+                    }
+                });
+                if (runs.failed()) {
+                    Thread.sleep(pause);
+                }
+            }
+        } catch (InterruptedException _) {
+            thread.interrupt();
+        }
+    }
+
     /** Whether no run is under way, and the last one began at least this long ago. */
     public synchronized boolean isDue(Duration interval) {
         return !isRunning() && (beganNanos.isEmpty() || beganAtLeast(interval));

@@ -62,6 +62,29 @@ class PeriodicWorkTest {
     }
 
     @Test
+    void workOnItsOwnThreadOutlivesAnErrorAndEndsWithAnInterrupt() {
+        PeriodicWork.repeatHere(
+                new EventRecordingLogger(new SubstituteLogger("test", log, false), log),
+                "the watch failed",
+                Duration.ZERO,
+                () -> {
+                    ran.add("run");
+                    if (ran.size() < 3) {
+                        throw new OutOfMemoryError("unable to create native thread");
+                    }
+                    if (ran.size() == 4) {
+                        throw new InterruptedException();
+                    }
+                });
+
+        assertThat(Thread.interrupted()).isTrue();
+        assertThat(ran).hasSize(4);
+        assertThat(log)
+                .extracting(SubstituteLoggingEvent::getMessage)
+                .containsExactly("the watch failed");
+    }
+
+    @Test
     void makeDueSkipsTheInterval() {
         start("first");
         finishRun();

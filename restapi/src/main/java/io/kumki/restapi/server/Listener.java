@@ -1,5 +1,6 @@
 package io.kumki.restapi.server;
 
+import io.kumki.common.background.Background;
 import io.kumki.restapi.NodeView;
 import io.kumki.restapi.RestConfig;
 import io.kumki.restapi.events.EventStreams;
@@ -88,28 +89,26 @@ final class Listener {
     static Future<Listener> open(RestServer.Ports ports, Prepared prepared, int port) {
         Promise<Listener> opened = Promise.promise();
         // creating a Vert.x instance is slow, and the caller's thread may be the loop's
-        Thread.startVirtualThread(() -> {
-            try {
-                ListeningSocket socket = new ListeningSocket();
-                Connections connections = new Connections(ports.meter());
-                Vertx vertx =
-                        Vertx.builder()
-                                .with(singleThreadOptions())
-                                .withTransport(
-                                        new WatchedTransport(
-                                                socket::listening, connections::accepted))
-                                .build();
-                // an exception must fail the future, or the caller would wait indefinitely
-                vertx.runOnContext(_ ->
-                        Future.succeededFuture()
-                                .compose(_ ->
-                                        bind(vertx, ports, prepared, port, socket, connections))
-                                .onFailure(_ -> vertx.close())
-                                .onComplete(opened));
-            } catch (RuntimeException e) {
-                opened.fail(e);
-            }
-        });
+        Background.virtual("rest-listener")
+                .run(() -> {
+                    ListeningSocket socket = new ListeningSocket();
+                    Connections connections = new Connections(ports.meter());
+                    Vertx vertx =
+                            Vertx.builder()
+                                    .with(singleThreadOptions())
+                                    .withTransport(
+                                            new WatchedTransport(
+                                                    socket::listening, connections::accepted))
+                                    .build();
+                    // an exception must fail the future, or the caller would wait indefinitely
+                    vertx.runOnContext(_ ->
+                            Future.succeededFuture()
+                                    .compose(_ ->
+                                            bind(vertx, ports, prepared, port, socket, connections))
+                                    .onFailure(_ -> vertx.close())
+                                    .onComplete(opened));
+                })
+                .onFailure(opened::tryFail);
         return opened.future();
     }
 

@@ -3,6 +3,8 @@ package io.kumki.agent.postgres.process;
 import io.kumki.agent.linux.ProcessExit;
 import io.kumki.agent.linux.SystemCallException;
 import io.kumki.agent.postgres.files.ProcessIdentity;
+import io.kumki.common.background.PeriodicWork;
+import java.time.Duration;
 import java.util.Optional;
 import java.util.concurrent.atomic.AtomicReference;
 import org.slf4j.Logger;
@@ -22,6 +24,10 @@ public final class ServerWatch implements AutoCloseable {
     private final Exits exits;
     private final AtomicReference<Runnable> listener = new AtomicReference<>(() -> {});
     private final Thread thread;
+
+    // on the thread
+    private Optional<ProcessIdentity> before = Optional.empty();
+    private boolean accepted;
 
     /** Asks the kernel to report the exit of a process. */
     @FunctionalInterface
@@ -47,27 +53,29 @@ public final class ServerWatch implements AutoCloseable {
     }
 
     private void run() {
-        Optional<ProcessIdentity> before = process.postmaster();
-        boolean accepted = process.accepting();
-        try {
-            while (true) {
-                if (accepted && before.isPresent()) {
-                    awaitEnd(before.get());
-                } else {
-                    Thread.sleep(STEP_MILLIS);
-                }
-                Optional<ProcessIdentity> now = process.postmaster();
-                boolean accepts = now.isPresent() && process.accepting();
-                boolean ended = before.isPresent() && !now.equals(before);
-                if (ended || (accepts && !accepted)) {
-                    listener.get().run();
-                }
-                before = now;
-                accepted = accepts;
-            }
-        } catch (InterruptedException e) {
-            LOG.atDebug().log("postmaster watch ended");
+        before = process.postmaster();
+        accepted = process.accepting();
+        PeriodicWork.repeatHere(
+                LOG,
+                "the watch on the server failed, so its end may be noticed late",
+                Duration.ofMillis(STEP_MILLIS),
+                this::awaitChange);
+    }
+
+    private void awaitChange() throws InterruptedException {
+        if (accepted && before.isPresent()) {
+            awaitEnd(before.get());
+        } else {
+            Thread.sleep(STEP_MILLIS);
         }
+        Optional<ProcessIdentity> now = process.postmaster();
+        boolean accepts = now.isPresent() && process.accepting();
+        boolean ended = before.isPresent() && !now.equals(before);
+        if (ended || (accepts && !accepted)) {
+            listener.get().run();
+        }
+        before = now;
+        accepted = accepts;
     }
 
     private void awaitEnd(ProcessIdentity postmaster) throws InterruptedException {
