@@ -44,6 +44,9 @@ final class SharedFiles {
     /** How soon a revoked privilege or a changed group counts. */
     private static final Duration PRIVILEGES_INTERVAL = Duration.ofSeconds(10);
 
+    /** How long an earlier agent's access rules stay while the groups can't be read. */
+    private static final Duration EARLIER_RULES_LIMIT = Duration.ofMinutes(1);
+
     /** Compares with the connections that ordinary roles may have. */
     private static final String NEARLY_FULL =
             """
@@ -118,6 +121,7 @@ final class SharedFiles {
     private Deadline nextPrivileges = Deadline.in(Duration.ZERO);
     private int revocations;
     private boolean failedBefore;
+    private Deadline patience = Deadline.in(Duration.ZERO);
     private int revision;
 
     /**
@@ -245,6 +249,9 @@ final class SharedFiles {
         problems.list(
                 "the role kumki_pooler can't read groups and privileges from the primary",
                 failedBefore ? failures : List.of());
+        if (!failedBefore) {
+            patience = Deadline.in(EARLIER_RULES_LIMIT);
+        }
         failedBefore = !failures.isEmpty();
     }
 
@@ -272,7 +279,7 @@ final class SharedFiles {
             return;
         }
         // an earlier agent's file has the groups' members, which this one can't read yet
-        if (usage.primary().isEmpty()
+        if ((usage.primary().isEmpty() || failedBefore && !patience.passed())
                 && !written.containsKey("hba.conf")
                 && Files.exists(directory.resolve("hba.conf"))
                 && !AccessRules.groups(lines).isEmpty()) {

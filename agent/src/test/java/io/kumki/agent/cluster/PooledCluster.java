@@ -38,6 +38,7 @@ abstract class PooledCluster {
     final TestNode newer = cluster.nodes.getLast();
     final Map<TestNode, UnreliableProxy> toEtcd = new LinkedHashMap<>();
     final Map<TestNode, Integer> readPorts = new LinkedHashMap<>();
+    private boolean longLeases;
 
     @BeforeAll
     void start() throws Exception {
@@ -97,6 +98,23 @@ abstract class PooledCluster {
                 "program: " + (node.equals(older) ? "/usr/sbin/pgbouncer" : NEWER),
                 "standby_listen: '127.0.0.1:" + readPorts.get(node) + "'",
                 settings);
+    }
+
+    /**
+     * A pooler ends when its agent has been away for a {@code ttl}, and a busy machine starts one
+     * slowly.
+     */
+    void allowSlowAgentStarts() {
+        if (longLeases) {
+            return;
+        }
+        assertThat(leader().send("PATCH", "/config", "{\"ttl\": 90}").orElseThrow().statusCode())
+                .isEqualTo(200);
+        for (TestNode node : cluster.nodes) {
+            long turns = node.turns();
+            until("the new ttl on " + node.name, () -> node.turns() > turns + 2);
+        }
+        longLeases = true;
     }
 
     TestNode leader() {

@@ -27,13 +27,16 @@ import org.junit.jupiter.params.provider.ValueSource;
 @TestMethodOrder(MethodOrderer.OrderAnnotation.class)
 class PoolerIT extends EverydayPooling {
 
-    private static final int LATER = Order.DEFAULT + 1;
+    /** For the scenarios that wait for the end of a lease, before others make it longer. */
+    private static final int OUTAGES = Order.DEFAULT + 1;
+
+    private static final int LATER = OUTAGES + 1;
 
     /** For the scenarios that leave other settings behind. */
     private static final int LAST = LATER + 1;
 
     @Test
-    @Order(LATER)
+    @Order(OUTAGES)
     void findsThePrimaryWithoutEtcd() throws Exception {
         TestNode cutOff = leader();
         TestNode next = standby();
@@ -54,7 +57,7 @@ class PoolerIT extends EverydayPooling {
     }
 
     @Test
-    @Order(LATER)
+    @Order(OUTAGES)
     void isWritableAgainAfterAnOutageOfEtcd() throws Exception {
         TestNode leader = leader();
         List<Integer> ports =
@@ -90,6 +93,7 @@ class PoolerIT extends EverydayPooling {
     @Test
     @Order(LATER)
     void hidesPlannedStops() throws Exception {
+        allowSlowAgentStarts();
         try (Pgbench load = poolers.pgbench(4)) {
             for (int i = 0; i < 3; i++) {
                 new InProcessCtl(leader()).exits(0, "reconnect --force");
@@ -128,6 +132,7 @@ class PoolerIT extends EverydayPooling {
     @ValueSource(strings = {"n1", "n2"})
     @Order(LAST)
     void abortsNoSlowLogin(String name) throws Exception {
+        allowSlowAgentStarts();
         TestNode leader = leader().name.equals(name) ? poolers.switchOver() : leader();
         TestNode standby = standby();
         configure(standby, "hold_timeout: 60, drain_timeout: 30");
@@ -162,6 +167,24 @@ class PoolerIT extends EverydayPooling {
                 Connection second = poolers.connect(standby)) {
             query(first, "BEGIN");
             assertThat(query(second, "SELECT 1")).isEqualTo("1");
+        }
+    }
+
+    /** Without the groups' members, the rule about a group would refuse every client. */
+    @Test
+    @Order(LAST)
+    void aNewAgentKeepsTheRulesWhileItCannotReadTheGroups() throws Exception {
+        allowSlowAgentStarts();
+        TestNode leader = leader();
+        TestNode standby = standby();
+        leader.execute("REVOKE SELECT ON pg_roles FROM PUBLIC");
+        try {
+            standby.killAgent();
+            standby.start();
+            awaitProblem(standby, "can't read groups");
+            assertThat(refusal(poolers.port(standby), "app", "app", "")).isEmpty();
+        } finally {
+            leader.execute("GRANT SELECT ON pg_roles TO PUBLIC");
         }
     }
 
@@ -286,6 +309,7 @@ class PoolerIT extends EverydayPooling {
     @Test
     @Order(LAST + 2)
     void resumesWithoutItsAgentAndIsAdoptedByTheNext() throws Exception {
+        allowSlowAgentStarts();
         TestNode standby = standby();
         readPorts.put(standby, FreePort.next());
         configure(standby, "hold_timeout: 3");
