@@ -188,8 +188,7 @@ class ArchitectureTest {
                 .that()
                 .resideInAPackage("io.kumki.agent..")
                 .and()
-                .haveNameNotMatching(
-                        ".*\\.(AtomicFiles|SetAside|ConfigFiles|LogFile|DynamicConfigCache)")
+                .haveNameNotMatching(".*\\.(AtomicFiles|SetAside|ConfigFiles|LogFile)")
                 .should()
                 .callMethod(Files.class, "move", Path.class, Path.class, CopyOption[].class)
                 .check(KUMKI);

@@ -1,5 +1,9 @@
 package io.kumki.agent.config.source;
 
+import static java.nio.file.StandardOpenOption.CREATE_NEW;
+import static java.nio.file.StandardOpenOption.READ;
+import static java.nio.file.StandardOpenOption.WRITE;
+
 import com.fasterxml.jackson.core.JsonProcessingException;
 import io.kumki.dcs.json.ConfigSize;
 import io.kumki.dcs.json.JsonText;
@@ -8,15 +12,19 @@ import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.channels.FileChannel;
 import java.nio.charset.StandardCharsets;
+import java.nio.file.DirectoryStream;
+import java.nio.file.FileSystemException;
 import java.nio.file.Files;
 import java.nio.file.NoSuchFileException;
+import java.nio.file.NotDirectoryException;
 import java.nio.file.Path;
-import java.nio.file.StandardCopyOption;
-import java.nio.file.StandardOpenOption;
+import java.nio.file.SecureDirectoryStream;
+import java.nio.file.attribute.PosixFileAttributeView;
 import java.nio.file.attribute.PosixFilePermission;
 import java.nio.file.attribute.PosixFilePermissions;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -28,6 +36,8 @@ public final class DynamicConfigCache {
 
     /** The name that all managers of this wire format share. */
     public static final String FILE = "patroni.dynamic.json";
+
+    private static final Path DRAFT = Path.of(FILE + ".new");
 
     private static final long MAX_BYTES = 4 << 20;
 
@@ -66,42 +76,67 @@ public final class DynamicConfigCache {
     }
 
     /**
-     * Replaces the copy as a whole, durably; without a data directory there is nothing to do.
+     * Replaces the copy as a whole, durably. A directory without a database gets none, because it
+     * must stay empty for a base backup. All steps use one open directory, because a restore can
+     * exchange the data directory at any time.
      *
      * @return whether it was written
      * @throws IOException the old copy is still there
      */
     public boolean write(Map<String, ?> values) throws IOException {
-        if (!Files.isDirectory(dataDir)) {
+        try (DirectoryStream<Path> opened = Files.newDirectoryStream(dataDir)) {
+            var directory = (SecureDirectoryStream<Path>) opened;
+            directory.newByteChannel(Path.of("PG_VERSION"), Set.of(READ)).close();
+            replaceIn(directory, json(values));
+            return true;
+        } catch (NoSuchFileException | NotDirectoryException _) {
             return false;
+        } catch (FileSystemException e) {
+            throw new IOException(dataDir.resolve(FILE) + " can't be written: " + e, e);
         }
+    }
+
+    private static void replaceIn(SecureDirectoryStream<Path> directory, String text)
+            throws IOException {
         boolean group =
-                Files.getPosixFilePermissions(dataDir).contains(PosixFilePermission.GROUP_READ);
+                directory
+                        .getFileAttributeView(PosixFileAttributeView.class)
+                        .readAttributes()
+                        .permissions()
+                        .contains(PosixFilePermission.GROUP_READ);
         var mode = PosixFilePermissions.fromString(group ? "rw-r-----" : "rw-------");
-        Path fresh = dataDir.resolve(FILE + ".new");
-        Files.deleteIfExists(fresh); // of an agent that was killed meanwhile
-        Files.createFile(fresh, PosixFilePermissions.asFileAttribute(mode));
+        deleteDraft(directory); // of an agent that was killed meanwhile
         try {
-            try (FileChannel channel = FileChannel.open(fresh, StandardOpenOption.WRITE)) {
-                ByteBuffer content = ByteBuffer.wrap(json(values).getBytes(StandardCharsets.UTF_8));
+            try (var file =
+                    (FileChannel)
+                            directory.newByteChannel(
+                                    DRAFT,
+                                    Set.of(CREATE_NEW, WRITE),
+                                    PosixFilePermissions.asFileAttribute(mode))) {
+                ByteBuffer content = ByteBuffer.wrap(text.getBytes(StandardCharsets.UTF_8));
                 while (content.hasRemaining()) {
-                    channel.write(content);
+                    file.write(content);
                 }
-                channel.force(true);
+                file.force(true);
             }
-            Files.setPosixFilePermissions(fresh, mode);
-            Files.move(
-                    fresh,
-                    dataDir.resolve(FILE),
-                    StandardCopyOption.ATOMIC_MOVE,
-                    StandardCopyOption.REPLACE_EXISTING);
+            directory
+                    .getFileAttributeView(DRAFT, PosixFileAttributeView.class)
+                    .setPermissions(mode);
+            directory.move(DRAFT, directory, Path.of(FILE));
         } finally {
-            Files.deleteIfExists(fresh);
+            deleteDraft(directory);
         }
-        try (FileChannel directory = FileChannel.open(dataDir, StandardOpenOption.READ)) {
-            directory.force(true);
+        try (var itself = (FileChannel) directory.newByteChannel(Path.of("."), Set.of(READ))) {
+            itself.force(true);
         }
-        return true;
+    }
+
+    private static void deleteDraft(SecureDirectoryStream<Path> directory) throws IOException {
+        try {
+            directory.deleteFile(DRAFT);
+        } catch (NoSuchFileException _) {
+            // there is usually none
+        }
     }
 
     private String json(Map<String, ?> values) throws IOException {

@@ -4,17 +4,26 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import java.io.IOException;
+import java.io.UncheckedIOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.attribute.PosixFilePermissions;
+import java.util.AbstractMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
+import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 class DynamicConfigCacheTest {
 
     @TempDir Path dataDir;
+
+    @BeforeEach
+    void holdADatabase() throws IOException {
+        Files.writeString(dataDir.resolve("PG_VERSION"), "15\n");
+    }
 
     @Test
     void readsWhatItWrote() throws IOException {
@@ -26,7 +35,7 @@ class DynamicConfigCacheTest {
         assertThat(cache.write(values)).isTrue();
 
         assertThat(cache.read()).contains(values);
-        assertThat(dataDir.toFile().list()).containsExactly("patroni.dynamic.json");
+        assertThat(dataDir.toFile().list()).containsOnly("PG_VERSION", "patroni.dynamic.json");
     }
 
     @Test
@@ -35,7 +44,7 @@ class DynamicConfigCacheTest {
 
         new DynamicConfigCache(dataDir).write(Map.of("ttl", 30));
 
-        assertThat(dataDir.toFile().list()).containsExactly("patroni.dynamic.json");
+        assertThat(dataDir.toFile().list()).containsOnly("PG_VERSION", "patroni.dynamic.json");
     }
 
     @Test
@@ -50,6 +59,31 @@ class DynamicConfigCacheTest {
     }
 
     @Test
+    void leavesAnEmptyDirectoryEmpty(@TempDir Path empty) throws IOException {
+        assertThat(new DynamicConfigCache(empty).write(Map.of("ttl", 30))).isFalse();
+
+        assertThat(empty).isEmptyDirectory();
+    }
+
+    @Test
+    void staysWithTheDataThatARestoreMovesAwayMeanwhile(@TempDir Path shelf) throws IOException {
+        Path kept = shelf.resolve("kept");
+        Map<String, Object> movesTheDataWhenRead =
+                new AbstractMap<>() {
+                    @Override
+                    public Set<Entry<String, Object>> entrySet() {
+                        exchangeOnce(kept);
+                        return Map.<String, Object>of("ttl", 30).entrySet();
+                    }
+                };
+
+        new DynamicConfigCache(dataDir).write(movesTheDataWhenRead);
+
+        assertThat(dataDir).isEmptyDirectory();
+        assertThat(new DynamicConfigCache(kept).read()).contains(Map.of("ttl", 30));
+    }
+
+    @Test
     void namesTheFileThatHoldsNoObject() throws IOException {
         for (String content : List.of("", "[1]", "{\"a\"", "x")) {
             Files.writeString(dataDir.resolve("patroni.dynamic.json"), content);
@@ -57,6 +91,17 @@ class DynamicConfigCacheTest {
             assertThatThrownBy(() -> new DynamicConfigCache(dataDir).read())
                     .isInstanceOf(IOException.class)
                     .hasMessageContaining("patroni.dynamic.json is ignored");
+        }
+    }
+
+    private void exchangeOnce(Path kept) {
+        try {
+            if (Files.notExists(kept)) {
+                Files.move(dataDir, kept);
+                Files.createDirectory(dataDir);
+            }
+        } catch (IOException e) {
+            throw new UncheckedIOException(e);
         }
     }
 
