@@ -65,14 +65,10 @@ final class Await {
             }
             Duration allowed = TimeLimit.scaled(limit);
             if (System.nanoTime() - start > allowed.toNanos()) {
-                throw new AssertionError(
-                        "not within "
-                                + allowed.toSeconds()
-                                + " s: "
-                                + what
-                                + "; seen: "
-                                + seen.get(),
-                        failure);
+                String missed = "not within " + allowed.toSeconds() + " s: " + what;
+                AssertionError late = new AssertionError(missed + "; seen: " + seen.get(), failure);
+                ThreadDumps.saveFor(late);
+                throw late;
             }
             try {
                 long tookMs = Duration.ofNanos(System.nanoTime() - began).toMillis();

@@ -7,6 +7,7 @@ import io.kumki.agent.fixture.TestDirectories;
 import io.kumki.agent.postgres.InstalledPostgres;
 import io.kumki.agent.postgres.files.UnlistedFiles;
 import io.kumki.dcs.etcd.EtcdProcess;
+import io.kumki.dcs.etcd.GrpcWarmUp;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Files;
@@ -69,6 +70,7 @@ final class TestCluster implements AutoCloseable {
     }
 
     static TestCluster prepare(int nodes, Settings settings, EtcdProcess etcd) {
+        GrpcWarmUp.once(); // for InProcessCtl
         try {
             Path home = Files.createTempDirectory("kumki-it");
             TestCluster cluster = new TestCluster(etcd, home, settings);
@@ -324,9 +326,11 @@ final class TestCluster implements AutoCloseable {
         return nodes.stream().filter(other -> other != node).toList();
     }
 
+    /** The first line stands in the summary of a run, which may be all that CI keeps. */
     String describe() {
         StringBuilder text = new StringBuilder(states().toString());
         text.append(" with the users' settings ").append(users);
+        nodes.forEach(node -> text.append("; ").append(node.lastWords()));
         nodes.forEach(node -> text.append('\n').append(node.logTail()));
         return text.toString();
     }

@@ -25,6 +25,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
+import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import javax.net.ssl.SSLContext;
 
@@ -454,6 +455,15 @@ final class TestNode {
     private static boolean ofWriter(String line) {
         return line.contains("cannot execute INSERT in a read-only")
                 || line.contains("STATEMENT:  INSERT INTO rows");
+    }
+
+    /** The agent's last decision and last warning, on one line. */
+    String lastWords() {
+        List<String> newestFirst = logTail().lines().toList().reversed();
+        return Stream.of("rule=", " WARNING: ")
+                .flatMap(mark -> newestFirst.stream().filter(line -> line.contains(mark)).limit(1))
+                .distinct()
+                .collect(Collectors.joining(" | ", name + ": ", ""));
     }
 
     String logTail() {

@@ -33,8 +33,6 @@ final class StoreTests {
     /** Longer than any budget in these tests. */
     private static final int LIMIT_SECONDS = 30;
 
-    private static boolean warm;
-
     private StoreTests() {}
 
     static Vertx vertx() {
@@ -56,25 +54,9 @@ final class StoreTests {
     }
 
     static EtcdClusterStore open(Vertx vertx, String scope, EtcdConfig config) {
-        warmUp(vertx);
+        GrpcWarmUp.once();
         return EtcdClusterStore.open(
                 vertx, config, ClusterPath.of("service", scope), System::nanoTime);
-    }
-
-    /** A JVM's first call loads gRPC, which can take longer than a test's short budget. */
-    private static synchronized void warmUp(Vertx vertx) {
-        if (warm) {
-            return;
-        }
-        warm = true;
-        Duration patience = Duration.ofSeconds(LIMIT_SECONDS);
-        try (EtcdProcess etcd = EtcdProcess.single()) {
-            EtcdClusterStore store = open(vertx, "warm-up", etcd.endpoints());
-            store.configure(new Timing(patience.multipliedBy(3), patience, patience));
-            await(store.acquireLeader(A, lease(store).leaseId(), ANY_REVISION));
-            await(store.read());
-            await(store.close());
-        }
     }
 
     static LeaseRenewal lease(ClusterStore store) {
