@@ -8,24 +8,42 @@ import java.util.stream.Collectors;
 /** The files for applications, HAProxy and Prometheus. */
 public final class ClientFiles {
 
+    /**
+     * The kernel ends a connection to a machine that has been silent for 5 s. A long query isn't
+     * affected.
+     */
+    private static final String LIBPQ_LIMITS =
+            "connect_timeout=3&tcp_user_timeout=5000&keepalives_idle=2&keepalives_interval=1";
+
+    /**
+     * pgjdbc can't tell a dead machine from a long query. This limit outlasts a fast failover
+     * behind a pooler.
+     */
+    private static final String JDBC_LIMITS = "connectTimeout=2&socketTimeout=7";
+
+    /** For statements that take longer. */
+    private static final String JDBC_WITHOUT_LIMIT = "connectTimeout=2&tcpKeepAlive=true";
+
     private ClientFiles() {}
 
     /** The application's connection string for libpq, without its password. */
     public static String url(Description cluster, int port) {
-        return "postgresql://%s@%s/%s?sslmode=verify-full&sslrootcert=ca.crt&connect_timeout=3%s"
+        return "postgresql://%s@%s/%s?sslmode=verify-full&sslrootcert=ca.crt&%s%s"
                 .formatted(
                         cluster.clients().role(),
                         String.join(",", hosts(cluster, port)),
                         cluster.clients().database(),
+                        LIBPQ_LIMITS,
                         port == Machine.POOLER_PORT ? "" : "&target_session_attrs=read-write");
     }
 
-    private static String jdbcUrl(Description cluster, int port) {
-        return "jdbc:postgresql://%s/%s?user=%s&sslmode=verify-full&sslrootcert=ca.crt&connectTimeout=3%s"
+    private static String jdbcUrl(Description cluster, int port, String limits) {
+        return "jdbc:postgresql://%s/%s?user=%s&sslmode=verify-full&sslrootcert=ca.crt&%s%s"
                 .formatted(
                         String.join(",", hosts(cluster, port)),
                         cluster.clients().database(),
                         cluster.clients().role(),
+                        limits,
                         port == Machine.POOLER_PORT ? "" : "&targetServerType=primary");
     }
 
@@ -62,8 +80,13 @@ public final class ClientFiles {
                                             .replace("'", "'\\''"))
                             .with("pooler", url(cluster, Machine.POOLER_PORT))
                             .with("direct", url(cluster, Machine.POSTGRES_PORT))
-                            .with("pooler_jdbc", jdbcUrl(cluster, Machine.POOLER_PORT))
-                            .with("direct_jdbc", jdbcUrl(cluster, Machine.POSTGRES_PORT))
+                            .with("pooler_jdbc", jdbcUrl(cluster, Machine.POOLER_PORT, JDBC_LIMITS))
+                            .with(
+                                    "direct_jdbc",
+                                    jdbcUrl(cluster, Machine.POSTGRES_PORT, JDBC_LIMITS))
+                            .with(
+                                    "batch_jdbc",
+                                    jdbcUrl(cluster, Machine.POSTGRES_PORT, JDBC_WITHOUT_LIMIT))
                             .text();
             Disk.write(
                     directory.resolve(name),
