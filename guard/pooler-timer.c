@@ -3,7 +3,8 @@
  *
  *   kumki-lease-guard --pooler DIRECTORY PID START_TICKS
  *
- * It ends with the process PID, which it recognises by its start time. DIRECTORY (on tmpfs) holds
+ * It ends with the process PID, which it recognises by its start time. On SIGTERM, which a machine's shutdown sends to both, it
+ * kills that process, because PgBouncer would wait for its clients. DIRECTORY (on tmpfs) holds
  *   deadlines      replaced by the agent: "RESUME END" in nanoseconds of CLOCK_BOOTTIME, 0 for never. If the file is
  *                  removed, the pooler is ended, because no agent can find it any more
  *   timer.pid      written by the timer when it is ready
@@ -29,6 +30,12 @@
 long long now(void);
 int read_text(int directory, const char *path, char *text, size_t size);
 
+static volatile sig_atomic_t terminated;
+
+static void on_term(int number) {
+    terminated = number;
+}
+
 static int runs(pid_t pid, long long start) {
     char path[64], text[1024];
     snprintf(path, sizeof path, "/proc/%d/stat", pid);
@@ -48,6 +55,7 @@ static void shorten(int log) {
 }
 
 int pooler_timer(const char *directory, pid_t pooler, long long start) {
+    signal(SIGTERM, on_term);
     FILE *ready = pooler > 1 && chdir(directory) == 0 ? fopen("timer.pid", "w") : NULL;
     if (ready == NULL || fprintf(ready, "%d\n", getpid()) < 0 || fclose(ready) != 0) {
         dprintf(STDERR_FILENO, "pooler timer: can't write %s/timer.pid: %s\n", directory, strerror(errno));
@@ -60,9 +68,10 @@ int pooler_timer(const char *directory, pid_t pooler, long long start) {
         if (read_text(AT_FDCWD, "deadlines", text, sizeof text) == 0) sscanf(text, "%lld %lld", &resume, &end);
         else if (errno == ENOENT) end = seen;
         if (!runs(pooler, start)) return 0;
-        if (end != 0 && seen >= end) {
+        if (terminated || (end != 0 && seen >= end)) {
             kill(pooler, SIGKILL);
-            dprintf(STDERR_FILENO, "pooler timer: ended PgBouncer, because it hangs or has no agent\n");
+            dprintf(STDERR_FILENO, "pooler timer: ended PgBouncer, because %s\n",
+                    terminated ? "the timer got SIGTERM" : "it hangs or has no agent");
             return 0;
         }
         if (resume != 0 && seen >= resume && resume != resumed) {

@@ -335,7 +335,8 @@ public final class Agent {
                 parts.node().image().isPresent() && rest != null
                         ? LastStop.of(parts.server)
                         : Future.succeededFuture();
-        Future<Void> pooled = parts.pooler.close(parts.store);
+        Future<Void> pooled =
+                parts.pooler.close(parts.store, () -> manager.machineStops(parts.clock::execute));
         Future.join(
                         parts.slices.map(EndpointSlices::close).orElse(Future.succeededFuture()),
                         parts.verifications.close(),

@@ -1,5 +1,6 @@
 package io.kumki.health;
 
+import com.fasterxml.jackson.databind.JsonNode;
 import io.kumki.dcs.cluster.Amounts;
 import io.kumki.dcs.cluster.ApplicationNames;
 import io.kumki.dcs.cluster.ClusterSettings;
@@ -84,6 +85,10 @@ final class GroupChecks {
                                                 silent ? Answer.unknown : Answer.no,
                                                 Question.write)));
         Report.ofLeader(view, reports)
+                .filter(leader -> leader.status().has("cannot_commit"))
+                .map(GroupChecks::cannotCommit)
+                .ifPresent(findings::add);
+        Report.ofLeader(view, reports)
                 .flatMap(leader -> Readiness.cutOffFromSource(view, leader))
                 .ifPresent(problem ->
                         findings.add(
@@ -99,6 +104,19 @@ final class GroupChecks {
                                         "Keep clients away from it, and read kumkictl why "
                                                 + report.name()
                                                 + ".")));
+    }
+
+    private static Finding cannotCommit(Report leader) {
+        JsonNode stall = leader.status().path("cannot_commit");
+        return Check.leader
+                .critical(
+                        leader.name()
+                                + " has been unable to commit for "
+                                + stall.path("seconds").asLong()
+                                + " s, because "
+                                + stall.path("reason").asText(),
+                        "Repair its machine, or run kumkictl failover --candidate with a synchronous standby.")
+                .answers(Answer.no, Question.write);
     }
 
     private void failover() {

@@ -65,6 +65,8 @@ public record NodeSnapshot(
      * @param foreignTimeline why this standby's timeline doesn't belong to the cluster; empty if it
      *     does
      * @param silentLeader with {@code fast_failover}, the leader whose machine doesn't answer
+     * @param walWriter the leader that wrote this standby's WAL on its timeline; empty if unknown
+     * @param stall present while this primary can't commit
      */
     public record Condition(
             Volumes volumes,
@@ -74,7 +76,9 @@ public record NodeSnapshot(
             Optional<String> trouble,
             List<String> primaries,
             Optional<String> foreignTimeline,
-            Optional<String> silentLeader) {
+            Optional<String> silentLeader,
+            Optional<String> walWriter,
+            Optional<Stall> stall) {
 
         /** For a member that can lead and is on a timeline of the cluster. */
         public Condition(
@@ -91,6 +95,8 @@ public record NodeSnapshot(
                     trouble,
                     primaries,
                     Optional.empty(),
+                    Optional.empty(),
+                    Optional.empty(),
                     Optional.empty());
         }
 
@@ -101,6 +107,14 @@ public record NodeSnapshot(
             primaries = List.copyOf(primaries);
         }
     }
+
+    /**
+     * A primary runs, but can't commit.
+     *
+     * @param cause one word in lower case, such as {@code disk_hangs}
+     * @param time the duration at the last observation of the server
+     */
+    public record Stall(String cause, Duration time, String reason) {}
 
     /**
      * @param validUntilNanos the monotonic instant at which this node's leadership ends, whatever

@@ -1901,7 +1901,7 @@ components:
             version: {type: string}
         scheduled_restart: {$ref: '#/components/schemas/ScheduledRestart'}
         watchdog_failed: {type: boolean}
-        logger_records_lost: {type: integer, description: records that the log file couldn't take since the last reload; only in GET /patroni}
+        logger_records_lost: {type: integer, description: records that the log couldn't take since the last reload; only in GET /patroni}
         standstill:
           type: object
           properties:
@@ -1926,6 +1926,14 @@ components:
         trouble: {type: string}
         foreign_timeline: {type: string}
         silent_leader: {type: string}
+        wal_writer: {type: string, description: the leader that wrote this standby's WAL on its timeline}
+        cannot_commit:
+          type: object
+          description: on a leader whose primary has been unable to commit for at least 5 s
+          properties:
+            cause: {type: string, enum: [silent, disk_hangs, storage_fails, no_sessions]}
+            seconds: {type: integer}
+            reason: {type: string}
         citus: {$ref: '#/components/schemas/Citus'}
         backup: {$ref: '#/components/schemas/BackupStatus'}
         backup_verification:

@@ -1,5 +1,6 @@
 package io.kumki.agent.changes;
 
+import io.kumki.agent.ha.model.DamagedWal;
 import io.kumki.agent.ha.model.ElectionMemory;
 import io.kumki.agent.ha.model.Situation;
 import io.kumki.dcs.cluster.ClusterSettings;
@@ -153,6 +154,16 @@ record Takeover(Situation election, Optional<Leadership.Held> former, boolean le
         }
         if (election.settings().standbyCluster().isPresent()) {
             return "a standby cluster has no commits of its own to lose";
+        }
+        Optional<DamagedWal> damage = election.server().health().damagedWal();
+        if (damage.isPresent()) {
+            return "the commits from "
+                    + damage.get().damagedLsn()
+                    + " to "
+                    + damage.get().receivedLsn()
+                    + " were lost, because the WAL of "
+                    + election.me()
+                    + " was damaged";
         }
         int timeline = election.timeline();
         boolean oldTimeline =

@@ -11,6 +11,7 @@ import io.kumki.agent.ha.leader.LeaderRules;
 import io.kumki.agent.ha.lifecycle.BootstrapRules;
 import io.kumki.agent.ha.lifecycle.DataDirectoryRules;
 import io.kumki.agent.ha.lifecycle.EarlierCopyRules;
+import io.kumki.agent.ha.lifecycle.KilledServerRules;
 import io.kumki.agent.ha.lifecycle.OngoingRules;
 import io.kumki.agent.ha.lifecycle.OperatorRules;
 import io.kumki.agent.ha.lifecycle.RecoveryRules;
@@ -58,6 +59,7 @@ public final class Rules {
                     OngoingRules::decide,
                     BrokenSwitchover::onLeader,
                     // nothing to run
+                    KilledServerRules::decide,
                     DataDirectoryRules::decide,
                     // a server that isn't up
                     OrphanRules::decide,

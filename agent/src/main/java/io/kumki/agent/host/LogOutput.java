@@ -41,6 +41,9 @@ public final class LogOutput {
     /** Looked up once, because each {@code GET /patroni} reads its handler. */
     private static final Logger ROOT = Logger.getLogger("");
 
+    /** A start logs about this many records at once. */
+    private static final int SMALLEST_QUEUE = 100;
+
     private LogOutput() {}
 
     /**
@@ -49,12 +52,13 @@ public final class LogOutput {
      * @throws IOException if the log file can't be opened; the message names it
      */
     public static void configure(LogSettings settings) throws IOException {
-        Handler handler = handler(settings);
+        Handler handler =
+                LogQueue.start(
+                        () -> handler(settings), Math.max(SMALLEST_QUEUE, settings.maxQueueSize()));
         LogManager.getLogManager().reset();
         KEPT.clear();
         Level level = level(settings.level());
-        handler.setLevel(Level.ALL);
-        handler.setFormatter(settings.json() ? new JsonLine(settings.staticFields()) : new Line());
+
         ROOT.addHandler(handler);
         ROOT.setLevel(level);
         for (String name : QUIET) {
@@ -63,11 +67,11 @@ public final class LogOutput {
         settings.loggers().forEach((name, value) -> keep(name, level(value)));
     }
 
-    /** How many records the log file couldn't take since {@link #configure}. On any thread. */
+    /** How many records the log couldn't take since {@link #configure}. On any thread. */
     public static long recordsLost() {
         for (Handler handler : ROOT.getHandlers()) {
-            if (handler instanceof LogFile file) {
-                return file.lost();
+            if (handler instanceof LogQueue queue) {
+                return queue.lost();
             }
         }
         return 0;
@@ -80,10 +84,13 @@ public final class LogOutput {
     }
 
     private static Handler handler(LogSettings settings) throws IOException {
-        if (settings.file().isEmpty()) {
-            return new ConsoleHandler();
-        }
-        return new LogFile(settings.file().get());
+        Handler handler =
+                settings.file().isEmpty()
+                        ? new ConsoleHandler()
+                        : new LogFile(settings.file().get());
+        handler.setLevel(Level.ALL);
+        handler.setFormatter(settings.json() ? new JsonLine(settings.staticFields()) : new Line());
+        return handler;
     }
 
     private static Level level(String name) {

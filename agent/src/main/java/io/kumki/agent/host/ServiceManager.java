@@ -2,12 +2,18 @@ package io.kumki.agent.host;
 
 import io.kumki.agent.linux.NotifySocket;
 import io.kumki.agent.linux.SystemCallException;
+import io.kumki.agent.postgres.programs.ProgramCall;
+import io.kumki.agent.postgres.programs.Programs;
 import io.kumki.agent.time.BootTime;
 import io.kumki.agent.time.LoopClock;
+import io.kumki.common.background.Background;
 import io.kumki.restapi.NodeSnapshot;
+import io.vertx.core.Future;
 import java.time.Duration;
+import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.concurrent.Executor;
 import java.util.function.BooleanSupplier;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -97,6 +103,22 @@ public final class ServiceManager {
         if (ready) {
             send("READY=1");
         }
+    }
+
+    /**
+     * Whether systemd is shutting the machine down. The future completes through {@code completer},
+     * and never fails.
+     */
+    public Future<Boolean> machineStops(Executor completer) {
+        if (socket.isEmpty()) {
+            return Future.succeededFuture(false);
+        }
+        ProgramCall question =
+                ProgramCall.of(List.of("systemctl", "is-system-running"))
+                        .within(Duration.ofSeconds(2));
+        return Background.virtual("system-state")
+                .call(() -> Programs.run(question).stdout().strip().equals("stopping"), completer)
+                .otherwise(false);
     }
 
     /** The agent ends. */

@@ -155,7 +155,7 @@ public final class EndpointSlices implements Companion, RoleListener {
 
     private Role role(Situation s) {
         LocalServer server = s.server();
-        if (server.postmaster() == LocalServer.Postmaster.STOPPED) {
+        if (server.ended()) {
             return Role.DOWN;
         }
         if (!s.leads()) {

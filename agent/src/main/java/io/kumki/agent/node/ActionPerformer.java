@@ -237,6 +237,10 @@ final class ActionPerformer {
                     local(
                             "the data directory can't be marked as an earlier copy",
                             server.markEarlierCopy());
+            case Action.AcceptDamagedWal() -> {
+                server.acceptDamagedWal();
+                yield done();
+            }
             case Action.UnblockReplay() -> {
                 server.unblockReplay();
                 yield done();

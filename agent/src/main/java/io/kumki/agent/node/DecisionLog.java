@@ -149,6 +149,7 @@ final class DecisionLog {
             case Action.AdmitClients _ -> "admit clients";
             case Action.MarkEarlierCopy _ -> "mark the data as an earlier copy";
             case Action.ResumeReplay _ -> "resume the replay";
+            case Action.AcceptDamagedWal() -> "accept the loss of damaged WAL";
             case Action.UnblockReplay _ -> "end the sessions that block the replay";
             case Action.ReconcileSlots _ -> "update the replication slots";
         };

@@ -4,11 +4,13 @@ import io.kumki.agent.ha.keys.OtherMembers;
 import io.kumki.agent.ha.model.Machines;
 import io.kumki.agent.ha.model.Situation;
 import io.kumki.agent.peers.Peers.Pulse;
+import io.kumki.dcs.cluster.ClusterSettings;
 import io.kumki.dcs.cluster.FastFailover;
 import io.kumki.dcs.cluster.Member;
 import io.kumki.dcs.cluster.MemberName;
 import io.kumki.dcs.cluster.SyncState;
 import java.time.Duration;
+import java.util.Comparator;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -21,8 +23,8 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Keeps {@link Machines} up to date, also while a turn waits for etcd. A standby watches the
- * leader's machine. With {@code fast_failover}, the leader watches the standbys' too. Loop's
- * context only.
+ * leader's machine, and with {@code fast_failover} those of the other standbys too. In a
+ * synchronous mode, the leader watches the standbys' machines. Loop's context only.
  */
 final class MachineWatch {
 
@@ -32,6 +34,9 @@ final class MachineWatch {
      * How long a primary without its standbys has to renew its lease, before it turns clients away.
      */
     private static final Duration RENEWAL_LIMIT = Duration.ofMillis(500);
+
+    /** Each probe has a thread. An election waits a second for a dead member beyond these. */
+    private static final int MOST_WATCHED_BY_STANDBY = 8;
 
     /** With a new lease, the same host name may mean another machine. */
     private record Target(MemberName name, Member.Addresses addresses, long leaseId) {}
@@ -72,21 +77,29 @@ final class MachineWatch {
     }
 
     private static List<Member> wanted(Situation s) {
-        if (s.leads()) {
-            return s.settings().fastFailover()
-                    ? OtherMembers.toAsk(s, Optional.empty())
-                    : List.of();
+        if (s.leads() || s.vacant() && s.server().primary()) {
+            return s.synchronousMode() == ClusterSettings.SynchronousMode.OFF
+                    ? List.of()
+                    : OtherMembers.toAsk(s, Optional.empty()).stream()
+                            .filter(MachineWatch::runsKumki)
+                            .toList();
         }
-        // Patroni, which reports no volumes, would spend a thread on the idle connection
-        return s
-                .memory()
-                .election()
-                .lastLocked()
-                .filter(last -> !last.leader().equals(s.me()))
-                .map(last -> last.members().get(last.leader()))
-                .filter(leader -> leader.status().fastFailover() || leader.volumes().known())
-                .stream()
+        Optional<MemberName> leader = OtherMembers.formerLeader(s);
+        Comparator<Member> leaderAndVotersFirst =
+                Comparator.comparing((Member member) -> !leader.equals(Optional.of(member.name())))
+                        .thenComparing(member -> !s.cluster().sync().names(member.name()));
+        return OtherMembers.everKnown(s, false).values().stream()
+                .filter(member ->
+                        s.settings().fastFailover() || leader.equals(Optional.of(member.name())))
+                .filter(MachineWatch::runsKumki)
+                .sorted(leaderAndVotersFirst)
+                .limit(MOST_WATCHED_BY_STANDBY)
                 .toList();
+    }
+
+    /** Patroni, which reports no volumes, would spend a thread on the idle connection. */
+    private static boolean runsKumki(Member member) {
+        return member.status().fastFailover() || member.volumes().known();
     }
 
     private void watch(List<Member> members) {
@@ -114,8 +127,8 @@ final class MachineWatch {
             // a leader's lease must not depend on short attempts
             if (!knowledge.now().leads()) {
                 parts.store().expectLostServer();
-                wake.run();
             }
+            wake.run();
         } else if (pulse == Pulse.SILENT
                 ? silent.add(target.name())
                 : silent.remove(target.name())) {

@@ -36,7 +36,7 @@ final class OperationRunner {
     private static final Duration PROMOTE_LIMIT = Duration.ofSeconds(60);
 
     /** An immediate shutdown needs milliseconds; a server that misses this is killed. */
-    private static final Duration FENCE_LIMIT = Duration.ofSeconds(2);
+    private static final Duration FENCE_LIMIT = Duration.ofSeconds(1);
 
     private final PostgresServer server;
     private final ConfigurationSource config;

@@ -4,10 +4,14 @@ import io.kumki.agent.ha.election.CrashLoop;
 import io.kumki.agent.ha.election.FinalVotes;
 import io.kumki.agent.ha.history.EarlierCopy;
 import io.kumki.agent.ha.history.TimelineCheck;
+import io.kumki.agent.ha.history.WalOrigin;
 import io.kumki.agent.ha.leader.CrashRules;
+import io.kumki.agent.ha.leader.Stalls;
 import io.kumki.agent.ha.lifecycle.Published;
+import io.kumki.agent.ha.model.DamagedWal;
 import io.kumki.agent.ha.model.LocalServer;
 import io.kumki.agent.ha.model.Situation;
+import io.kumki.agent.ha.model.Stall;
 import io.kumki.agent.ha.standby.FastFailoverRules;
 import io.kumki.agent.ha.standby.StandstillCheck;
 import io.kumki.agent.ha.sync.FailedPromotions;
@@ -23,6 +27,7 @@ import java.time.Instant;
 import java.time.OffsetDateTime;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Locale;
 import java.util.Optional;
 import java.util.OptionalLong;
 
@@ -76,11 +81,25 @@ final class SnapshotMaker {
                         s.server().health().volumes(),
                         CrashLoop.recent(s),
                         CrashLoop.impairment(s),
-                        FailedPromotions.unable(s).or(() -> EarlierCopy.why(s)),
+                        s.server()
+                                .health()
+                                .damagedWal()
+                                .map(DamagedWal::described)
+                                .or(() -> FailedPromotions.unable(s))
+                                .or(() -> EarlierCopy.why(s)),
                         CrashRules.trouble(s),
                         primaries,
                         TimelineCheck.surelyForeign(s),
-                        FastFailoverRules.confirmedSilent(s).map(MemberName::value)));
+                        FastFailoverRules.confirmedSilent(s).map(MemberName::value),
+                        WalOrigin.writer(s).map(MemberName::value),
+                        Stalls.blockingWrites(s)
+                                .filter(_ -> !s.followsRemote())
+                                .map(SnapshotMaker::stall)));
+    }
+
+    private static NodeSnapshot.Stall stall(Stall stall) {
+        return new NodeSnapshot.Stall(
+                stall.cause().name().toLowerCase(Locale.ROOT), stall.age(), stall.text());
     }
 
     /** The last answer of the store. */

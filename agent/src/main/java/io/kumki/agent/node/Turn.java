@@ -317,6 +317,13 @@ final class Turn {
 
     private Future<SortedMap<MemberName, PeerAnswer>> ask(Situation s, List<Member> members) {
         Duration usual = s.vacant() ? ELECTION_ASK_LIMIT : ASK_LIMIT;
+        if (s.iHoldKey() && s.couldWrite()) {
+            // a member that doesn't answer must not cost a short lease its next renewal
+            Duration spare = s.leaseLeft().minus(s.stopMargin()).dividedBy(2);
+            usual =
+                    Durations.shorter(
+                            usual, Durations.longer(spare, ELECTION_ASK_LIMIT.dividedBy(4)));
+        }
         // without the option, the lease has taken far longer already
         Duration ofSilent =
                 s.settings().fastFailover() ? SILENT_ASK_LIMIT : ELECTION_ASK_LIMIT.dividedBy(4);

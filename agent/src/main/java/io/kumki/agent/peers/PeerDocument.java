@@ -80,7 +80,9 @@ final class PeerDocument {
                 Optional.ofNullable(document.getString("foreign_timeline")),
                 Optional.ofNullable(document.getString("unable")),
                 wal.getBoolean("confirms_commits", false),
-                Optional.ofNullable(document.getString("silent_leader")));
+                Optional.ofNullable(document.getString("silent_leader")),
+                Optional.ofNullable(document.getString("wal_writer")),
+                new Lsn(primary || replayed == null ? 0 : replayed));
     }
 
     private static SortedSet<String> ready(JsonObject slots) {

@@ -44,6 +44,8 @@ final class LocalPooler {
     private Optional<MemberName> leader = Optional.empty();
     private Optional<Target> primary = Optional.empty();
     private boolean confirmedInThisTurn;
+    private boolean lost;
+    private boolean closed;
 
     private SharedFiles.Revision revision = new SharedFiles.Revision(0, false, 0);
 
@@ -107,6 +109,11 @@ final class LocalPooler {
                                         .member(known.member())
                                         .flatMap(Target::of)
                                         .orElse(known));
+        boolean wasLost = lost;
+        lost = Routes.isLost(s, primary);
+        if (lost && !wasLost && !s.paused() && begin(Holds.FOR_PRIMARY).isPresent()) {
+            LOG.info("the primary's machine is silent, so the pooler holds its clients");
+        }
         steer();
         updateFiles();
     }
@@ -160,6 +167,16 @@ final class LocalPooler {
         }
     }
 
+    /** Lets the open transactions end, and then disconnects all clients. Never fails. */
+    Future<Void> close() {
+        return hold(Holds.ofProcedure("shutdown"))
+                .compose(_ -> {
+                    closed = true;
+                    holds.remove(Holds.ofProcedure("shutdown"));
+                    return steer();
+                });
+    }
+
     /** Whether clients wait for a primary that another member may still become. */
     boolean expectsPrimary() {
         return holds.has(Holds.FOR_PRIMARY) && !holds.byProcedure() && !search.hopeless();
@@ -207,7 +224,7 @@ final class LocalPooler {
         if (serving.now()) {
             follow(local());
         }
-        Optional<PoolerSettings> settings = parts.node().get().pooler();
+        Optional<PoolerSettings> settings = parts.node().get().pooler().filter(_ -> !closed);
         boolean held = holds.has(Holds.FOR_PRIMARY);
         Optional<MemberName> newLeader =
                 leader.filter(_ -> !leader.equals(primary.map(Target::member)));

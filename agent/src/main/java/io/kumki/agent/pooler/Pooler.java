@@ -3,6 +3,8 @@ package io.kumki.agent.pooler;
 import io.kumki.agent.config.NodeConfig;
 import io.kumki.agent.config.PoolerSettings;
 import io.kumki.agent.config.PostgresConfig;
+import io.kumki.agent.ha.leader.Stalls;
+import io.kumki.agent.ha.model.Operation;
 import io.kumki.agent.ha.model.Situation;
 import io.kumki.agent.host.RuntimeDirectory;
 import io.kumki.agent.node.Companion;
@@ -32,8 +34,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The pooler as the rest of the agent sees it (ADR 20). Before a planned stop, the leader holds all
- * members' poolers. Each of them then finds the next primary by itself.
+ * The pooler as the rest of the agent sees it (ADR 20). Before a planned stop, and when its server
+ * fails, the leader holds all members' poolers. Each of them then finds the next primary by itself.
  *
  * <p>On a member without a pooler, it only tells the others whether the local server serves.
  */
@@ -73,6 +75,7 @@ public final class Pooler implements Companion, RoleListener, ClientHold, Pooler
     private final Promise<Void> firstTurn = Promise.promise();
     private final Problems problems = new Problems();
     private Optional<LocalPooler> local = Optional.empty();
+    private boolean holdsForFailure;
     private volatile boolean enabled;
     private volatile Optional<Snapshot> snapshot = Optional.empty();
 
@@ -84,7 +87,18 @@ public final class Pooler implements Companion, RoleListener, ClientHold, Pooler
 
     @Override
     public void afterTurn(Situation s) {
+        boolean served = serving.now();
         serving.observe(s);
+        boolean failing =
+                s.iHoldKey()
+                        && !s.paused()
+                        && (Stalls.endLeadershipSoon(s)
+                                || !s.server().running()
+                                        && s.ongoing()
+                                                .filter(work ->
+                                                        work.operation()
+                                                                instanceof Operation.StepDown)
+                                                .isEmpty());
         boolean wasEnabled = enabled;
         enabled = parts.node().get().pooler().isPresent();
         if (!enabled && !wasEnabled && firstTurn.future().isComplete()) {
@@ -95,6 +109,24 @@ public final class Pooler implements Companion, RoleListener, ClientHold, Pooler
         }
         local.ifPresent(pooler -> pooler.afterTurn(s));
         firstTurn.tryComplete();
+        if (failing && (served || !holdsForFailure && Stalls.endLeadershipSoon(s))) {
+            holdAll();
+        }
+        holdsForFailure = failing;
+    }
+
+    /** The server is failing, so nothing waits for the drain. */
+    private void holdAll() {
+        Optional<PoolerSettings> settings =
+                parts.node().get().pooler().filter(PoolerSettings::holds);
+        if (settings.isPresent() && local.isPresent()) {
+            LOG.info("the primary has failed, so the poolers hold their clients");
+            local.get()
+                    .others()
+                    .forEach(member ->
+                            holdOther(member, settings.get().drainTimeout().plus(CALL_MARGIN)));
+            local.get().hold(Holds.FOR_PRIMARY);
+        }
     }
 
     /** Also for a pooler that was turned off while no agent ran, in order to end it. */
@@ -266,13 +298,34 @@ public final class Pooler implements Companion, RoleListener, ClientHold, Pooler
      * After the loop has ended: leads held clients to the next primary, and leaves PgBouncer
      * running. In a container it ends with the agent, so its clients stay held, and none is cut off
      * in a transaction. Never fails.
+     *
+     * @param machineStops PgBouncer is ended then, while the network still tells its clients
      */
-    public Future<Void> close(ClusterStore store) {
+    public Future<Void> close(ClusterStore store, Supplier<Future<Boolean>> machineStops) {
         if (!enabled || local.isEmpty() || parts.node().get().image().isPresent()) {
             return Future.succeededFuture();
         }
+        LocalPooler pooler = local.get();
+        return machineStops
+                .get()
+                .compose(stops -> stops ? closeForShutdown(pooler) : leaveRunning(pooler, store));
+    }
+
+    private Future<Void> closeForShutdown(LocalPooler pooler) {
+        LOG.info("the machine is shutting down, so the pooler disconnects its clients");
+        return within(
+                ENDING_LIMIT.plus(
+                        parts.node()
+                                .get()
+                                .pooler()
+                                .map(PoolerSettings::drainTimeout)
+                                .orElse(Duration.ZERO)),
+                pooler.close());
+    }
+
+    private Future<Void> leaveRunning(LocalPooler pooler, ClusterStore store) {
         Promise<Void> settled = Promise.promise();
-        settle(local.get(), store, settled);
+        settle(pooler, store, settled);
         return within(ENDING_LIMIT, settled.future()).onComplete(_ -> settled.tryComplete());
     }
 

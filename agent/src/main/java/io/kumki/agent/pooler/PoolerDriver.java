@@ -25,8 +25,6 @@ import java.util.Set;
 import java.util.concurrent.Executors;
 import java.util.concurrent.atomic.AtomicReference;
 import org.jspecify.annotations.Nullable;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /**
  * Brings one PgBouncer to the newest {@link Goal}, on a thread of its own. Each pass starts the
@@ -36,8 +34,6 @@ import org.slf4j.LoggerFactory;
  * <p>Call it on the loop's context, where its futures complete too.
  */
 final class PoolerDriver {
-
-    private static final Logger LOG = LoggerFactory.getLogger(PoolerDriver.class);
 
     private static final Duration RESTART_PAUSE = Duration.ofSeconds(1);
     private static final Duration DRAIN_STEP = Duration.ofMillis(3);
@@ -247,8 +243,7 @@ final class PoolerDriver {
         boolean timed =
                 problems.attempt("timer", () -> process.setTimer(resumeNanos, wanted.endNanos()));
         long until = timed && wanted.heldUntilNanos() > clock.nanos() ? wanted.heldUntilNanos() : 0;
-        // a server that was stopped during a hold has ended its sessions itself
-        boolean abandoned = moved && timed && until == 0 && signalledNanos.orElse(0) == 0;
+
         if (!signalledNanos.equals(OptionalLong.of(until))) {
             if (until == 0) {
                 process.resume();
@@ -260,10 +255,13 @@ final class PoolerDriver {
             // PgBouncer handles the signal before the command after this one
             counts = admin.counts();
         }
-        if (abandoned) {
-            endOldTransactions(admin, wanted);
+        if (moved && until == 0) {
+            if (timed) {
+                new OldTransactions(admin, process)
+                        .end(clock.nanos() + KILL_LIMIT.toNanos(), wanted.endNanos());
+            }
+            moved = false;
         }
-        moved = false;
         List<Map<String, String>> servers = admin.run("SHOW SERVERS");
         dumps.check(admin, wanted.settings().resetsSessions() ? servers : List.of());
         return until == 0
@@ -341,7 +339,10 @@ final class PoolerDriver {
 
     private void pause(Goal wanted) throws IOException, InterruptedException {
         SafePause.begin(
-                process, console(wanted), wanted.settings(), () -> leadsElsewhereNow(wanted));
+                process,
+                console(wanted),
+                wanted.settings(),
+                () -> wanted.route().state() == Route.State.LOST || leadsElsewhereNow(wanted));
     }
 
     /** Logins to a dead machine hang, and must not delay the move to the next primary. */
@@ -383,29 +384,6 @@ final class PoolerDriver {
             if ("1".equals(database.get("paused"))) {
                 admin.run("RESUME " + RoleSql.identifier(name));
             }
-        }
-    }
-
-    /** Transactions on a dead primary would hang, and keep their places in the pool. */
-    private void endOldTransactions(AdminConsole admin, Goal wanted)
-            throws IOException, InterruptedException {
-        List<String> databases =
-                admin.run("SHOW SERVERS").stream()
-                        .filter(server ->
-                                "1".equals(server.get("close_needed"))
-                                        && "active".equals(server.get("state")))
-                        .map(server -> server.getOrDefault("database", ""))
-                        .distinct()
-                        .toList();
-        for (String database : databases) {
-            process.setTimer(0, clock.nanos() + KILL_LIMIT.toNanos());
-            admin.run("KILL " + RoleSql.identifier(database));
-            admin.run("RESUME " + RoleSql.identifier(database));
-            process.setTimer(0, wanted.endNanos());
-            LOG.atWarn()
-                    .addKeyValue("database", database)
-                    .log(
-                            "disconnected the pooler's clients, because some were still waiting for the former primary");
         }
     }
 }

@@ -14,6 +14,8 @@ record Route(Optional<Target> target, State state, String generation) {
     enum State {
         SERVES,
         IN_DOUBT,
+        /** The server's machine is silent, so logins to it hang. */
+        LOST,
         /** The port closes, because clients try their next host only if they can't connect. */
         CUT_OFF
     }

@@ -70,7 +70,13 @@ final class Routes {
                 target,
                 s.machines().cutOff() || nowNanos - connectedNanos > CUT_OFF_AFTER.toNanos()
                         ? Route.State.CUT_OFF
-                        : serves ? Route.State.SERVES : Route.State.IN_DOUBT,
+                        : isLost(s, target)
+                                ? Route.State.LOST
+                                : serves ? Route.State.SERVES : Route.State.IN_DOUBT,
                 renewals + role);
+    }
+
+    static boolean isLost(Situation s, Optional<Target> target) {
+        return target.map(Target::member).filter(s.machines().silent()::contains).isPresent();
     }
 }

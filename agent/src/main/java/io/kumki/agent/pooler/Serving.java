@@ -1,5 +1,6 @@
 package io.kumki.agent.pooler;
 
+import io.kumki.agent.ha.leader.Stalls;
 import io.kumki.agent.ha.model.Situation;
 import io.kumki.agent.time.LoopClock;
 import io.vertx.core.Future;
@@ -52,6 +53,7 @@ final class Serving {
         boolean serves =
                 s.leads()
                         && !s.machines().cutOff()
+                        && !Stalls.endLeadershipSoon(s)
                         && admitsClients(s)
                         && (s.server().primary() || s.followsRemote());
         untilNanos = s.nowNanos() + (serves ? s.leaseLeft().toNanos() : 0);

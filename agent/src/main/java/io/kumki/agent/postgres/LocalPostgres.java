@@ -18,12 +18,14 @@ import io.kumki.agent.postgres.process.StopMode;
 import io.kumki.agent.postgres.programs.Cancellation;
 import io.kumki.agent.postgres.programs.OperationResult;
 import io.kumki.agent.postgres.rejoin.copy.CloneProgress;
+import io.kumki.common.background.Background;
 import io.kumki.dcs.cluster.Lsn;
 import io.kumki.dcs.cluster.MemberName;
 import io.kumki.dcs.cluster.TimelineHistory;
 import io.vertx.core.Context;
 import io.vertx.core.Future;
 import io.vertx.core.Vertx;
+import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
@@ -34,15 +36,16 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
+import java.util.concurrent.SynchronousQueue;
+import java.util.concurrent.ThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
-import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The real server: each call runs on a virtual thread and comes back on the caller's Vert.x context
- * (without one, on the virtual thread).
+ * The real server: each call runs on another thread and comes back on the caller's Vert.x context
+ * (without one, on that thread).
  *
  * <p>What runs is in {@link ServerOperations}; this class only carries calls across threads.
  */
@@ -50,11 +53,20 @@ public final class LocalPostgres implements PostgresServer {
 
     private static final Logger LOG = LoggerFactory.getLogger(LocalPostgres.class);
 
-    /**
-     * The loop must continue even if a call hangs. The call keeps running, and the next iteration
-     * uses its result.
-     */
-    private static final Duration OBSERVE_LIMIT = Duration.ofSeconds(2);
+    /** For two observations and a stop. They stay, because a sick machine may start no more. */
+    private static final int KEPT_THREADS = 3;
+
+    /** For observations and stops. Virtual threads that wait for a disk can take all carriers. */
+    private final Executor vital =
+            new ThreadPoolExecutor(
+                    KEPT_THREADS,
+                    Integer.MAX_VALUE,
+                    10,
+                    TimeUnit.SECONDS,
+                    new SynchronousQueue<>(),
+                    Thread.ofPlatform().daemon().name("server").factory());
+
+    private final Observations observations;
 
     private final ExecutorService threads = Executors.newVirtualThreadPerTaskExecutor();
     private final Executor afterAWhile =
@@ -70,6 +82,13 @@ public final class LocalPostgres implements PostgresServer {
     public LocalPostgres(
             PostgresConfig config, ServerHooks hooks, Optional<BackupRepository> repository) {
         this.operations = new ServerOperations(config, hooks, repository);
+        this.observations =
+                new Observations(
+                        this::observeWhole,
+                        operations::observeWithoutQuery,
+                        operations::noProcessCanRun,
+                        vital,
+                        System::nanoTime);
     }
 
     private <T> Future<T> call(Callable<T> work) {
@@ -111,20 +130,17 @@ public final class LocalPostgres implements PostgresServer {
 
     @Override
     public Future<LocalServer> observe() {
-        CompletableFuture<LocalServer> whole = submit(operations::observe);
+        return onContext(observations.next());
+    }
+
+    private LocalServer observeWhole() throws IOException, InterruptedException {
+        LocalServer seen = operations.observe();
         // runs outside the loop iteration, because it may start programs; the next observation has
         // the result
-        whole.thenRunAsync(operations.configuration()::lookIfReloaded, threads)
-                .exceptionally(LocalPostgres::notLooked);
-        return onContext(
-                whole.copy()
-                        .orTimeout(OBSERVE_LIMIT.toMillis(), TimeUnit.MILLISECONDS)
-                        .exceptionallyComposeAsync(
-                                failure ->
-                                        failure instanceof java.util.concurrent.TimeoutException
-                                                ? submit(operations::observeWithoutQuery)
-                                                : CompletableFuture.failedFuture(failure),
-                                threads));
+        new Background(threads)
+                .run(operations.configuration()::lookIfReloaded)
+                .onFailure(LocalPostgres::notLooked);
+        return seen;
     }
 
     /** Ends each observation with a blocking call of {@code look} for the data directory. */
@@ -132,11 +148,10 @@ public final class LocalPostgres implements PostgresServer {
         operations.alsoObserve(look);
     }
 
-    private static @Nullable Void notLooked(Throwable failure) {
+    private static void notLooked(Throwable failure) {
         LOG.atDebug()
                 .addKeyValue("error", failure.toString())
                 .log("can't check which parameters wait for a restart");
-        return null;
     }
 
     /**
@@ -164,7 +179,12 @@ public final class LocalPostgres implements PostgresServer {
 
     @Override
     public void onProcessChange(Runnable listener) {
-        operations.watch().listen(listener);
+        operations.onChange(listener);
+    }
+
+    @Override
+    public void acceptDamagedWal() {
+        operations.replay().acceptLoss();
     }
 
     @Override
@@ -226,7 +246,11 @@ public final class LocalPostgres implements PostgresServer {
     @Override
     public Future<OperationResult> stop(
             StopMode mode, Optional<Duration> limit, ShutdownListener shutDown) {
-        return call(() -> operations.stop(mode, limit, shutDown));
+        return onContext(
+                new Background(vital)
+                        .call(() -> operations.stop(mode, limit, shutDown))
+                        .toCompletionStage()
+                        .toCompletableFuture());
     }
 
     @Override

@@ -55,7 +55,7 @@ public interface PostgresServer {
 
     /**
      * Calls {@code listener} as soon as the postmaster process has ended or the server changes to
-     * accepting connections.
+     * accepting connections, and every second while the primary's commits wait.
      */
     void onProcessChange(Runnable listener);
 
@@ -142,9 +142,9 @@ public interface PostgresServer {
     Future<OperationResult> restart(Duration limit, Cancellation cancellation);
 
     /**
-     * Promotes the standby and completes when the server takes writes (not in recovery any more).
-     * After a failure no promotion is pending: a server that doesn't manage within the limit is
-     * stopped.
+     * Promotes the standby if it can replay all its WAL, and completes when the server takes writes
+     * (not in recovery any more). After a failure no promotion is pending: a server that doesn't
+     * manage within the limit is stopped.
      */
     Future<OperationResult> promote(Duration limit, Cancellation cancellation);
 
@@ -182,6 +182,9 @@ public interface PostgresServer {
 
     /** Whether pg_rewind can be used here: setting, binary, control file. */
     boolean canRewind();
+
+    /** Lets the next {@link #promote} go ahead although the WAL is damaged. */
+    default void acceptDamagedWal() {}
 
     /** Resumes paused WAL replay on a standby. */
     Future<OperationResult> resumeReplay();

@@ -15,12 +15,14 @@ import io.kumki.agent.postgres.files.DataDirectories;
 import io.kumki.agent.postgres.files.ProcessIdentity;
 import io.kumki.agent.postgres.health.HealthWatch;
 import io.kumki.agent.postgres.health.ServerObserver;
+import io.kumki.agent.postgres.health.StallWatch;
 import io.kumki.agent.postgres.health.WalPosition;
 import io.kumki.agent.postgres.process.Callbacks;
 import io.kumki.agent.postgres.process.CoveredServer;
 import io.kumki.agent.postgres.process.Heartbeat;
 import io.kumki.agent.postgres.process.Orphans;
 import io.kumki.agent.postgres.process.ReplayBlockers;
+import io.kumki.agent.postgres.process.ReplayCheck;
 import io.kumki.agent.postgres.process.ServerConfiguration;
 import io.kumki.agent.postgres.process.ServerHooks;
 import io.kumki.agent.postgres.process.ServerProcess;
@@ -84,6 +86,9 @@ final class ServerOperations {
     private final ServerObserver observer;
     private final HealthWatch health;
     private final ServerWatch watch;
+    private final StallWatch stalls;
+    private final ReplayCheck replay;
+    private final Orphans orphans;
     private final CoveredServer covered;
     private final ServerStopper stopper;
     private final ServerStarter starter;
@@ -110,11 +115,13 @@ final class ServerOperations {
                         new Heartbeat(installation, "position", WalPosition.STATEMENT_LIMIT));
         health = new HealthWatch(installation, System::nanoTime, InstantSource.system());
         watch = new ServerWatch(process);
-        Orphans orphans = new Orphans(installation, process);
+        stalls = new StallWatch(installation, process, heartbeat, System::nanoTime);
+        replay = new ReplayCheck(installation, heartbeat);
+        orphans = new Orphans(installation, process);
         covered = new CoveredServer(installation, process);
         stopper = new ServerStopper(installation, process, orphans, covered, heartbeat, hooks);
         starter = new ServerStarter(installation, process, files, stopper, covered);
-        promoter = new ServerPromoter(installation, process, heartbeat, stopper);
+        promoter = new ServerPromoter(installation, process, heartbeat, stopper, replay);
         following = new Following(installation, files);
         callbacks = new Callbacks(installation::config);
         configuration =
@@ -162,13 +169,30 @@ final class ServerOperations {
         }
         rejoin.backlog().look(seen);
         alsoObserved.accept(installation.dataDir());
-        return seen;
+        stalls.follow(seen);
+        return withFindings(seen);
+    }
+
+    private LocalServer withFindings(LocalServer seen) {
+        return seen.withHealth(
+                seen.health()
+                        .withStall(stalls.current().filter(_ -> seen.running()))
+                        .withDamagedWal(replay.after(seen)));
+    }
+
+    /** Accesses no disk, so it can only tell that a server has ended. */
+    boolean noProcessCanRun() {
+        return orphans.noneCanRun();
+    }
+
+    ReplayCheck replay() {
+        return replay;
     }
 
     LocalServer observeWithoutQuery() {
         LocalServer seen = health.remembered(observer.observeWithoutQuery());
         alsoObserved.accept(installation.dataDir());
-        return seen.withClientsHeldOff(configuration.clientsHeldOff());
+        return withFindings(seen.withClientsHeldOff(configuration.clientsHeldOff()));
     }
 
     synchronized void alsoObserve(Consumer<Path> look) {
@@ -195,8 +219,9 @@ final class ServerOperations {
         return walPosition;
     }
 
-    ServerWatch watch() {
-        return watch;
+    void onChange(Runnable listener) {
+        watch.listen(listener);
+        stalls.listen(listener);
     }
 
     RejoinOperations rejoin() {
@@ -497,6 +522,7 @@ final class ServerOperations {
     void close() {
         rejoin.backlog().close(process.postmaster().isPresent());
         watch.close();
+        stalls.close();
         callbacks.close();
         closeConnections();
     }

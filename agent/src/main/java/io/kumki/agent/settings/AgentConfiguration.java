@@ -12,17 +12,21 @@ import io.kumki.agent.ha.history.RemoteSource;
 import io.kumki.agent.ha.model.Self;
 import io.kumki.agent.node.ConfigurationSource;
 import io.kumki.agent.postgres.settings.AdoptedParameters;
+import io.kumki.common.background.Background;
+import io.kumki.common.background.PeriodicWork;
 import io.kumki.dcs.cluster.ClusterSettings;
 import io.kumki.dcs.cluster.DynamicConfig;
 import io.kumki.dcs.cluster.Member;
 import io.kumki.dcs.cluster.MemberName;
 import io.kumki.dcs.cluster.StandbySection;
 import java.io.IOException;
+import java.time.Duration;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -33,6 +37,12 @@ public final class AgentConfiguration implements ConfigurationSource {
 
     private static final Logger LOG = LoggerFactory.getLogger(AgentConfiguration.class);
 
+    /**
+     * A working disk has the copy before the next operation begins. One that hangs delays the loop
+     * once.
+     */
+    private static final Duration COPY_WAIT = Duration.ofMillis(200);
+
     private final DynamicConfigCache cache;
     private final boolean startedFromCache;
     private String apiUrl;
@@ -40,7 +50,12 @@ public final class AgentConfiguration implements ConfigurationSource {
     private volatile EffectiveConfig effective;
     private Map<String, ? extends @Nullable Object> dynamic;
     private volatile List<Credentials> checkedRoles = List.of();
-    private boolean cacheIsDue;
+    private final AtomicBoolean cacheIsDue = new AtomicBoolean();
+    private final PeriodicWork copies =
+            new PeriodicWork(
+                    Background.platform("dynamic-configuration"),
+                    LOG,
+                    "the copy of the dynamic configuration could not be written");
     private boolean confirmed;
     private Optional<ClusterSettings> recovered = Optional.empty();
     private Consumer<PostgresConfig> onPostgres = _ -> {};
@@ -239,7 +254,9 @@ public final class AgentConfiguration implements ConfigurationSource {
             fresh = accepted(node, dynamic);
         }
         self = null;
-        cacheIsDue |= ours; // another cluster's isn't what a wiped store is filled with
+        if (ours) { // an emptied etcd must not be filled with another cluster's settings
+            cacheIsDue.set(true);
+        }
         boolean postgresChanged = !fresh.postgres().equals(effective.postgres());
         boolean changed = !fresh.equals(effective);
         List<String> before = effective.warnings();
@@ -381,15 +398,27 @@ public final class AgentConfiguration implements ConfigurationSource {
     /** The copy in the data directory follows as soon as there is one. */
     @Override
     public void turnEnded() {
-        if (!cacheIsDue) {
+        if (!cacheIsDue.get() || !copies.isDue(Duration.ZERO)) {
             return;
         }
+        cacheIsDue.set(false);
+        Map<String, ?> values = effective.dynamic();
+        copies.startSoon(() -> {
+            boolean written = false;
+            try {
+                written = cache.write(values);
+            } finally {
+                if (!written) {
+                    cacheIsDue.set(true);
+                }
+            }
+        });
         try {
-            cacheIsDue = !cache.write(effective.dynamic());
-        } catch (IOException e) {
-            LOG.atWarn()
-                    .addKeyValue("error", e.getMessage())
-                    .log("the copy of the dynamic configuration could not be written");
+            if (!copies.failed()) {
+                copies.awaitEnd(COPY_WAIT);
+            }
+        } catch (InterruptedException _) {
+            Thread.currentThread().interrupt();
         }
     }
 }

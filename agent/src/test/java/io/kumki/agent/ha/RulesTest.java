@@ -11,12 +11,14 @@ import static org.junit.jupiter.params.provider.Arguments.argumentSet;
 import io.kumki.agent.ha.election.ElectionRows;
 import io.kumki.agent.ha.election.RollbackRows;
 import io.kumki.agent.ha.election.VoteRows;
+import io.kumki.agent.ha.election.WalFetchRows;
 import io.kumki.agent.ha.fencing.FencingRows;
 import io.kumki.agent.ha.fencing.LeaseGapRows;
 import io.kumki.agent.ha.history.EarlierCopyRows;
 import io.kumki.agent.ha.history.TimelineRows;
 import io.kumki.agent.ha.leader.DownLeaderRows;
 import io.kumki.agent.ha.leader.LeaderRows;
+import io.kumki.agent.ha.leader.StalledLeaderRows;
 import io.kumki.agent.ha.leader.SwitchoverWaitRows;
 import io.kumki.agent.ha.lifecycle.BootstrapRows;
 import io.kumki.agent.ha.lifecycle.OperatorRows;
@@ -96,6 +98,7 @@ public class RulesTest {
                         "data.earlier-copy",
                         "data.half-rewound",
                         "election.cancels-switchover",
+                        "election.damaged-wal",
                         "election.foreign-timeline",
                         "election.unpublished-timeline",
                         "election.needs-person",
@@ -164,6 +167,8 @@ public class RulesTest {
                         FastFailoverRows.all(),
                         ElectionRows.all(),
                         VoteRows.all(),
+                        WalFetchRows.all(),
+                        StalledLeaderRows.all(),
                         PauseRows.all(),
                         RollbackRows.all(),
                         LeaseGapRows.all(),

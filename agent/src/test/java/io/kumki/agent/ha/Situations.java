@@ -3,6 +3,7 @@ package io.kumki.agent.ha;
 import io.kumki.agent.ha.keys.RollbackMark;
 import io.kumki.agent.ha.model.CleanShutdown;
 import io.kumki.agent.ha.model.Crashes;
+import io.kumki.agent.ha.model.DamagedWal;
 import io.kumki.agent.ha.model.Divergence;
 import io.kumki.agent.ha.model.ElectionMemory;
 import io.kumki.agent.ha.model.Health;
@@ -26,6 +27,7 @@ import io.kumki.agent.ha.model.PromotionTries;
 import io.kumki.agent.ha.model.Rejoin;
 import io.kumki.agent.ha.model.Self;
 import io.kumki.agent.ha.model.Situation;
+import io.kumki.agent.ha.model.Stall;
 import io.kumki.agent.ha.model.StoreTrust;
 import io.kumki.agent.ha.model.SyncLeave;
 import io.kumki.agent.ha.model.TargetCheck;
@@ -51,12 +53,13 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.OptionalLong;
-import java.util.Set;
 import java.util.SortedMap;
 import java.util.SortedSet;
 import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.function.UnaryOperator;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
 
 /**
  * Situations that state only what differs from a healthy cluster: n1 leads on timeline 2 at
@@ -409,8 +412,12 @@ public final class Situations {
         return set("fast_failover", true);
     }
 
-    public Situations silentMachine(String name) {
-        machines = new Machines(Set.of(new MemberName(name)), false, false);
+    public Situations silentMachine(String... names) {
+        machines =
+                new Machines(
+                        Stream.of(names).map(MemberName::new).collect(Collectors.toSet()),
+                        false,
+                        false);
         return this;
     }
 
@@ -719,6 +726,19 @@ public final class Situations {
                                 Optional.of(new Volumes.Volume(1L << 40, 1L << 41)),
                                 Optional.of(new Volumes.Volume(freeBytes, 1L << 41))),
                         health.ended());
+        return this;
+    }
+
+    public Situations stalls(Stall.Cause cause, Duration age) {
+        health = health.withStall(Optional.of(new Stall(cause, "of its machine", age)));
+        return this;
+    }
+
+    /** Replay can't pass 900, and the standby had confirmed 1000. */
+    public Situations damagedWal() {
+        health =
+                health.withDamagedWal(
+                        Optional.of(new DamagedWal(2, new Lsn(900), POSITION, "a wrong checksum")));
         return this;
     }
 

@@ -6,6 +6,7 @@ import io.kumki.agent.config.NodeConfig;
 import io.kumki.agent.config.PostgresConfig;
 import io.kumki.agent.config.reader.NodeConfigReader;
 import io.kumki.agent.config.source.LocalConfigLoader;
+import io.kumki.agent.postgres.rejoin.Await;
 import io.kumki.dcs.cluster.ClusterSettings;
 import io.kumki.dcs.cluster.DynamicConfig;
 import java.nio.file.Files;
@@ -105,7 +106,7 @@ class AgentConfigurationTest {
     /** Only a section that is gone or empty lets a site take writes. */
     @Test
     void aTypingErrorInStandbyClusterKeepsTheRemote(@TempDir Path directory) throws Exception {
-        Files.createDirectory(directory.resolve("data"));
+        createDatabase(directory);
         AgentConfiguration configuration = configuration(directory);
         Map<String, Object> remote = Map.of("host", "10.0.0.1", "port", 5432);
         accept(configuration, 1, Map.of("standby_cluster", remote));
@@ -116,6 +117,7 @@ class AgentConfigurationTest {
                         2,
                         Map.of("pause", true, "standby_cluster", Map.of("hosts", "10.0.0.1")));
         configuration.turnEnded();
+        awaitCopy(directory);
         ClusterSettings restarted =
                 accept(
                         configuration(directory),
@@ -130,6 +132,18 @@ class AgentConfigurationTest {
                         accept(configuration, 4, Map.of("standby_cluster", Map.of("hosts", "b")))
                                 .standbyCluster())
                 .isEmpty();
+    }
+
+    private static void createDatabase(Path directory) throws Exception {
+        Path data = Files.createDirectory(directory.resolve("data"));
+        Files.writeString(data.resolve("PG_VERSION"), "15\n");
+    }
+
+    private static void awaitCopy(Path directory) throws Exception {
+        Await.until(
+                "the copy",
+                () -> Files.exists(directory.resolve("data/patroni.dynamic.json")),
+                exists -> exists);
     }
 
     private static ClusterSettings accept(
@@ -165,15 +179,16 @@ class AgentConfigurationTest {
     @Test
     void onlyTheClustersConfigurationCountsAsThePreviousOne(@TempDir Path directory)
             throws Exception {
-        Files.createDirectory(directory.resolve("data"));
+        createDatabase(directory);
         AgentConfiguration first = configuration(directory, "bootstrap: {dcs: {ttl: 40}}");
         assertThat(first.previousDynamicConfig()).isEmpty();
         var tooLarge = new DynamicConfig.TooLarge("too many slots", false, false);
         first.accept(new DynamicConfig(Map.of(), 1, Optional.of(tooLarge)), true);
         first.turnEnded();
-        assertThat(directory.resolve("data")).isEmptyDirectory();
+        assertThat(directory.resolve("data/patroni.dynamic.json")).doesNotExist();
         first.accept(new DynamicConfig(Map.of("ttl", 50), 2), true);
         first.turnEnded();
+        awaitCopy(directory);
         assertThat(configuration(directory).previousDynamicConfig()).containsEntry("ttl", 50);
     }
 }

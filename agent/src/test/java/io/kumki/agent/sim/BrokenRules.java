@@ -15,8 +15,10 @@ import io.kumki.dcs.cluster.ClusterView;
 import io.kumki.dcs.cluster.Leadership;
 import io.kumki.dcs.cluster.Lsn;
 import io.kumki.dcs.cluster.MemberName;
+import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
+import java.util.OptionalLong;
 import java.util.SortedMap;
 import java.util.TreeMap;
 
@@ -80,6 +82,38 @@ final class BrokenRules {
         return s.iHoldKey() && s.server().silent() && s.ongoing().isEmpty()
                 ? Decision.of("broken.keeps-leadership", "it may answer again", s.memory())
                 : Rules.decide(s);
+    }
+
+    /** A primary that answers counts as healthy. */
+    static Decision ignoresStalls(Situation s) {
+        return Rules.decide(
+                s.withServer(
+                        s.server().withHealth(s.server().health().withStall(Optional.empty()))));
+    }
+
+    /**
+     * A standby forgets that its WAL was damaged once it has been restarted, and needs no source
+     * for that.
+     */
+    static Decision restartsDamagedStandby(Situation s) {
+        boolean damaged = s.server().health().damagedWal().isPresent();
+        return damaged
+                        && s.server().standby()
+                        && s.vacant()
+                        && s.ongoing().isEmpty()
+                        && !s.yieldIsOver()
+                ? Decision.of(
+                        "broken.restarts",
+                        "that may help",
+                        s.memory().inElection(it -> it.withYieldUntilNanos(OptionalLong.empty())),
+                        new Action.Start(new Operation.Restart(Duration.ofSeconds(60))))
+                : Rules.decide(
+                        s.withServer(
+                                s.server()
+                                        .withHealth(
+                                                s.server()
+                                                        .health()
+                                                        .withDamagedWal(Optional.empty()))));
     }
 
     /** A standby follows whoever leads, without a look whose log that is. */

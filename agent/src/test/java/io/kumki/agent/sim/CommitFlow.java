@@ -8,6 +8,7 @@ final class CommitFlow {
     private final Cluster cluster;
     private long flowWithin = Long.MAX_VALUE;
     private long lastAcknowledged;
+    private boolean excused;
 
     CommitFlow(Cluster cluster) {
         this.cluster = cluster;
@@ -30,12 +31,17 @@ final class CommitFlow {
 
     void check() {
         long waited = cluster.world().now() - lastAcknowledged;
-        if (waited > flowWithin) {
+        if (waited > flowWithin && !excused) {
             cluster.world().violate("commits flow: none was confirmed for " + waited / 1e9 + " s");
         }
     }
 
+    void excuseNextPause() {
+        excused = true;
+    }
+
     void acknowledged() {
+        excused = false;
         lastAcknowledged = cluster.world().now();
     }
 }

@@ -56,7 +56,8 @@ final class DefectWatch implements AutoCloseable {
                 || (mode == Simulation.Mode.PAUSED
                                 || mode == Simulation.Mode.UNFENCED
                                 || mode == Simulation.Mode.FAST
-                                || mode == Simulation.Mode.FAST_QUORUM)
+                                || mode == Simulation.Mode.FAST_QUORUM
+                                || mode == Simulation.Mode.SICK)
                         && message.contains("more than one primary takes writes");
     }
 

@@ -90,7 +90,9 @@ final class Faults {
         /** The same for rolling restarts. */
         ROLLING_CANCELLED,
         /** The leader key is freed without a reason, often at the worst moment. */
-        KEY_FREED
+        KEY_FREED,
+        /** See {@link SickMachines}. */
+        MACHINE_SICK
     }
 
     private final Cluster cluster;
@@ -98,6 +100,7 @@ final class Faults {
     private final Chance chance;
     private final Snapshots snapshots;
     private final PlannedStops stops;
+    private final SickMachines sick;
     private final List<Runnable> cures = new ArrayList<>();
     private long endsAt;
     private long quietUntil;
@@ -113,6 +116,7 @@ final class Faults {
         this.chance = chance;
         this.snapshots = new Snapshots(cluster, chance);
         this.stops = new PlannedStops(cluster, chance);
+        this.sick = new SickMachines(cluster, chance);
         this.remembers =
                 cluster.scenario().has(Kind.STORE_RESTORED)
                         || cluster.scenario().has(Kind.STORE_EMPTIED);
@@ -330,6 +334,7 @@ final class Faults {
             case UPGRADE_CANCELLED, ROLLING_CANCELLED -> ProcedureOperator.cancel(cluster);
             case KEY_FREED -> cluster.leader().ifPresent(this::freeKeyOf);
             case STORE_EMPTIED -> emptyStore();
+            case MACHINE_SICK -> sick.begin().ifPresent(heal -> cure(2_000, 70_000, heal));
             case CLUSTER_STOPPED -> stops.stopAndStart(() -> {});
             case STORE_REVOKES_LEASES -> revoke();
             case NETWORK_DISTURBED -> {

@@ -44,17 +44,22 @@ final class Observation {
         Volumes.Volume volume = new Volumes.Volume(server.diskFull() ? 0 : 1L << 30, 1L << 32);
         boolean died = server.diskFull() && server.runs(Phase.STOPPED);
         return new Health(
-                new Volumes(Optional.of(volume), Optional.of(volume)),
-                died
-                        ? Optional.of(
-                                new Health.Cause(
-                                        Health.Cause.Kind.NO_ROOM, "No space left on device"))
-                        : Optional.empty());
+                        new Volumes(Optional.of(volume), Optional.of(volume)),
+                        died
+                                ? Optional.of(
+                                        new Health.Cause(
+                                                Health.Cause.Kind.NO_ROOM,
+                                                "No space left on device"))
+                                : Optional.empty())
+                .withStall(server.sickness().reported());
     }
 
     private static LocalServer.Postmaster postmaster(SimServer server) {
         return switch (server.process()) {
-            case STOPPED -> LocalServer.Postmaster.STOPPED;
+            case STOPPED ->
+                    server.sickness().diskHangs()
+                            ? LocalServer.Postmaster.KILLED
+                            : LocalServer.Postmaster.STOPPED;
             case STARTING -> LocalServer.Postmaster.STARTING;
             case RUNNING -> LocalServer.Postmaster.RUNNING;
             case STOPPING -> LocalServer.Postmaster.STOPPING;

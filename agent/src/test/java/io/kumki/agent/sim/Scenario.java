@@ -70,6 +70,7 @@ record Scenario(
                                 Faults.Kind.RESTORE_CANCELLED,
                                 Faults.Kind.UPGRADE_CANCELLED,
                                 Faults.Kind.ROLLING_CANCELLED,
+                                Faults.Kind.MACHINE_SICK,
                                 Faults.Kind.KEY_FREED,
                                 Faults.Kind.COPY_PROMOTED))) {
             weights.put(kind, chance.happens(0.3) ? 0.0 : chance.between(0.1, 1.0));
@@ -289,6 +290,22 @@ record Scenario(
                 faultPhase,
                 faultPause,
                 base.weights);
+    }
+
+    /**
+     * Sick machines in a synchronous mode: alone with {@code fast_failover}, or among other faults
+     * with or without it.
+     */
+    Scenario withSickMachines(long seed) {
+        String mode = seed % 2 == 0 ? "on" : "quorum";
+        return switch (Math.floorMod(seed, 3)) {
+            case 0 ->
+                    withSilentStandbys()
+                            .withFastFailover(mode, seed / 3)
+                            .withOnly(Faults.Kind.MACHINE_SICK);
+            case 1 -> withFastFailover(mode, seed / 3).withMore(Faults.Kind.MACHINE_SICK);
+            default -> withSync(seed / 3).withMore(Faults.Kind.MACHINE_SICK);
+        };
     }
 
     /** The same in failsafe mode. */

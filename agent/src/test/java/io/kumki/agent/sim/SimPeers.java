@@ -90,7 +90,9 @@ final class SimPeers implements Peers {
     @Override
     public Runnable watchMachine(Member member, Consumer<Pulse> listener) {
         SimNode other = node.parts().cluster().node(member.name().value());
-        return other == null || !node.parts().scenario().has(Faults.Kind.KEY_FREED)
+        return other == null
+                        || !node.parts().scenario().has(Faults.Kind.KEY_FREED)
+                                && !node.parts().scenario().has(Faults.Kind.MACHINE_SICK)
                 ? () -> {}
                 : new SimProbe(node, other, clock, listener).start();
     }
@@ -159,7 +161,9 @@ final class SimPeers implements Peers {
         NodeSnapshot.Condition condition = snapshot.condition();
         PeerAnswer.Reached reached = condition.impaired().map(told::impairedBy).orElse(told);
         reached = condition.foreignTimeline().map(reached::onForeignTimeline).orElse(reached);
-        reached = reached.withSilentLeader(condition.silentLeader());
+        reached =
+                reached.withSilentLeader(condition.silentLeader())
+                        .withWalWriter(condition.walWriter());
         return condition.unable().map(reached::unableTo).orElse(reached);
     }
 
@@ -189,7 +193,8 @@ final class SimPeers implements Peers {
                                             new TreeSet<>(),
                                             standby.receivedSinceStart(),
                                             Optional.empty())
-                                    .withConfirmsCommits(standby.confirmsCommits());
+                                    .withConfirmsCommits(standby.confirmsCommits())
+                                    .withReplayedLsn(standby.replayed().orElse(Lsn.ZERO));
         };
     }
 }

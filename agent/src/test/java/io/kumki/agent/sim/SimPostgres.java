@@ -4,6 +4,7 @@ import io.kumki.agent.config.BootstrapConfig;
 import io.kumki.agent.config.PostgresConfig;
 import io.kumki.agent.ha.model.CleanShutdown;
 import io.kumki.agent.ha.model.ClonePurpose;
+import io.kumki.agent.ha.model.DamagedWal;
 import io.kumki.agent.ha.model.Divergence;
 import io.kumki.agent.ha.model.LocalServer;
 import io.kumki.agent.ha.model.SlotChange;
@@ -46,6 +47,7 @@ final class SimPostgres implements PostgresServer {
     private final Mishaps mishaps;
     private final Rejoining rejoining;
     private boolean settingsWritten;
+    private Optional<DamagedWal> damage = Optional.empty();
 
     SimPostgres(SimNode node, SimNode.Agent agent, Chance chance) {
         this.node = node;
@@ -114,12 +116,19 @@ final class SimPostgres implements PostgresServer {
                 silent ? chance.millis(1_500, 4_000) : chance.millis(0, 3),
                 agent,
                 () -> {
-                    LocalServer seen = Observation.of(node, !silent);
+                    LocalServer seen = withDamage(Observation.of(node, !silent));
                     node.shelf().look();
                     node.upgrade().look();
                     world.after(chance.millis(0, 2), agent, () -> promise.complete(seen));
                 });
         return promise.future();
+    }
+
+    private LocalServer withDamage(LocalServer seen) {
+        if (seen.answer().orElse(null) instanceof LocalServer.Answer.Standby standby) {
+            damage = damage.filter(known -> !known.isOverFor(standby));
+        }
+        return damage.isEmpty() ? seen : seen.withHealth(seen.health().withDamagedWal(damage));
     }
 
     @Override
@@ -333,7 +342,7 @@ final class SimPostgres implements PostgresServer {
         if (server.runs(Phase.STOPPED) || server.runs(Phase.STOPPING)) {
             return;
         }
-        if (server.hangs()) {
+        if (server.hangs() || server.sickness().diskHangs()) {
             return;
         }
         boolean wasUp = server.runs(Phase.RUNNING);
@@ -403,6 +412,16 @@ final class SimPostgres implements PostgresServer {
         }
         if (!server.runningStandby()) {
             return afterwards(chance.millis(0, 5), () -> failed("the standby isn't up"));
+        }
+        if (server.sickness().readableUpTo() < server.end()) {
+            damage =
+                    Optional.of(
+                            new DamagedWal(
+                                    server.branch().timeline(),
+                                    new Lsn(server.sickness().readableUpTo()),
+                                    server.position(),
+                                    "a wrong checksum"));
+            return afterwards(takes(300, 400), () -> failed("its WAL is damaged"));
         }
         int life = server.life();
         if (node.has(Lasting.PROMOTIONS_FAIL) && chance.happens(0.4)) {

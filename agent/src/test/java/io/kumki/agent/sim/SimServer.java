@@ -31,6 +31,8 @@ final class SimServer {
     private final SimNode node;
     private final List<Runnable> changeListeners = new ArrayList<>();
 
+    private final Sickness sickness;
+
     private boolean data;
     private @Nullable SimServer staged;
     private @Nullable UnfinishedWork unfinished;
@@ -77,6 +79,7 @@ final class SimServer {
     SimServer(SimWorld world, SimNode node) {
         this.world = world;
         this.node = node;
+        this.sickness = new Sickness(world, this);
         this.branch = Branch.root(node.name());
     }
 
@@ -88,6 +91,10 @@ final class SimServer {
 
     SimNode node() {
         return node;
+    }
+
+    Sickness sickness() {
+        return sickness;
     }
 
     boolean initialized() {
@@ -215,6 +222,7 @@ final class SimServer {
                 && primary
                 && !closed
                 && !node.machine().frozen()
+                && !sickness.stalls()
                 && !hangs();
     }
 
@@ -268,6 +276,10 @@ final class SimServer {
         process = now;
         changedAt = world.now();
         world.trace(() -> name() + " server " + this);
+        tellListeners();
+    }
+
+    void tellListeners() {
         List.copyOf(changeListeners).forEach(Runnable::run);
     }
 
@@ -287,6 +299,8 @@ final class SimServer {
         if (node.upgrade().disk().barsStart()) {
             world.violate("linked data is never started: " + name());
         }
+        end = Math.min(end, sickness.readableUpTo());
+        sickness.serverStarts();
         life++;
         if (branch.isOfSnapshot()) {
             world.violate("a snapshot that ran as a primary is never started again: " + name());
@@ -439,6 +453,8 @@ final class SimServer {
 
     /** Ends recovery: everything that is on disk is replayed, a new timeline begins. */
     void promoted() {
+        end = Math.min(end, sickness.readableUpTo());
+        sickness.heal();
         recovered = end;
         int number = node.parts().cluster().archive().next(branch.timeline());
         branch = branch.child(end, name(), number);
@@ -481,7 +497,7 @@ final class SimServer {
     }
 
     void replay(long to) {
-        replayed = Math.min(end, Math.max(replayed, to));
+        replayed = Math.min(Math.min(end, sickness.readableUpTo()), Math.max(replayed, to));
     }
 
     void replayFrom(long position) {

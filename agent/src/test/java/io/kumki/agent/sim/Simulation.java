@@ -24,6 +24,9 @@ final class Simulation {
     /** Five seconds of patience, and the steps by which another standby comes into duty. */
     private static final Duration MOVED_WITHIN = Duration.ofSeconds(8);
 
+    /** The limit for a stall, a clean stop and an election. */
+    private static final Duration SICKNESS_ENDS_WITHIN = Duration.ofSeconds(25);
+
     private Simulation() {}
 
     /**
@@ -94,11 +97,14 @@ final class Simulation {
          */
         FAST,
         /** The same in quorum mode. */
-        FAST_QUORUM;
+        FAST_QUORUM,
+        /** Machines that answer, but can't commit or have damaged WAL. */
+        SICK;
 
         private Scenario of(Scenario drawn, long seed) {
             return switch (this) {
                 case PLAIN -> drawn;
+                case SICK -> drawn.withSickMachines(seed);
                 case FAST -> drawn.withFastFailover("on", seed);
                 case FAST_QUORUM -> drawn.withFastFailover("quorum", seed);
                 case PITR -> drawn.withProcedures(Faults.Kind.RESTORE_CANCELLED, seed);
@@ -168,6 +174,9 @@ final class Simulation {
                                         .multipliedBy(2)
                                         .plus(MOVED_WITHIN));
             }
+            if (mode == Mode.SICK && scenario.weights().size() == 1) {
+                cluster.invariants().flow().limitTo(SICKNESS_ENDS_WITHIN);
+            }
             world.runUntil(world.now() + scenario.faultPhase());
             if (world.violation().isEmpty()) {
                 faults.end();
@@ -186,6 +195,7 @@ final class Simulation {
                 awaitWhole(cluster, scenario.recoveryBound(), "after the faults", hopeless);
                 if (mode == Mode.PAUSED
                         || mode == Mode.UNFENCED
+                        || mode == Mode.SICK
                         || scenario.has(Faults.Kind.KEY_FREED)
                         || mode == Mode.PITR
                         || mode == Mode.UPGRADE

@@ -45,6 +45,7 @@ class SimulationTest {
         "UNFENCED, 60",
         "FAST, 100",
         "FAST_QUORUM, 100",
+        "SICK, 150",
         "BULK, 10",
         "REINIT, 40",
         "NAMESAKE, 10",
@@ -91,6 +92,18 @@ class SimulationTest {
 
     static Stream<Arguments> brokenRules() {
         return Stream.of(
+                argumentSet(
+                        "a primary that answers counts as healthy",
+                        Mode.SICK,
+                        (Function<Situation, Decision>) BrokenRules::ignoresStalls,
+                        "commits flow",
+                        3L),
+                argumentSet(
+                        "a restart hides damaged WAL",
+                        Mode.SICK,
+                        (Function<Situation, Decision>) BrokenRules::restartsDamagedStandby,
+                        "no acknowledged commit is lost",
+                        3L),
                 argumentSet(
                         "replaced data is elected",
                         Mode.PITR,
@@ -274,6 +287,7 @@ class SimulationTest {
                 argumentSet(
                         "a diverged member blocked the last primary", Mode.EMPTIED, 460_001_883L),
                 argumentSet("new data was started and undone at once", Mode.PITR, 460_000_513L),
+                argumentSet("a question cost a short lease its renewal", Mode.STOPS, 9_100_052L),
                 argumentSet("a missed shutdown wasn't published", Mode.STOPS, 460_000_756L),
                 argumentSet("an outsider won by such a vote", Mode.SYNC, 1063L),
                 argumentSet("an unchecked stream counted as the leader's", Mode.GONE, 320_000_014L),

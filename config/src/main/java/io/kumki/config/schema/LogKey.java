@@ -63,7 +63,8 @@ public enum LogKey implements Key {
                     .variable("LOG_LOGGERS", Conversion.MAPPING)),
     MAX_QUEUE_SIZE(
             key("log.max_queue_size", Form.integer())
-                    .ignored("the log's format is fixed")
+                    .means(
+                            "records that may wait for a slow log, at least 100. Further ones are dropped, and `logger_records_lost` counts them")
                     .byDefault(1000)
                     .inDryRun()
                     .variable("LOG_MAX_QUEUE_SIZE", Conversion.INTEGER)),

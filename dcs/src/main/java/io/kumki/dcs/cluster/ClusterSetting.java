@@ -84,6 +84,9 @@ public enum ClusterSetting {
             new Timeout(0, 300),
             "seconds that a primary may take to start before another member takes over; 0: at once",
             "master_start_timeout"),
+    PRIMARY_STALL_TIMEOUT(
+            new Timeout(0, 0),
+            "seconds that a running primary may be [unable to commit](../trouble/crashes.md#a-primary-that-cant-commit) before another member takes over; 0: at most 10 with `fast_failover`, otherwise `primary_start_timeout`"),
     PRIMARY_STOP_TIMEOUT(
             new Timeout(Long.MIN_VALUE, 0),
             new Validation.From(0),

@@ -15,6 +15,7 @@ import org.jspecify.annotations.Nullable;
  * @param maxTimelinesHistory newest history entries kept; 0 keeps all
  * @param primaryStartTimeout how long a holder may need to come back after a crash; zero: fail over
  *     at once
+ * @param primaryStallTimeout how long a running primary may be unable to commit; zero: not set
  * @param primaryStopTimeout limit for stopping a primary in synchronous mode; zero: none
  * @param checkTimeline refuse candidates on an older timeline
  * @param standbyCluster the remote this cluster follows as a whole
@@ -27,6 +28,7 @@ public record ClusterSettings(
         long maximumLagOnSyncnode,
         int maxTimelinesHistory,
         Duration primaryStartTimeout,
+        Duration primaryStallTimeout,
         Duration primaryStopTimeout,
         boolean checkTimeline,
         boolean failsafeMode,
@@ -126,6 +128,7 @@ public record ClusterSettings(
                 ClusterSetting.MAXIMUM_LAG_ON_SYNCNODE.number(values),
                 ClusterSetting.MAX_TIMELINES_HISTORY.count(values),
                 ClusterSetting.PRIMARY_START_TIMEOUT.duration(values),
+                ClusterSetting.PRIMARY_STALL_TIMEOUT.duration(values),
                 ClusterSetting.PRIMARY_STOP_TIMEOUT.duration(values),
                 ClusterSetting.CHECK_TIMELINE.flag(values),
                 ClusterSetting.FAILSAFE_MODE.flag(values),

@@ -187,9 +187,19 @@ public final class StatusDocument {
         condition.trouble().ifPresent(why -> document.put("trouble", why));
         condition.foreignTimeline().ifPresent(why -> document.put("foreign_timeline", why));
         condition.silentLeader().ifPresent(name -> document.put("silent_leader", name));
+        condition.walWriter().ifPresent(name -> document.put("wal_writer", name));
+        condition.stall().ifPresent(stall -> document.put("cannot_commit", stall(stall)));
         if (!condition.primaries().isEmpty()) {
             document.put("multiple_primaries", condition.primaries());
         }
+    }
+
+    private static Map<String, Object> stall(NodeSnapshot.Stall stall) {
+        Map<String, Object> fields = new LinkedHashMap<>();
+        fields.put("cause", stall.cause());
+        fields.put("seconds", stall.time().toSeconds());
+        fields.put("reason", stall.reason());
+        return fields;
     }
 
     private static Map<String, Object> volume(Volumes.Volume volume) {

@@ -216,7 +216,7 @@ public record Probes(
             return replica(query);
         }
         if (path.contains("read-only") && !path.contains("sync") && !path.contains("quorum")) {
-            return primary() || standbyLeader() || replica(query);
+            return leadsAsPrimary() || standbyLeader() || replica(query);
         }
         if (path.contains("health")) {
             return running();
@@ -232,13 +232,19 @@ public record Probes(
             case "/quorum" -> quorum && replica(query);
             case "/async", "/asynchronous" -> !sync && !quorum && replica(query);
             case "/read-only-sync", "/read-only-synchronous" ->
-                    primary() || standbyLeader() || (sync && replica(query));
-            case "/read-only-quorum" -> primary() || standbyLeader() || (quorum && replica(query));
+                    leadsAsPrimary() || standbyLeader() || (sync && replica(query));
+            case "/read-only-quorum" ->
+                    leadsAsPrimary() || standbyLeader() || (quorum && replica(query));
             default -> false;
         };
     }
 
     private boolean primary() {
+        return leadsAsPrimary() && node.condition().stall().isEmpty();
+    }
+
+    /** A primary that can't commit may still serve reads. */
+    private boolean leadsAsPrimary() {
         return pausedWithoutStore()
                 ? role("primary")
                 : leads() && node.settings().standbyCluster().isEmpty();

@@ -28,7 +28,9 @@ public final class CrashLoop {
                                     !before.memory().isEmpty() && !life.memory().isEmpty())
                             .filter(before -> !before.memory().equals(life.memory()))
                             .isPresent();
-            return (restarted ? known.another(s.nowNanos()) : known).with(Optional.of(life));
+            Crashes counted = restarted ? known.another(s.nowNanos()) : known;
+            boolean well = impairment(s).isEmpty() && s.server().health().stall().isEmpty();
+            return (well ? counted.withoutHandOverTried() : counted).with(Optional.of(life));
         }
         if (s.server().postmaster() != LocalServer.Postmaster.STOPPED) {
             return known;

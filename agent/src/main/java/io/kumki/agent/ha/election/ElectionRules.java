@@ -36,6 +36,7 @@ public final class ElectionRules {
     private static final List<Rule> BEFORE_RACE =
             List.of(
                     // this member isn't available
+                    WalFetch::replacesDamagedWal,
                     ElectionRules::yields,
                     ElectionRules::isTaggedNofailover,
                     ElectionRules::isUnfit,

@@ -30,6 +30,7 @@ public final class ElectionWatch {
                         .election()
                         .withVacancy(vacancy(s))
                         .withRequest(request(s))
+                        .withFetch(WalFetch.observe(s))
                         .withLeaderlessSinceNanos(LongVacancy.since(s));
         if (!trust.doubt().equals(s.memory().history().storeTrust().doubt())) {
             known = known.withElectedOn(OptionalLong.empty());

@@ -63,6 +63,7 @@ public final class FinalVotes {
                 && !elected
                 && !demoting
                 && !s.couldWrite()
+                && s.server().health().damagedWal().isEmpty()
                 && EarlierCopy.why(s).isEmpty();
     }
 

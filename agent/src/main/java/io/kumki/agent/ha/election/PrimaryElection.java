@@ -7,6 +7,7 @@ import static io.kumki.agent.ha.keys.OtherMembers.answers;
 
 import io.kumki.agent.ha.history.LeaderKeyAdoption;
 import io.kumki.agent.ha.history.StaleData;
+import io.kumki.agent.ha.keys.OtherMembers;
 import io.kumki.agent.ha.keys.Requests;
 import io.kumki.agent.ha.keys.RollbackMark;
 import io.kumki.agent.ha.model.Action;
@@ -17,6 +18,8 @@ import io.kumki.agent.ha.model.Situation;
 import io.kumki.agent.ha.sync.SyncTakeover;
 import io.kumki.dcs.cluster.Member;
 import io.kumki.dcs.cluster.MemberName;
+import io.kumki.dcs.cluster.Ranking;
+import io.kumki.dcs.cluster.SyncState;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -72,7 +75,29 @@ final class PrimaryElection {
                                         : " is on timeline " + reached.timeline()));
             }
         }
+        if (mayHaveSuccessor(s)) {
+            return Decision.of(
+                            "election.primary-leaves-key",
+                            "this primary can't reach its synchronous standbys, so it leaves the free leader key to them for "
+                                    + Ranking.PATIENCE.toSeconds()
+                                    + " s",
+                            s.memory())
+                    .after(OtherMembers.SOON);
+        }
         return take(s, "election.primary-takes-key-back", "no member has seen another primary");
+    }
+
+    /** The standbys have probably freed the key, and no commit would be confirmed here. */
+    private static boolean mayHaveSuccessor(Situation s) {
+        SyncState sync = s.cluster().sync();
+        long unreachable =
+                sync.standbys().stream()
+                        .filter(name -> answers(s).get(name) instanceof PeerAnswer.Unreachable)
+                        .count();
+        return s.settings().fastFailover()
+                && unreachable > sync.syncQuorum()
+                && Election.isPatient(s)
+                && s.leaseLeft().compareTo(s.stopMargin().multipliedBy(2)) > 0;
     }
 
     /** The history keeps the name that a leader had at its promotion. */

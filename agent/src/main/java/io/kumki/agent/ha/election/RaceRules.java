@@ -15,6 +15,7 @@ import static io.kumki.agent.ha.keys.Requests.askedToStepDown;
 import io.kumki.agent.ha.fencing.FailsafeRules;
 import io.kumki.agent.ha.history.CleanRelease;
 import io.kumki.agent.ha.keys.EtcdRollback;
+import io.kumki.agent.ha.keys.OtherMembers;
 import io.kumki.agent.ha.keys.SyncKey;
 import io.kumki.agent.ha.model.Decision;
 import io.kumki.agent.ha.model.Durations;
@@ -28,6 +29,7 @@ import io.kumki.dcs.cluster.Member;
 import io.kumki.dcs.cluster.MemberName;
 import io.kumki.dcs.cluster.Ranking;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 
@@ -50,13 +52,16 @@ final class RaceRules {
                     RaceRules::lacksLastRecord,
                     RaceRules::lagsTooMuch,
                     RaceRules::isOnOldTimeline,
+                    WalFetch::continues,
                     // the other members
                     RaceRules::asksAll,
                     FailsafeRules::barsLeadership,
                     RivalRules::decide,
                     RaceRules::needsVotes,
                     // the former leader
-                    RaceRules::waitsForFlowingWal);
+                    RaceRules::waitsForFlowingWal,
+                    // the members that can't lead
+                    WalFetch::begins);
 
     private RaceRules() {}
 
@@ -161,7 +166,14 @@ final class RaceRules {
     }
 
     private static Optional<Decision> asksAll(Situation s) {
-        List<Member> others = electorate(s);
+        List<Member> others = new ArrayList<>(electorate(s));
+        if (s.settings().fastFailover()) {
+            // a member that can't lead may have more WAL, and delays nothing if its machine is
+            // silent
+            OtherMembers.toAsk(s, Optional.empty()).stream()
+                    .filter(member -> !others.contains(member))
+                    .forEach(others::add);
+        }
         return s.peers().isEmpty() && !others.isEmpty()
                 ? Optional.of(ask(s, "election.asks-everybody", "the leader key is free", others))
                 : Optional.empty();
@@ -173,7 +185,10 @@ final class RaceRules {
     }
 
     static Optional<Decision> waitsForFlowingWal(Situation s) {
-        boolean mayFlow = !hasSteppedDown(s, askedToStepDown(s)) && !s.followsRemote();
+        boolean mayFlow =
+                !hasSteppedDown(s, askedToStepDown(s))
+                        && !s.followsRemote()
+                        && s.memory().election().fetch().isEmpty();
         return mayFlow
                         && s.server().answer().orElse(null)
                                 instanceof LocalServer.Answer.Standby standby

@@ -8,6 +8,7 @@ import io.kumki.agent.ha.model.Situation;
 import io.kumki.agent.ha.model.Upstream;
 import io.kumki.dcs.cluster.Member;
 import io.kumki.dcs.cluster.MemberName;
+import io.kumki.dcs.cluster.SyncState;
 import java.util.Optional;
 
 /**
@@ -168,6 +169,33 @@ public final class WalOrigin {
                         || known(s, s.timeline())
                                 .map(Lineage::leader)
                                 .equals(s.cluster().sync().leader()));
+    }
+
+    /**
+     * The leader that wrote this standby's WAL on its timeline; empty if this agent hasn't seen
+     * that.
+     */
+    public static Optional<MemberName> writer(Situation s) {
+        return known(s, s.timeline())
+                .filter(_ -> s.server().standby())
+                .map(Lineage::leader)
+                .filter(name -> !name.equals(s.me()));
+    }
+
+    /**
+     * Whether another standby on the same timeline has the same WAL as this one. After a restart of
+     * the agent, the key {@code sync} still shows which leader a synchronous standby has followed.
+     *
+     * @param itsWriter what the other one reports as its {@link #writer}
+     */
+    public static boolean shares(Situation s, Optional<String> itsWriter) {
+        SyncState sync = s.cluster().sync();
+        if (known(s, s.timeline()).isPresent() || !sync.standbys().contains(s.me())) {
+            return itsWriter.isPresent() && itsWriter.equals(writer(s).map(MemberName::value));
+        }
+        return itsWriter.isEmpty()
+                ? s.timeline() == FIRST
+                : itsWriter.equals(sync.leader().map(MemberName::value));
     }
 
     private static Optional<Lineage> known(Situation s, int own) {

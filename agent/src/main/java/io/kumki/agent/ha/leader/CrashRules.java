@@ -3,6 +3,7 @@ package io.kumki.agent.ha.leader;
 import io.kumki.agent.ha.election.Candidates;
 import io.kumki.agent.ha.election.CrashLoop;
 import io.kumki.agent.ha.keys.OtherMembers;
+import io.kumki.agent.ha.keys.SyncKey;
 import io.kumki.agent.ha.model.Action;
 import io.kumki.agent.ha.model.Crashes;
 import io.kumki.agent.ha.model.Decision;
@@ -13,6 +14,7 @@ import io.kumki.agent.ha.model.LeaderMemory.StepDown;
 import io.kumki.agent.ha.model.Operation;
 import io.kumki.agent.ha.model.PeerAnswer;
 import io.kumki.agent.ha.model.Situation;
+import io.kumki.agent.ha.model.Stall;
 import io.kumki.dcs.cluster.Member;
 import io.kumki.dcs.cluster.MemberName;
 import java.time.Duration;
@@ -34,6 +36,9 @@ public final class CrashRules {
     private static final Duration FIRST_PAUSE = Duration.ofSeconds(1);
 
     private static final Duration LONGEST_PAUSE = Duration.ofSeconds(30);
+
+    /** After this time a stalled primary is stopped by force, if its standbys have every commit. */
+    private static final Duration STALLED_STOP = Duration.ofSeconds(5);
 
     private CrashRules() {}
 
@@ -60,20 +65,29 @@ public final class CrashRules {
 
     /**
      * PostgreSQL restarts its processes after a backend crashes, so the server runs between
-     * crashes. A clean hand-over is tried once after each crash.
+     * crashes. It also keeps running with a full volume, or without new sessions. A clean hand-over
+     * is tried once for each of these.
      */
     static Optional<Decision> handsOverWhileUp(Situation s) {
         Crashes crashes = s.memory().leader().crashes();
         Optional<String> loop = CrashLoop.loop(s);
-        List<Member> asked = loop.isEmpty() ? List.of() : OtherMembers.toAsk(s, Optional.empty());
+        Optional<String> trouble =
+                loop.or(() ->
+                        Stalls.of(s)
+                                .filter(stall -> Stalls.isOverdue(s, stall))
+                                .map(Stall::described));
+        List<Member> asked =
+                trouble.isEmpty() ? List.of() : OtherMembers.toAsk(s, Optional.empty());
         if (s.paused() || crashes.handOverTried() || asked.isEmpty()) {
             return Optional.empty();
         }
         if (s.peers().isEmpty()) {
             return Optional.of(
                     Decision.of(
-                            "crashes.asks-for-successor",
-                            loop.get(),
+                            loop.isPresent()
+                                    ? "crashes.asks-for-successor"
+                                    : "recovery.asks-for-successor",
+                            trouble.get(),
                             s.memory(),
                             new Action.AskMembers(asked)));
         }
@@ -87,14 +101,21 @@ public final class CrashRules {
         }
         return Optional.of(
                 Decision.of(
-                        "crashes.stops-primary",
-                        loop.get() + ", and another member can take over",
+                        loop.isPresent() ? "crashes.stops-primary" : "leader.stops-to-hand-over",
+                        trouble.get() + ", and another member can take over",
                         s.memory()
                                 .inLeader(it -> it.withCrashes(crashes.withHandOverTried()))
                                 .inLeader(it ->
                                         it.withStepDown(
                                                 Optional.of(StepDown.unasked(s.nowNanos())))),
-                        new Action.Start(new Operation.StepDown(s.stopLimit()))));
+                        new Action.Start(new Operation.StepDown(stopLimit(s)))));
+    }
+
+    /** Without a new session, no checkpoint can shorten the shutdown. */
+    private static Optional<Duration> stopLimit(Situation s) {
+        boolean hurries =
+                SyncKey.syncActive(s) && Stalls.of(s).filter(Stall::blocksWrites).isPresent();
+        return hurries ? s.stopLimit().or(() -> Optional.of(STALLED_STOP)) : s.stopLimit();
     }
 
     /** Members that can't take over, including those that are unhealthy too. */

@@ -71,12 +71,17 @@ public final class FailedLeaderRules {
     /**
      * Stops the server before the key is released, because it could finish starting at any moment.
      */
-    public static Decision stopsFirst(Situation s, Decision handOver) {
+    public static Decision stopsFirst(Situation s, String why, Decision handOver) {
+        OptionalLong since =
+                OptionalLong.of(s.memory().leader().crashedSinceNanos().orElse(s.nowNanos()));
         return handOver.questions().isEmpty()
                 ? Decision.of(
                                 "server.stops-to-hand-over",
                                 handOver.reason(),
-                                s.memory(),
+                                s.memory()
+                                        .inLeader(it ->
+                                                it.withCrashedSince(since)
+                                                        .withStoppedBecause(Optional.of(why))),
                                 new Action.Fence())
                         .atOnce()
                 : handOver;

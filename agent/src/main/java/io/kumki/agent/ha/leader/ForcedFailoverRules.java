@@ -6,10 +6,10 @@ import io.kumki.agent.ha.keys.OtherMembers;
 import io.kumki.agent.ha.keys.Requests;
 import io.kumki.agent.ha.model.Action;
 import io.kumki.agent.ha.model.Decision;
-import io.kumki.agent.ha.model.LocalServer.Postmaster;
 import io.kumki.agent.ha.model.Operation;
 import io.kumki.agent.ha.model.PeerAnswer;
 import io.kumki.agent.ha.model.Situation;
+import io.kumki.agent.ha.model.Stall;
 import io.kumki.dcs.cluster.FailoverRequest;
 import io.kumki.dcs.cluster.Member;
 import io.kumki.dcs.cluster.MemberName;
@@ -19,8 +19,8 @@ import java.util.Optional;
 import java.util.OptionalLong;
 
 /**
- * An operator requests a failover while the leader's server doesn't answer. It hangs, is down, or
- * is slow to start, stop or be promoted, so a clean hand-over isn't possible.
+ * An operator requests a failover while the leader's server doesn't work. It hangs, is down, or is
+ * slow to start, stop or be promoted, so a clean hand-over isn't possible.
  *
  * <ol>
  *   <li>The candidate must be able to take over.
@@ -28,7 +28,7 @@ import java.util.OptionalLong;
  *   <li>The leader key is given away; the request stays, and the candidate takes the key by it.
  * </ol>
  *
- * <p>A clean stop that began for this request continues. If it hangs, a second request ends it.
+ * <p>A clean stop that began for this request continues. A stall or a second request ends it.
  */
 public final class ForcedFailoverRules {
 
@@ -45,7 +45,7 @@ public final class ForcedFailoverRules {
     public static Optional<Decision> decide(Situation s) {
         FailoverRequest request = s.cluster().failover();
         if (!s.iHoldKey()
-                || !s.server().silent() && !down(s) && !promotes(s)
+                || !s.server().silent() && !hangs(s) && !down(s) && !promotes(s) && !stepsDown(s)
                 || !forced(s, request)) {
             return Optional.empty();
         }
@@ -56,10 +56,7 @@ public final class ForcedFailoverRules {
         MemberName candidate = request.candidate().orElseThrow();
         List<Member> asked = OtherMembers.toAsk(s, request.candidate());
         String asksFor =
-                "a failover to "
-                        + candidate
-                        + " is requested, and the server "
-                        + (promotes(s) ? "is still being promoted" : "gives no answer");
+                "a failover to " + candidate + " is requested, and the server " + trouble(s);
         if (!asked.isEmpty() && s.peers().isEmpty()) {
             return Optional.of(
                     Decision.of(
@@ -122,7 +119,29 @@ public final class ForcedFailoverRules {
     }
 
     private static boolean stopped(Situation s) {
-        return s.server().postmaster() == Postmaster.STOPPED && s.ongoing().isEmpty();
+        return s.server().ended() && s.ongoing().isEmpty();
+    }
+
+    private static String trouble(Situation s) {
+        if (promotes(s)) {
+            return "is still being promoted";
+        }
+        if (s.server().answer().isEmpty()) {
+            return "gives no answer";
+        }
+        return hangs(s) ? "can't commit" : "hasn't stopped yet";
+    }
+
+    /** Whether its storage would keep a clean stop from ending. */
+    private static boolean hangs(Situation s) {
+        return s.server().health().stall().filter(stall -> !stall.allowsCleanStop()).isPresent();
+    }
+
+    /** The server still answers during the checkpoint that begins a clean stop. */
+    private static boolean stepsDown(Situation s) {
+        return s.ongoing()
+                .filter(work -> work.operation() instanceof Operation.StepDown)
+                .isPresent();
     }
 
     /**
@@ -148,7 +167,7 @@ public final class ForcedFailoverRules {
     /** Whether the server is stopped, starting or stopping. Orphaned processes are ended first. */
     private static boolean down(Situation s) {
         return switch (s.server().postmaster()) {
-            case STOPPED, STARTING, STOPPING -> s.server().control().isPresent();
+            case STOPPED, KILLED, STARTING, STOPPING -> s.server().control().isPresent();
             case RUNNING, ORPHANED -> false;
         };
     }
@@ -161,7 +180,8 @@ public final class ForcedFailoverRules {
                 && s.memory()
                         .leader()
                         .stepDown()
-                        .filter(work -> work.requestRevision() == request.modRevision())
+                        .filter(work ->
+                                work.requestRevision() == request.modRevision() && !hangs(s))
                         .isEmpty()
                 && s.ongoing().map(work -> mayBeCutShort(work.operation())).orElse(true);
     }
@@ -177,6 +197,10 @@ public final class ForcedFailoverRules {
     }
 
     private static OptionalLong downSince(Situation s) {
+        if (hangs(s)) {
+            return OptionalLong.of(
+                    s.nowNanos() - Stalls.of(s).map(Stall::age).orElse(Duration.ZERO).toNanos());
+        }
         return s.memory().leader().crashedSinceNanos().isPresent()
                 ? s.memory().leader().crashedSinceNanos()
                 : s.ongoing()

@@ -5,6 +5,7 @@ import io.kumki.agent.ha.model.Action;
 import io.kumki.agent.ha.model.Decision;
 import io.kumki.agent.ha.model.LocalServer;
 import io.kumki.agent.ha.model.Situation;
+import io.kumki.agent.ha.model.Stall;
 import io.kumki.agent.ha.sync.SyncTakeover;
 import java.util.Optional;
 
@@ -19,7 +20,7 @@ public final class LeaderRules {
         }
         return Optional.of(
                 switch (s.server().answer().orElse(null)) {
-                    case null -> SilentLeaderRules.decide(s);
+                    case null -> StalledLeaderRules.decide(s);
                     case LocalServer.Answer.Primary _ ->
                             ofStandbyCluster(s) && !s.paused()
                                     ? StandbyLeaderRules.demotes(s)
@@ -47,6 +48,10 @@ public final class LeaderRules {
         if (!SyncTakeover.mayClaim(s)) {
             return notSynchronous(s);
         }
+        Optional<Stall> stall = Stalls.of(s);
+        if (stall.filter(found -> !found.allowsCleanStop()).isPresent()) {
+            return StalledLeaderRules.decide(s);
+        }
         Optional<Decision> request = StepDownRules.answersRequest(s);
         if (request.isPresent()) {
             return request.get();
@@ -54,6 +59,9 @@ public final class LeaderRules {
         Optional<Decision> crashes = CrashRules.handsOverWhileUp(s);
         if (crashes.isPresent()) {
             return crashes.get();
+        }
+        if (stall.filter(Stall::blocksWrites).isPresent()) {
+            return StalledLeaderRules.decide(s);
         }
         Decision holds =
                 Decision.of(

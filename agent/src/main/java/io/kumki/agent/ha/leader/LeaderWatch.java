@@ -40,6 +40,9 @@ public final class LeaderWatch {
         if (!s.iHoldKey() && !s.etcdSilent()) {
             return known.withCrashedSince(OptionalLong.empty()).withStepDown(Optional.empty());
         }
+        if (!s.server().running() || s.ongoing().isPresent()) {
+            known = known.withDownSeenNanos(OptionalLong.of(s.nowNanos()));
+        }
         // a hung server that is being killed gives errors, which mustn't count as its recovery
         if (s.server().running() && !s.server().silent() && !FencingRules.fencing(s)) {
             known = known.withCrashedSince(OptionalLong.empty());

@@ -33,6 +33,7 @@ public final class PromotionRules {
                     LeaseGapRules::barsPrimary,
                     PromotionRules::isOnForeignTimeline,
                     PromotionRules::isNotSynchronous,
+                    PromotionRules::hasDamagedWal,
                     PromotionRules::keepsTimeline,
                     PromotionRules::notesSyncKey);
 
@@ -104,6 +105,15 @@ public final class PromotionRules {
                 .flatMap(why -> givesUp(s, "leader.not-synchronous-gives-up-lead", why));
     }
 
+    private static Optional<Decision> hasDamagedWal(Situation s) {
+        return s.server()
+                .health()
+                .damagedWal()
+                .filter(_ -> !Requests.askedForByHand(s))
+                .flatMap(damage ->
+                        givesUp(s, "leader.damaged-wal-gives-up-lead", damage.described()));
+    }
+
     /**
      * A standby looks for a later timeline when its stream ends, and may be fetching one right now.
      * After a switchover its WAL is too new for that, and a failover by hand accepts any timeline.
@@ -149,6 +159,9 @@ public final class PromotionRules {
         FailoverRequest request = s.cluster().failover();
         List<Action> actions = new ArrayList<>(SyncTakeover.steps(s));
         CleanRelease.removal(s).ifPresent(actions::addFirst);
+        if (s.server().health().damagedWal().isPresent()) {
+            actions.add(new Action.AcceptDamagedWal());
+        }
         actions.add(new Action.Start(new Operation.Promote()));
         if (request.present()) {
             actions.add(new Action.ClearRequest(OptionalLong.of(request.modRevision())));

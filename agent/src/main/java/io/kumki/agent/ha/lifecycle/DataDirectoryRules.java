@@ -3,7 +3,7 @@ package io.kumki.agent.ha.lifecycle;
 import io.kumki.agent.ha.election.LongVacancy;
 import io.kumki.agent.ha.history.WalOrigin;
 import io.kumki.agent.ha.keys.OtherMembers;
-import io.kumki.agent.ha.leader.SilentLeaderRules;
+import io.kumki.agent.ha.leader.StalledLeaderRules;
 import io.kumki.agent.ha.model.Action;
 import io.kumki.agent.ha.model.ClonePurpose;
 import io.kumki.agent.ha.model.Decision;
@@ -57,7 +57,7 @@ public final class DataDirectoryRules {
     /** A leader whose disk never answers must still hand over, like one whose server hangs. */
     private static Decision notObserved(Situation s) {
         if (s.iHoldKey() && s.server().silent()) {
-            return SilentLeaderRules.decide(s);
+            return StalledLeaderRules.decide(s);
         }
         String why = "the data directory couldn't be read in time";
         if (s.iHoldKey() && s.atRest()) {

@@ -57,7 +57,7 @@ public final class OperatorRules {
         if (s.ongoing().isPresent()) {
             return waitOrRefuse(s, "restart.busy");
         }
-        boolean stopped = s.server().postmaster() == LocalServer.Postmaster.STOPPED;
+        boolean stopped = s.server().ended();
         boolean standby =
                 s.server().control().filter(LocalServer.ControlData::standbySignal).isPresent();
         boolean mayBePrimary = s.iHoldKey() || s.paused() && s.vacant();

@@ -76,7 +76,7 @@ public final class Published {
         return switch (s.server().postmaster()) {
             case RUNNING -> "running";
             case STARTING -> "starting";
-            case ORPHANED -> "crashed";
+            case ORPHANED, KILLED -> "crashed";
             case STOPPING ->
                     s.memory()
                                     .lifecycle()

@@ -161,13 +161,17 @@ public final class RecoveryRules {
         Situation known = s.withMemory(memory);
         Duration down = s.since(memory.leader().crashedSinceNanos().getAsLong());
         Optional<String> trouble = CrashRules.trouble(known);
+        Optional<String> stoppedBecause = memory.leader().stoppedBecause();
         boolean giveUp =
-                limit.isZero()
+                stoppedBecause.isPresent()
+                        || limit.isZero()
                         || down.compareTo(limit) > 0
                         || memory.rejoin().failedStarts() > 0
                         || trouble.isPresent();
         if (giveUp) {
-            String since = "the server has been down for " + down.toSeconds() + " s";
+            String since =
+                    stoppedBecause.orElse(
+                            "the server has been down for " + down.toSeconds() + " s");
             Optional<Decision> handOver =
                     FailedLeaderRules.handOver(
                             known, since + trouble.map(why -> "; " + why).orElse(""));

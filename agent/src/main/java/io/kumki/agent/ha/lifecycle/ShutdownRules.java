@@ -1,11 +1,11 @@
 package io.kumki.agent.ha.lifecycle;
 
+import io.kumki.agent.ha.history.EarlierCopy;
 import io.kumki.agent.ha.leader.HandOverRules;
 import io.kumki.agent.ha.leader.PromotionRules;
 import io.kumki.agent.ha.model.Action;
 import io.kumki.agent.ha.model.Decision;
 import io.kumki.agent.ha.model.LeaderMemory.StepDown;
-import io.kumki.agent.ha.model.LocalServer;
 import io.kumki.agent.ha.model.Operation;
 import io.kumki.agent.ha.model.Situation;
 import io.kumki.agent.ha.sync.SyncLeaveRules;
@@ -34,7 +34,7 @@ public final class ShutdownRules {
         if (s.ongoing().isPresent()) {
             return whileWorking(s);
         }
-        if (s.server().postmaster() != LocalServer.Postmaster.STOPPED) {
+        if (!s.server().ended()) {
             Optional<String> failure = s.memory().leader().stepDown().flatMap(StepDown::failure);
             if (failure.isPresent()) {
                 String why =
@@ -71,7 +71,8 @@ public final class ShutdownRules {
                                     s.memory()
                                             .leader()
                                             .stepDown()
-                                            .flatMap(stop -> endOfWal(s, stop)),
+                                            .flatMap(stop -> endOfWal(s, stop))
+                                            .or(() -> endOfUnplannedStop(s)),
                                     "shutdown.gives-up-lead",
                                     "the server is stopped")
                             .atOnce());
@@ -100,6 +101,13 @@ public final class ShutdownRules {
         return stop.shutdown()
                 .map(shutdown -> shutdown.end().required(s.server()))
                 .or(s.server()::shutdownCheckpoint);
+    }
+
+    /** The server may have been stopped cleanly for another reason, such as a short lease. */
+    private static Optional<Lsn> endOfUnplannedStop(Situation s) {
+        return s.server()
+                .shutdownCheckpoint()
+                .filter(_ -> !s.memory().leader().leadLapsed() && EarlierCopy.why(s).isEmpty());
     }
 
     private static Optional<Decision> whileWorking(Situation s) {

@@ -2,7 +2,7 @@ package io.kumki.agent.ha.lifecycle;
 
 import io.kumki.agent.ha.election.LongVacancy;
 import io.kumki.agent.ha.leader.FailedLeaderRules;
-import io.kumki.agent.ha.leader.SilentLeaderRules;
+import io.kumki.agent.ha.leader.StalledLeaderRules;
 import io.kumki.agent.ha.model.Decision;
 import io.kumki.agent.ha.model.LocalServer;
 import io.kumki.agent.ha.model.Memory;
@@ -36,9 +36,11 @@ public final class StartingRules {
                     memory.leader().startLimit().orElse(s.settings().primaryStartTimeout());
             if (waited.compareTo(limit) > 0) {
                 Optional<Decision> handOver = FailedLeaderRules.handOver(known, since(waited));
-                return handOver.map(decision -> FailedLeaderRules.stopsFirst(known, decision))
+                return handOver.map(decision ->
+                                FailedLeaderRules.stopsFirst(known, since(waited), decision))
                         .or(() ->
-                                Optional.of(SilentLeaderRules.needsOperator(known, since(waited))));
+                                Optional.of(
+                                        StalledLeaderRules.needsOperator(known, since(waited))));
             }
         }
         boolean follows = s.otherLeads() || s.iHoldKey() && s.followsRemote();

@@ -130,6 +130,9 @@ public sealed interface Action {
     /** Records in the data directory that it ran as a primary on old data ({@code EarlierCopy}). */
     record MarkEarlierCopy() implements Action {}
 
+    /** The next promotion goes ahead although the WAL is damaged. */
+    record AcceptDamagedWal() implements Action {}
+
     /** Resumes a standby's paused replay. */
     record ResumeReplay() implements Action {}
 

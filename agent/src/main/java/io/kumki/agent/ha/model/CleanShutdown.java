@@ -23,7 +23,7 @@ public record CleanShutdown(Lsn lastLsn, Lsn checkpointLsn) {
                                     control.state() == LocalServer.ClusterState.SHUT_DOWN)
                             .filter(control -> control.checkpointLsn().equals(checkpointLsn))
                             .isPresent();
-            case STARTING, RUNNING, ORPHANED -> false;
+            case STARTING, RUNNING, ORPHANED, KILLED -> false;
         };
     }
 

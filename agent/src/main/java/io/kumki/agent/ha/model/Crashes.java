@@ -9,7 +9,8 @@ import java.util.Optional;
  *
  * @param atNanos their times, oldest first
  * @param up the primary that this leader observed last; empty if there was none
- * @param handOverTried whether a clean hand-over was tried since the last crash
+ * @param handOverTried whether a clean hand-over was tried since the last crash, or since the last
+ *     time without trouble
  */
 public record Crashes(List<Long> atNanos, Optional<Life> up, boolean handOverTried) {
 
@@ -43,5 +44,9 @@ public record Crashes(List<Long> atNanos, Optional<Life> up, boolean handOverTri
 
     public Crashes withHandOverTried() {
         return new Crashes(atNanos, up, true);
+    }
+
+    public Crashes withoutHandOverTried() {
+        return new Crashes(atNanos, up, false);
     }
 }

@@ -24,6 +24,7 @@ import java.util.TreeMap;
  * @param leaderlessSinceNanos when the time without a working leader began
  * @param voteRetryAtNanos the earliest time at which this standby tries again to stop confirming
  *     commits
+ * @param fetch the WAL that this standby streams from another one during this election
  */
 @RecordBuilder
 public record ElectionMemory(
@@ -34,7 +35,8 @@ public record ElectionMemory(
         OptionalLong handOverUntilNanos,
         OptionalLong electedOn,
         OptionalLong leaderlessSinceNanos,
-        OptionalLong voteRetryAtNanos)
+        OptionalLong voteRetryAtNanos,
+        Optional<Fetch> fetch)
         implements ElectionMemoryBuilder.With {
 
     static final ElectionMemory FRESH =
@@ -46,7 +48,19 @@ public record ElectionMemory(
                     OptionalLong.empty(),
                     OptionalLong.empty(),
                     OptionalLong.empty(),
-                    OptionalLong.empty());
+                    OptionalLong.empty(),
+                    Optional.empty());
+
+    /**
+     * @param goalLsn the end of the other standby's WAL
+     * @param reachedLsn the local position at {@code sinceNanos}
+     * @param needsRestart whether the server must still be restarted, so that it overwrites damaged
+     *     WAL
+     */
+    @RecordBuilder
+    public record Fetch(
+            MemberName source, Lsn goalLsn, Lsn reachedLsn, long sinceNanos, boolean needsRestart)
+            implements ElectionMemoryFetchBuilder.With {}
 
     /** The last view with a leader. */
     public record LastLocked(MemberName leader, SortedMap<MemberName, Member> members) {

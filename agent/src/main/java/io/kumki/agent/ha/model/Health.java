@@ -1,16 +1,30 @@
 package io.kumki.agent.ha.model;
 
 import io.kumki.dcs.cluster.Volumes;
+import io.soabase.recordbuilder.core.RecordBuilder;
 import java.util.Locale;
 import java.util.Optional;
 
 /**
- * The server's free space, and the cause of its last crash.
+ * What is known about the server's storage and machine.
  *
  * @param volumes the room it has
  * @param ended the cause of the crash while the server is down; empty if none was found
+ * @param stall why the running primary can't commit; a server that doesn't answer isn't shown here
+ * @param damagedWal what the last attempt at a promotion has found
  */
-public record Health(Volumes volumes, Optional<Cause> ended) {
+@RecordBuilder
+public record Health(
+        Volumes volumes,
+        Optional<Cause> ended,
+        Optional<Stall> stall,
+        Optional<DamagedWal> damagedWal)
+        implements HealthBuilder.With {
+
+    /** Without a stall or damaged WAL. */
+    public Health(Volumes volumes, Optional<Cause> ended) {
+        this(volumes, ended, Optional.empty(), Optional.empty());
+    }
 
     /** Nothing is known. */
     public static final Health UNKNOWN = new Health(Volumes.UNKNOWN, Optional.empty());

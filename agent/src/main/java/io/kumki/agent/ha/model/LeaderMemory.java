@@ -12,6 +12,8 @@ import java.util.OptionalLong;
  *
  * @param stepDown a planned hand-over by this leader
  * @param crashedSinceNanos when this leader's server failed or stopped answering
+ * @param downSeenNanos when the server was last seen stopped, starting or under an operation
+ * @param stoppedBecause why this leader has stopped its server by force, in order to hand over
  * @param startLimit how long this holder's server may take to start after a restart that asked for
  *     it; empty: {@code primary_start_timeout}
  * @param crashes how often the server ended unexpectedly while this member led
@@ -29,6 +31,8 @@ import java.util.OptionalLong;
 public record LeaderMemory(
         Optional<StepDown> stepDown,
         OptionalLong crashedSinceNanos,
+        OptionalLong downSeenNanos,
+        Optional<String> stoppedBecause,
         Optional<Duration> startLimit,
         Crashes crashes,
         int checkpointedTimeline,
@@ -44,6 +48,8 @@ public record LeaderMemory(
             new LeaderMemory(
                     Optional.empty(),
                     OptionalLong.empty(),
+                    OptionalLong.empty(),
+                    Optional.empty(),
                     Optional.empty(),
                     Crashes.NONE,
                     0,
@@ -88,10 +94,11 @@ public record LeaderMemory(
         }
     }
 
-    /** The limit of a start ends when the server is up. */
+    /** The limit of a start and the reason for a stop end when the server is up. */
     public LeaderMemory withCrashedSince(OptionalLong nanos) {
         return withCrashedSinceNanos(nanos)
-                .withStartLimit(nanos.isEmpty() ? Optional.empty() : startLimit);
+                .withStartLimit(nanos.isEmpty() ? Optional.empty() : startLimit)
+                .withStoppedBecause(nanos.isEmpty() ? Optional.empty() : stoppedBecause);
     }
 
     /** Records the end of the WAL for a hand-over, as soon as an operation has reported it. */

@@ -80,6 +80,11 @@ public record LocalServer(
         STOPPED,
         /** No postmaster, but processes that it left behind: a session may continue and commit. */
         ORPHANED,
+        /**
+         * Only killed processes that wait for the disk. None can commit again, but their last
+         * writes may still arrive, so the data directory can't be used yet.
+         */
+        KILLED,
         /** A postmaster that doesn't accept connections yet. */
         STARTING,
         /**
@@ -483,6 +488,11 @@ public record LocalServer(
 
     public boolean running() {
         return postmaster == Postmaster.RUNNING;
+    }
+
+    /** Whether no process of the server can run again. */
+    public boolean ended() {
+        return postmaster == Postmaster.STOPPED || postmaster == Postmaster.KILLED;
     }
 
     /** Whether its processes exist but give neither an answer nor an error. */

@@ -27,6 +27,8 @@ public sealed interface PeerAnswer {
      * @param unable why other members shouldn't defer to it, even if it has more WAL
      * @param confirmsCommits its vote isn't final; see {@code FinalVotes}
      * @param silentLeader the leader's name, if this member finds its machine silent
+     * @param walWriter the leader that wrote its WAL on that timeline, if it has seen that
+     * @param replayedLsn up to here its WAL is known to be intact
      */
     @RecordBuilder
     record Reached(
@@ -42,7 +44,9 @@ public sealed interface PeerAnswer {
             Optional<String> foreignTimeline,
             Optional<String> unable,
             boolean confirmsCommits,
-            Optional<String> silentLeader)
+            Optional<String> silentLeader,
+            Optional<String> walWriter,
+            Lsn replayedLsn)
             implements PeerAnswer, PeerAnswerReachedBuilder.With {
         public Reached {
             readySlots = Collections.unmodifiableSortedSet(new TreeSet<>(readySlots));
@@ -72,7 +76,9 @@ public sealed interface PeerAnswer {
                     Optional.empty(),
                     Optional.empty(),
                     false,
-                    Optional.empty());
+                    Optional.empty(),
+                    Optional.empty(),
+                    position);
         }
 
         /** Without logical slots, all of its WAL replayed, and not impaired. */

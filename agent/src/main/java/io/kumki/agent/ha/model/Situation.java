@@ -178,9 +178,7 @@ public record Situation(
 
     /** Whether this member doesn't lead, and its server is down with nothing under way. */
     public boolean leadershipIsOver() {
-        return !leads()
-                && server.postmaster() == LocalServer.Postmaster.STOPPED
-                && ongoing.isEmpty();
+        return !leads() && server.ended() && ongoing.isEmpty();
     }
 
     /** Whether this member led and its deadline passed without a renewal. */
@@ -219,9 +217,7 @@ public record Situation(
         if (server.answer().isPresent()) {
             return server.primary();
         }
-        return server.postmaster() != LocalServer.Postmaster.STOPPED
-                && startsAsPrimary()
-                && !finishesStop();
+        return !server.ended() && startsAsPrimary() && !finishesStop();
     }
 
     /**

@@ -61,8 +61,13 @@ public record SyncSilence(String server, SortedMap<String, Heard> heard) {
 
     /** Whether commits would wait for this one in vain; to be asked after {@link #look}. */
     public boolean silent(Sender sender, long nowNanos) {
+        return behindFor(PATIENCE, sender, nowNanos);
+    }
+
+    /** Whether it has been behind at the same position for that long. */
+    public boolean behindFor(Duration time, Sender sender, long nowNanos) {
         Heard one = heard.get(key(sender));
-        return one != null && nowNanos - one.sinceNanos() >= PATIENCE.toNanos();
+        return one != null && nowNanos - one.sinceNanos() >= time.toNanos();
     }
 
     private static String key(Sender sender) {

@@ -464,7 +464,7 @@ public final class RejoinRules {
     }
 
     /** The leader must be known, reachable and a primary before anything is compared with it. */
-    private static Optional<Decision> waitsForLeader(Situation s, Optional<Upstream> leader) {
+    static Optional<Decision> waitsForLeader(Situation s, Optional<Upstream> leader) {
         if (s.followsRemote()) {
             return leader.isPresent()
                     ? Optional.empty()

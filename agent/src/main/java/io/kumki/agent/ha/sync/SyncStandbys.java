@@ -12,10 +12,12 @@ import io.kumki.dcs.cluster.Lsn;
 import io.kumki.dcs.cluster.Member;
 import io.kumki.dcs.cluster.MemberName;
 import io.kumki.dcs.cluster.SlotNames;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;
+import java.util.Set;
 
 /**
  * Whose confirmation commits should wait for.
@@ -25,6 +27,9 @@ import java.util.Optional;
  * member's slot or, without slots, come from its address.
  */
 public final class SyncStandbys {
+
+    /** A stream that works has advanced within this time. */
+    private static final Duration STREAM_STANDS = Duration.ofMillis(200);
 
     private SyncStandbys() {}
 
@@ -38,7 +43,8 @@ public final class SyncStandbys {
         boolean votes = s.synchronousMode() == SynchronousMode.QUORUM;
         SyncDemand.Kind kind = votes ? SyncDemand.Kind.ANY : SyncDemand.Kind.FIRST;
         int count = s.settings().synchronousNodeCount();
-        List<Candidate> eligible = count > 0 ? eligible(s, primary) : List.of();
+        List<Candidate> eligible =
+                count > 0 ? withoutLostMachines(s, primary, eligible(s, primary)) : List.of();
         List<String> names = new ArrayList<>();
         Optional<Candidate> successor = votes ? Optional.empty() : successor(s, primary, eligible);
         if (successor.isPresent()) {
@@ -65,6 +71,37 @@ public final class SyncStandbys {
         return s.settings().synchronousModeStrict()
                 ? SyncDemand.anyStandby(kind)
                 : SyncDemand.NOBODY;
+    }
+
+    /**
+     * A silent machine leaves if enough others remain. With {@code fast_failover} it also leaves
+     * without a replacement, unless its stream works. In strict mode the last one stays, because
+     * commits would wait anyway, and it may have to take over.
+     */
+    private static List<Candidate> withoutLostMachines(
+            Situation s, Answer.Primary primary, List<Candidate> eligible) {
+        Set<MemberName> silent = s.machines().silent();
+        if (silent.isEmpty()) {
+            return eligible;
+        }
+        List<Candidate> answering =
+                eligible.stream().filter(one -> !silent.contains(one.member().name())).toList();
+        if (answering.size() >= s.settings().synchronousNodeCount()) {
+            return answering;
+        }
+        if (!s.settings().fastFailover()
+                || answering.isEmpty() && s.settings().synchronousModeStrict()) {
+            return eligible;
+        }
+        SyncDemand demand = inForce(s, primary);
+        SyncSilence silence = s.memory().sync().progress().silence();
+        return eligible.stream()
+                .filter(one ->
+                        answering.contains(one)
+                                || demand.names(one.member().name())
+                                        && !silence.behindFor(
+                                                STREAM_STANDS, one.sender(), s.nowNanos()))
+                .toList();
     }
 
     /** The candidate of a switchover, once it is so close that commits won't wait long for it. */

@@ -76,6 +76,7 @@ final class ControlFileLayout {
         values.put("max_wal_senders setting", unsigned(buffer, 188));
         values.put("max_prepared_xacts setting", unsigned(buffer, 192));
         values.put("max_locks_per_xact setting", unsigned(buffer, 196));
+        values.put("WAL block size", unsigned(buffer, 224));
         values.put("Bytes per WAL segment", unsigned(buffer, 228));
         values.put("Data page checksum version", unsigned(buffer, 252));
         return Optional.of(new ControlFile(values));

@@ -65,6 +65,11 @@ public enum KumkiFile {
             Place.INSIDE,
             "The last configuration with which the server started. New members get it too.",
             "no"),
+    SPARE_ROOM(
+            ".kumki-spare",
+            Place.INSIDE,
+            "Keeps room for `postgresql.conf`, so that the agent can change it on a full volume.",
+            "yes"),
     OPEN_ACCESS(
             "pg_hba.conf.kumki-open",
             Place.INSIDE,

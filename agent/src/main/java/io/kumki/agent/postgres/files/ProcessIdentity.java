@@ -30,6 +30,20 @@ public record ProcessIdentity(long pid, long startTicks) {
         return Stat.read(pid).filter(stat -> stat.startTicks == startTicks).isPresent();
     }
 
+    /** Whether it was killed or is exiting, so that it runs none of its own code again. */
+    public boolean doomed() {
+        return Stat.read(pid)
+                .filter(stat -> stat.startTicks == startTicks && stat.doomed)
+                .isPresent();
+    }
+
+    /** Whether it is doomed, but can't end because it waits for a device. */
+    public boolean stuck() {
+        return Stat.read(pid)
+                .filter(stat -> stat.startTicks == startTicks && stat.doomed && stat.state == 'D')
+                .isPresent();
+    }
+
     /** Waits for its end, and returns whether it has ended. */
     public boolean endsWithin(Duration limit) throws InterruptedException {
         Deadline deadline = Deadline.in(limit);
@@ -53,7 +67,13 @@ public record ProcessIdentity(long pid, long startTicks) {
                 .orElse(true);
     }
 
-    private record Stat(long startTicks) {
+    private record Stat(long startTicks, char state, boolean doomed) {
+
+        /** In the field {@code flags}. */
+        private static final long EXITING = 0x4;
+
+        /** In the field {@code signal}, which has the pending ones. */
+        private static final long SIGKILL = 1 << 8;
 
         /** Empty if there is no such process, or it is a zombie. */
         static Optional<Stat> read(long pid) {
@@ -69,9 +89,12 @@ public record ProcessIdentity(long pid, long startTicks) {
             // the name is in parentheses and may hold anything, also blanks and parentheses
             String[] fields = text.substring(text.lastIndexOf(')') + 2).split(" ", -1);
             char state = fields[0].charAt(0);
+            boolean doomed =
+                    (Long.parseLong(fields[6]) & EXITING) != 0
+                            || (Long.parseLong(fields[28]) & SIGKILL) != 0;
             return state == 'Z' || state == 'X'
                     ? Optional.empty()
-                    : Optional.of(new Stat(Long.parseLong(fields[19])));
+                    : Optional.of(new Stat(Long.parseLong(fields[19]), state, doomed));
         }
     }
 }

@@ -11,6 +11,7 @@ import java.net.InetSocketAddress;
 import java.net.UnixDomainSocketAddress;
 import java.nio.ByteBuffer;
 import java.nio.channels.SocketChannel;
+import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -27,6 +28,8 @@ final class AcceptWatch {
 
     /** Even an overloaded server starts a process in this time. */
     private static final Duration PATIENCE = Duration.ofSeconds(15);
+
+    private static final int LONGEST_ERROR = 300;
 
     private record Probe(ProcessIdentity server, PeriodicWork connections) {}
 
@@ -48,12 +51,15 @@ final class AcceptWatch {
                                     LOG,
                                     "can't check whether the server accepts connections; trying again"));
         }
-        probe.connections().startIfDue(INTERVAL, this::connect);
+        probe.connections().startIfDue(INTERVAL, () -> knock(installation));
         return probe.connections().hasRunFor(PATIENCE);
     }
 
-    /** Returns when the server reacts or ends. */
-    private void connect() {
+    /**
+     * Returns when the server reacts or ends, with what it said. Only a postmaster that can't start
+     * a process says anything.
+     */
+    static String knock(Installation installation) {
         LocalAddress at = LocalAddress.ofSuperuser(installation.config());
         try (SocketChannel channel =
                 SocketChannel.open(
@@ -62,11 +68,18 @@ final class AcceptWatch {
                                 : new InetSocketAddress(
                                         InetAddress.getByName(at.host()), at.port()))) {
             channel.shutdownOutput();
-            channel.read(ByteBuffer.allocate(1));
+            ByteBuffer said = ByteBuffer.allocate(LONGEST_ERROR);
+            channel.read(said);
+            // the error has the first protocol's form: "E", the text, and a zero
+            return said.position() > 1 && said.get(0) == 'E'
+                    ? new String(said.array(), 1, said.position() - 1, StandardCharsets.UTF_8)
+                            .trim()
+                    : "";
         } catch (IOException e) {
             LOG.atDebug()
                     .addKeyValue("error", e.toString())
                     .log("the server refused a test connection");
+            return "";
         }
     }
 }

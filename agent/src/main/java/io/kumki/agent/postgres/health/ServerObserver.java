@@ -106,8 +106,15 @@ public final class ServerObserver {
 
     private record VersionedQuery(int major, MonitoringQuery query) {}
 
+    /** A killed postmaster that waits for the disk counts as one of the leftover processes. */
+    private Optional<ProcessIdentity> postmaster() {
+        Optional<ProcessIdentity> running = process.postmaster().filter(server -> !server.stuck());
+        running.ifPresent(orphans::follow);
+        return running;
+    }
+
     public LocalServer observe() {
-        Optional<ProcessIdentity> postmaster = process.postmaster();
+        Optional<ProcessIdentity> postmaster = postmaster();
         DataDirectory data = data(postmaster.isPresent());
         if (postmaster.isEmpty()) {
             lastReading.set(null);
@@ -165,7 +172,7 @@ public final class ServerObserver {
 
     private Postmaster withoutPostmaster() {
         try {
-            return orphans.endWithin(ORPHANS_END) ? Postmaster.STOPPED : Postmaster.ORPHANED;
+            return orphans.remains(ORPHANS_END);
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
             return Postmaster.ORPHANED;
@@ -185,7 +192,7 @@ public final class ServerObserver {
 
     /** The observation of a server that runs but doesn't answer in time. */
     public LocalServer observeWithoutQuery() {
-        Optional<ProcessIdentity> postmaster = process.postmaster();
+        Optional<ProcessIdentity> postmaster = postmaster();
         Postmaster state =
                 postmaster.isEmpty()
                         ? withoutPostmaster()

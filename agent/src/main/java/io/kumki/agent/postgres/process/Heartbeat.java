@@ -6,6 +6,7 @@ import io.kumki.agent.postgres.sql.PgConnections;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.time.Duration;
+import java.util.Optional;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.ReentrantLock;
 import org.jspecify.annotations.Nullable;
@@ -21,7 +22,7 @@ public final class Heartbeat {
     private final ReentrantLock lock = new ReentrantLock(true);
 
     private @Nullable Connection connection;
-    private @Nullable ProcessIdentity server;
+    private volatile @Nullable ProcessIdentity server;
 
     public Heartbeat(Installation installation, String purpose, Duration statementLimit) {
         this.installation = installation;
@@ -72,6 +73,16 @@ public final class Heartbeat {
         } finally {
             lock.unlock();
         }
+    }
+
+    /**
+     * Like {@link #ask}, but empty while there is no connection. So a refused login isn't repeated.
+     */
+    public <T> Optional<T> askIfConnected(ProcessIdentity postmaster, Duration wait, Query<T> query)
+            throws SQLException {
+        return postmaster.equals(server)
+                ? Optional.of(ask(postmaster, wait, query))
+                : Optional.empty();
     }
 
     private Connection connection() {

@@ -1,5 +1,6 @@
 package io.kumki.agent.postgres.process;
 
+import io.kumki.agent.ha.model.LocalServer.Postmaster;
 import io.kumki.agent.linux.DirectoryIdentity;
 import io.kumki.agent.postgres.files.ProcessIdentity;
 import io.kumki.agent.postgres.settings.Installation;
@@ -24,7 +25,8 @@ import org.slf4j.LoggerFactory;
 /**
  * Server processes whose postmaster is gone. Idle ones exit by themselves, but a busy one
  * continues, and its commit is acknowledged. So a server counts as stopped only when all of them
- * have exited.
+ * have exited. One that was killed and only waits for the disk can't commit, so its member may hand
+ * over.
  *
  * <p>A process counts if its working directory is the data directory and it has the server's shared
  * memory, which every write needs. {@link DirectoryIdentity} compares the directories, because
@@ -55,10 +57,75 @@ public final class Orphans {
     /** Processes of a server whose data directory is gone are found by it. */
     private volatile Optional<DirectoryIdentity> lastHome = Optional.empty();
 
+    /** The working directory of the last postmaster that was seen, as the kernel shows it. */
+    private volatile String lastPath = "";
+
     public Orphans(Installation installation, ServerProcess process) {
         this.installation = installation;
         this.process = process;
         this.cleanExit = new CleanExit(installation, process);
+    }
+
+    /** Remembers where this postmaster works, for {@link #noneCanRun}. */
+    public void follow(ProcessIdentity postmaster) {
+        String path = workingDirectory(postmaster.pid());
+        if (!path.isEmpty()) {
+            lastPath = path;
+        }
+    }
+
+    /**
+     * Whether every server process in that directory has ended or is doomed. It accesses no disk,
+     * so another container's server at the same path makes the answer false.
+     */
+    public boolean noneCanRun() {
+        String path = lastPath;
+        return !path.isEmpty()
+                && process.lastSeen().filter(known -> known.alive() && !known.doomed()).isEmpty()
+                && inPath(path).stream().allMatch(ProcessIdentity::doomed);
+    }
+
+    /**
+     * Waits for the processes that {@link #noneCanRun} has found. It accesses no disk.
+     *
+     * @param forDisk the shorter limit for processes that wait for their disk
+     */
+    boolean doomedEndWithin(Duration limit, Duration forDisk) throws InterruptedException {
+        Deadline deadline = Deadline.in(limit);
+        List<ProcessIdentity> left = inPath(lastPath);
+        while (left.stream().anyMatch(ProcessIdentity::alive)) {
+            if (deadline.passed() || deadline.elapsed().compareTo(forDisk) > 0 && areStuck(left)) {
+                return false;
+            }
+            deadline.pause(STEP);
+        }
+        return true;
+    }
+
+    private static List<ProcessIdentity> inPath(String path) {
+        return ProcessHandle.allProcesses()
+                .map(ProcessHandle::pid)
+                .filter(pid -> workingDirectory(pid).equals(path) && mayBeOfServer(pid))
+                .flatMap(pid -> ProcessIdentity.of(pid).stream())
+                .toList();
+    }
+
+    /** Whether these can only end once their disk responds. */
+    private static boolean areStuck(List<ProcessIdentity> left) {
+        return left.stream().anyMatch(ProcessIdentity::stuck)
+                && left.stream().allMatch(one -> one.doomed() || !one.alive());
+    }
+
+    /**
+     * What is left of a server without a working postmaster. It waits for processes that end by
+     * themselves.
+     */
+    public Postmaster remains(Duration limit) throws InterruptedException {
+        List<ProcessIdentity> left = leftAfter(limit);
+        if (left.isEmpty()) {
+            return Postmaster.STOPPED;
+        }
+        return areStuck(left) && areStuck(find()) ? Postmaster.KILLED : Postmaster.ORPHANED;
     }
 
     /** Empty while a postmaster runs, because the processes are its children. */
@@ -79,13 +146,19 @@ public final class Orphans {
         } catch (IOException e) {
             throw new IllegalStateException("/proc can't be read: " + e, e);
         }
+        // an exiting postmaster has given up its shared memory already
+        process.lastSeen()
+                .filter(known -> known.stuck() && !found.contains(known))
+                .ifPresent(found::add);
         if (found.isEmpty()) {
             return List.of();
         }
         // checked last: a server has its lock file before it has shared memory
         long single = process.file().map(file -> -file.pid()).orElse(0L);
         found.removeIf(one -> one.pid() == single);
-        return process.postmaster().isPresent() ? List.of() : List.copyOf(found);
+        return process.postmaster().filter(server -> !server.stuck()).isPresent()
+                ? List.of()
+                : List.copyOf(found);
     }
 
     /**
@@ -113,23 +186,28 @@ public final class Orphans {
      * @return whether none is left
      */
     public boolean endWithin(Duration limit) throws InterruptedException {
+        return leftAfter(limit).isEmpty();
+    }
+
+    private List<ProcessIdentity> leftAfter(Duration limit) throws InterruptedException {
         Deadline deadline = Deadline.in(limit);
         List<ProcessIdentity> left = find();
         while (!left.isEmpty() && !deadline.passed()) {
             deadline.pause(STEP);
             left = left.stream().anyMatch(ProcessIdentity::alive) ? left : find();
         }
-        return left.isEmpty();
+        return left;
     }
 
     /**
      * Kills them, as PostgreSQL itself does with what is left after a crash; the recovery that
      * follows is safe.
      *
+     * @param forDisk the shorter limit for processes that wait for their disk
      * @return how many there were
      * @throws IllegalStateException if some can't be ended within the limit
      */
-    int kill(Duration limit) throws InterruptedException {
+    int kill(Duration limit, Duration forDisk) throws InterruptedException {
         Deadline deadline = Deadline.in(limit);
         List<ProcessIdentity> left = find();
         int count = left.size();
@@ -144,7 +222,8 @@ public final class Orphans {
                     .forEach(one ->
                             ProcessHandle.of(one.pid()).ifPresent(ProcessHandle::destroyForcibly));
             if (!endWithin(deadline.left().compareTo(AGAIN) < 0 ? deadline.left() : AGAIN)
-                    && deadline.passed()) {
+                    && (deadline.passed()
+                            || deadline.elapsed().compareTo(forDisk) > 0 && areStuck(find()))) {
                 throw new IllegalStateException(
                         "the postmaster is gone, and its processes "
                                 + find().stream().map(ProcessIdentity::pid).toList()

@@ -159,8 +159,31 @@ public final class ServerConfiguration {
                             + names.get()
                             + "; is it set on its command line?");
         }
+        if (server.isPresent() && changed && !names.orElse("").isEmpty()) {
+            wakeWaitingCommits(server.get());
+        }
         return new OperationResult.Done(
                 ConfigFiles.SYNC_NAMES + " = " + names.orElse("as configured"));
+    }
+
+    /**
+     * PostgreSQL releases waiting commits only when a standby reports. One that has everything does
+     * that every ten seconds, so a commit record gives it a reason.
+     */
+    private void wakeWaitingCommits(ProcessIdentity server) {
+        try {
+            heartbeat.ask(
+                    server,
+                    WAIT,
+                    connection ->
+                            PgConnections.rows(
+                                    connection,
+                                    "SELECT txid_current() WHERE EXISTS (SELECT FROM pg_stat_activity WHERE wait_event = 'SyncRep')"));
+        } catch (SQLException e) {
+            LOG.atWarn()
+                    .addKeyValue("error", e.getMessage())
+                    .log("waiting commits continue only at the standby's next report");
+        }
     }
 
     public boolean clientsHeldOff() {

@@ -59,12 +59,15 @@ public final class ServerPromoter {
     private final ServerProcess process;
     private final Heartbeat heartbeat;
     private final ServerStopper stopper;
+    private final ReplayCheck replay;
 
     public ServerPromoter(
             Installation installation,
             ServerProcess process,
             Heartbeat heartbeat,
-            ServerStopper stopper) {
+            ServerStopper stopper,
+            ReplayCheck replay) {
+        this.replay = replay;
         this.installation = installation;
         this.process = process;
         this.heartbeat = heartbeat;
@@ -77,7 +80,7 @@ public final class ServerPromoter {
      */
     public OperationResult promote(Duration limit, Cancellation cancellation)
             throws IOException, InterruptedException {
-        Deadline deadline = Deadline.in(limit);
+        boolean acceptsLoss = replay.takeAcceptance();
         Optional<ProcessIdentity> running = process.postmaster();
         if (running.isEmpty()) {
             return new OperationResult.Failed("cannot promote: the server doesn't run");
@@ -90,7 +93,13 @@ public final class ServerPromoter {
             return new OperationResult.Failed(
                     "cannot promote: the standby doesn't accept connections yet (not consistent)");
         }
-        Optional<OperationResult> refusal = runPrePromote(deadline, cancellation);
+        Readers readers = new Readers(server);
+        Optional<OperationResult> damage =
+                acceptsLoss
+                        ? Optional.empty()
+                        : replay.await(server, limit, cancellation, readers::endIfDue);
+        Optional<OperationResult> refusal =
+                damage.or(() -> runPrePromote(Deadline.in(limit), cancellation));
         if (refusal.isPresent()) {
             return refusal.get();
         }
@@ -102,7 +111,7 @@ public final class ServerPromoter {
             Files.deleteIfExists(request);
             return new OperationResult.Failed("cannot promote: the server can't be signalled");
         }
-        OperationResult result = await(server, request, limit, cancellation);
+        OperationResult result = await(readers, request, limit, cancellation);
         // an unread request would promote a standby unexpectedly later
         Files.deleteIfExists(request);
         if (result.done()) {
@@ -163,12 +172,42 @@ public final class ServerPromoter {
                         .map(lost -> new OperationResult.Postponed("not promoted: " + lost));
     }
 
+    /** The sessions that delay the replay of one promotion. */
+    private final class Readers {
+        private final ProcessIdentity server;
+        private final Deadline spared = Deadline.in(READERS_LIMIT);
+        private Deadline next = Deadline.in(REPLAY_CHECK);
+
+        Readers(ProcessIdentity server) {
+            this.server = server;
+        }
+
+        boolean due() {
+            return next.passed();
+        }
+
+        void later() {
+            next = Deadline.in(spared.passed() ? SIGNAL_AGAIN : REPLAY_CHECK);
+        }
+
+        void endIfDue() {
+            if (due()) {
+                new ReplayBlockers(heartbeat)
+                        .end(
+                                server,
+                                spared.passed() ? Duration.ZERO : ReplayBlockers.SHORT_TRANSACTION);
+                later();
+            }
+        }
+    }
+
     private OperationResult await(
-            ProcessIdentity server, Path request, Duration limit, Cancellation cancellation)
+            Readers readers, Path request, Duration limit, Cancellation cancellation)
             throws InterruptedException {
+        ProcessIdentity server = readers.server;
         Deadline begun = Deadline.in(limit);
         Deadline deadline = begun;
-        Deadline nextCheck = Deadline.in(REPLAY_CHECK);
+
         Deadline nextSignal = Deadline.in(SECOND_SIGNAL);
         long replayed = 0;
         while (!deadline.passed()) {
@@ -185,18 +224,17 @@ public final class ServerPromoter {
                 }
                 nextSignal = Deadline.in(SIGNAL_AGAIN);
             }
-            if (nextCheck.passed() && !cancellation.cancelled()) {
+            if (readers.due() && !cancellation.cancelled()) {
                 long now = replayedBytes(server);
                 if (now > replayed) {
                     replayed = now;
                     deadline = Deadline.in(limit);
                 }
-                boolean late = begun.elapsed().compareTo(READERS_LIMIT) > 0;
                 if (now > 0) {
-                    new ReplayBlockers(heartbeat)
-                            .end(server, late ? Duration.ZERO : ReplayBlockers.SHORT_TRANSACTION);
+                    readers.endIfDue();
+                } else {
+                    readers.later();
                 }
-                nextCheck = Deadline.in(late ? SIGNAL_AGAIN : REPLAY_CHECK);
             }
             deadline.pause(STEP);
         }

@@ -1,6 +1,7 @@
 package io.kumki.agent.postgres.process;
 
 import io.kumki.agent.ha.model.CleanShutdown;
+import io.kumki.agent.ha.model.Durations;
 import io.kumki.agent.ha.model.LocalServer.ClusterState;
 import io.kumki.agent.postgres.files.ControlFile;
 import io.kumki.agent.postgres.files.ProcessIdentity;
@@ -122,11 +123,16 @@ public final class ServerStopper {
         if (mode == StopMode.FAST) {
             covered.kill();
         }
+        Duration forDisk =
+                limit.filter(_ -> mode == StopMode.IMMEDIATE)
+                        .map(time -> Durations.shorter(time.dividedBy(2), IMMEDIATE_LIMIT))
+                        .orElse(IMMEDIATE_LIMIT);
         Optional<ProcessIdentity> running = process.postmaster();
         if (running.isEmpty()) {
-            return withoutOrphans(NOT_RUNNING);
+            return withoutOrphans(NOT_RUNNING, forDisk);
         }
         ProcessIdentity server = running.get();
+        orphans.follow(server);
         Deadline whole = Deadline.in(Duration.ofDays(365));
         if (mode == StopMode.FAST && process.accepting()) {
             awaitCheckpoint(server, limit.orElse(Duration.ZERO));
@@ -161,9 +167,10 @@ public final class ServerStopper {
             if (!told) {
                 tell(shutDown);
             }
-            return withoutOrphans(
-                    new OperationResult.Done(
-                            "stopped after " + whole.elapsed().toMillis() + " ms"));
+            return afterEnd(
+                    mode,
+                    new OperationResult.Done("stopped after " + whole.elapsed().toMillis() + " ms"),
+                    forDisk);
         }
         LOG.atWarn()
                 .addKeyValue("operation", "stop")
@@ -173,9 +180,13 @@ public final class ServerStopper {
                                 ? "server did not stop within its limit; ending it at once"
                                 : "the server's shutdown makes no progress; ending it at once");
         Duration again = mode == StopMode.IMMEDIATE ? Duration.ZERO : limit.orElse(AFTER_HANG);
-        return end(server, again)
-                ? withoutOrphans(new OperationResult.Done("stopped by force after its limit"))
-                : new OperationResult.Failed("process " + server.pid() + " cannot be killed");
+        return end(server, again, forDisk)
+                ? afterEnd(
+                        mode, new OperationResult.Done("stopped by force after its limit"), forDisk)
+                : new OperationResult.Failed(
+                        "process "
+                                + server.pid()
+                                + " cannot be killed: check that its disk responds");
     }
 
     /** The sessions of a frozen postmaster keep working, which isn't progress. */
@@ -183,11 +194,23 @@ public final class ServerStopper {
         return reaction.passed() && process.accepting();
     }
 
+    /** An immediate stop must end even if the data directory can't be read. */
+    private OperationResult afterEnd(StopMode mode, OperationResult.Done stopped, Duration forDisk)
+            throws InterruptedException {
+        if (mode != StopMode.IMMEDIATE || !orphans.noneCanRun()) {
+            return withoutOrphans(stopped, forDisk);
+        }
+        return orphans.doomedEndWithin(IMMEDIATE_LIMIT, forDisk)
+                ? stopped
+                : new OperationResult.Failed(
+                        "the server was killed, but its processes still wait for the disk");
+    }
+
     /** The same result if no process of the server is left, or none after they were killed. */
-    private OperationResult withoutOrphans(OperationResult.Done stopped)
+    private OperationResult withoutOrphans(OperationResult.Done stopped, Duration forDisk)
             throws InterruptedException {
         try {
-            int killed = orphans.kill(IMMEDIATE_LIMIT);
+            int killed = orphans.kill(IMMEDIATE_LIMIT, forDisk);
             return killed == 0
                     ? stopped
                     : new OperationResult.Done(
@@ -199,18 +222,23 @@ public final class ServerStopper {
 
     /** Immediate shutdown, and if that doesn't help, kill. */
     boolean end(ProcessIdentity server) throws InterruptedException {
-        return end(server, IMMEDIATE_LIMIT)
-                && withoutOrphans(NOT_RUNNING) instanceof OperationResult.Done;
+        return end(server, IMMEDIATE_LIMIT, IMMEDIATE_LIMIT)
+                && withoutOrphans(NOT_RUNNING, IMMEDIATE_LIMIT) instanceof OperationResult.Done;
     }
 
-    private boolean end(ProcessIdentity server, Duration limit) throws InterruptedException {
+    /**
+     * @param forDisk how long to wait for a killed postmaster that waits for its disk
+     */
+    private boolean end(ProcessIdentity server, Duration limit, Duration forDisk)
+            throws InterruptedException {
         if (!limit.isZero()) {
             process.signal(server, Signal.QUIT);
         }
         if (!server.endsWithin(limit.compareTo(IMMEDIATE_LIMIT) < 0 ? limit : IMMEDIATE_LIMIT)) {
             process.kill(server);
         }
-        return server.endsWithin(IMMEDIATE_LIMIT);
+        return server.endsWithin(forDisk)
+                || !server.stuck() && server.endsWithin(IMMEDIATE_LIMIT.minus(forDisk));
     }
 
     /**

@@ -6,6 +6,7 @@ import io.kumki.agent.postgres.files.AtomicFiles;
 import io.kumki.agent.postgres.files.DataDirectories;
 import io.kumki.agent.postgres.files.ForeignText;
 import io.kumki.agent.postgres.files.GeneratedConf;
+import io.kumki.agent.postgres.files.SpareRoom;
 import io.kumki.agent.postgres.files.StandbySignal;
 import io.kumki.agent.postgres.sql.PgPass;
 import java.io.IOException;
@@ -261,7 +262,7 @@ public final class ConfigFiles {
         if (!recovery.isEmpty()) {
             text.append("\n# recovery settings\n").append(GeneratedConf.lines(recovery));
         }
-        return AtomicFiles.replace(conf, text.toString(), access(conf));
+        return SpareRoom.replace(conf, text.toString(), access(conf));
     }
 
     /**

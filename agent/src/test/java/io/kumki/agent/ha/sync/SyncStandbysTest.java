@@ -163,6 +163,37 @@ class SyncStandbysTest {
                         held(),
                         n3()),
                 row(
+                        "a silent machine is replaced at once",
+                        s -> s.silentMachine("n2"),
+                        "n3",
+                        held(),
+                        n3().at(1)),
+                row(
+                        "and leaves a quorum",
+                        quorum(1).andThen(s -> s.silentMachine("n2"))::apply,
+                        "ANY 1 (n3)",
+                        held(),
+                        n3()),
+                row("without a replacement it stays", s -> s.silentMachine("n2"), "n2", held()),
+                row(
+                        "unless failovers are fast",
+                        silent("n2", 1)
+                                        .andThen(s ->
+                                                s.silentMachine("n2").set("fast_failover", true))
+                                ::apply,
+                        "",
+                        held()),
+                row(
+                        "in strict mode the last one stays",
+                        silent("n2", 1)
+                                        .andThen(s ->
+                                                s.silentMachine("n2")
+                                                        .set("fast_failover", true)
+                                                        .set("synchronous_mode_strict", true))
+                                ::apply,
+                        "n2",
+                        held()),
+                row(
                         "should stream from another eligible one",
                         tagged("n2", Map.of("replicatefrom", "n3")),
                         "n3",

@@ -240,7 +240,7 @@ public final class DivergenceCheck {
     private Optional<LocalLog> localLog(PostgresConfig current) throws SQLException, IOException {
         return switch (postmaster.get()) {
             case STOPPED -> LocalLog.of(control(current));
-            case ORPHANED -> Optional.empty(); // it may still grow
+            case ORPHANED, KILLED -> Optional.empty(); // it may still grow
             case RUNNING, STOPPING -> Optional.of(running(current));
             case STARTING -> {
                 Optional<LocalLog> answered = runningIfItAnswers(current);

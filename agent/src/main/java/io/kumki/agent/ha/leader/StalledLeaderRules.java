@@ -8,6 +8,7 @@ import io.kumki.agent.ha.model.Action;
 import io.kumki.agent.ha.model.Decision;
 import io.kumki.agent.ha.model.Durations;
 import io.kumki.agent.ha.model.Situation;
+import io.kumki.agent.ha.model.Stall;
 import io.kumki.dcs.cluster.FailoverRequest;
 import io.kumki.dcs.cluster.Member;
 import java.time.Duration;
@@ -16,43 +17,41 @@ import java.util.Optional;
 import java.util.OptionalLong;
 
 /**
- * This member holds the leader key, and its server runs and gives no answer: its disk may be gone,
- * or its processes were stopped. Clients get no answer either. So another member takes over when
- * the server has been silent for as long as it might take to start. A server that refuses to answer
- * is alive, and keeps the leadership.
+ * This member holds the leader key, and its server runs but can't commit. Another member takes over
+ * after the {@linkplain Stalls#limit limit}. A server that only refuses the agent's login is alive,
+ * and keeps the leadership.
  */
-public final class SilentLeaderRules {
-
-    /** One slow observation proves nothing, even with a {@code primary_start_timeout} of 0. */
-    private static final Duration SHORTEST_LIMIT = Duration.ofSeconds(10);
+public final class StalledLeaderRules {
 
     /** How long a switchover waits for a server that may only be busy. */
     private static final Duration SWITCHOVER_WAITS = Duration.ofSeconds(10);
 
     private static final Duration SOON = Duration.ofSeconds(1);
 
-    private SilentLeaderRules() {}
+    private StalledLeaderRules() {}
 
     public static Decision decide(Situation s) {
-        if (!s.server().silent()) {
-            return keeps(
-                    s,
+        Stall stall = Stalls.of(s).filter(Stall::blocksWrites).orElse(null);
+        if (stall == null) {
+            return Decision.of(
+                    "leader.server-silent",
                     "the server refuses the agent's connection, so it is alive: this member keeps"
-                            + " the leadership; the agent's log names the error");
+                            + " the leadership; the agent's log names the error",
+                    s.memory());
         }
-        Duration silent = s.since(s.memory().leader().crashedSinceNanos().orElse(s.nowNanos()));
-        Optional<Decision> switchover = answersSwitchover(s, silent);
+        Optional<Decision> switchover = answersSwitchover(s, stall);
         if (switchover.isPresent()) {
             return switchover.get();
         }
-        String since = "the server runs and hasn't answered for " + silent.toSeconds() + " s";
+        String since = stall.described();
         if (s.paused()) {
-            return keeps(s, since + "; maintenance mode: this member keeps the leadership");
+            return keeps(s, stall, since + "; maintenance mode: this member keeps the leadership");
         }
-        Duration limit = Durations.longer(s.settings().primaryStartTimeout(), SHORTEST_LIMIT);
-        if (silent.compareTo(limit) <= 0) {
+        Duration limit = Stalls.limit(s, stall.cause());
+        if (!Stalls.isOverdue(s, stall)) {
             return keeps(
                             s,
+                            stall,
                             since
                                     + ": this member keeps the leadership for "
                                     + limit.toSeconds()
@@ -60,7 +59,7 @@ public final class SilentLeaderRules {
                     .after(Durations.shorter(s.settings().timing().loopWait(), SOON));
         }
         return FailedLeaderRules.handOver(s, since)
-                .map(decision -> FailedLeaderRules.stopsFirst(s, decision))
+                .map(decision -> FailedLeaderRules.stopsFirst(s, since, decision))
                 .orElseGet(() -> needsOperator(s, since));
     }
 
@@ -83,25 +82,26 @@ public final class SilentLeaderRules {
                 .needingOperator();
     }
 
-    private static Decision keeps(Situation s, String reason) {
-        return Decision.of("leader.server-silent", reason, s.memory());
+    private static Decision keeps(Situation s, Stall stall, String reason) {
+        return stall.cause() == Stall.Cause.SILENT
+                ? Decision.of("leader.server-silent", reason, s.memory())
+                : Decision.of("leader.cannot-commit", reason, s.memory()).asWarning();
     }
 
     /** A switchover loses nothing, so it needs a server that can be stopped cleanly. */
-    private static Optional<Decision> answersSwitchover(Situation s, Duration silent) {
+    private static Optional<Decision> answersSwitchover(Situation s, Stall stall) {
         FailoverRequest request = s.cluster().failover();
         boolean due =
                 request.leader().filter(s.me()::equals).isPresent()
                         && !Requests.waitsForItsTime(s, request);
-        if (!due || silent.compareTo(SWITCHOVER_WAITS) <= 0) {
+        if (!due || stall.age().compareTo(SWITCHOVER_WAITS) <= 0) {
             return Optional.empty();
         }
         return Optional.of(
                 Decision.of(
                         "switchover.refused",
-                        "the server hasn't answered for "
-                                + silent.toSeconds()
-                                + " s, so it can't be stopped without a loss. A failover may lose"
+                        stall.described()
+                                + ", so it can't be stopped without a loss. A failover may lose"
                                 + " the last commits: kumkictl failover --candidate NAME",
                         s.memory(),
                         new Action.ClearRequest(OptionalLong.of(request.modRevision()))));
