@@ -6,6 +6,7 @@ import io.kumki.agent.chaos.Checker.Row;
 import io.kumki.agent.chaos.Checker.Table;
 import io.kumki.dcs.TimeLimit;
 import java.io.IOException;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.sql.Connection;
 import java.sql.ResultSet;
@@ -18,6 +19,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.BooleanSupplier;
 
 /** Three nodes and three etcd members, each on its host. */
@@ -45,6 +47,7 @@ final class ChaosCluster {
             nodes.add(new ChaosNode(name, hosts, options));
         }
         Hosts.giveToPostgres(home);
+        Hosts.giveToPostgres(home.resolve("logs/."));
     }
 
     void start() {
@@ -58,6 +61,41 @@ final class ChaosCluster {
                 "a leader and two streaming standbys",
                 TimeLimit.scaled(Duration.ofSeconds(90)),
                 this::healthy);
+    }
+
+    /** With the table and the role that a {@link Client} uses. */
+    void startForClients() throws SQLException {
+        start();
+        execute(
+                awaitComplete(),
+                "CREATE TABLE chaos (id bigint, server text, mark text); CREATE ROLE app LOGIN PASSWORD '"
+                        + ChaosNode.PASSWORD
+                        + "'; GRANT ALL ON chaos TO app");
+    }
+
+    /** Starts what a fault has ended, and returns the next leader's rows. */
+    Table restartAllAndRead() throws SQLException {
+        etcd.forEach(ChaosEtcd::start);
+        nodes.forEach(ChaosNode::start);
+        return table(awaitComplete());
+    }
+
+    /** Where each node's host has an etcd member. */
+    void moveEtcdLeaderTo(ChaosNode node) {
+        ChaosEtcd local = etcd.get(nodes.indexOf(node));
+        require(
+                "etcd's leader on " + node.name,
+                Duration.ofSeconds(120),
+                () -> {
+                    etcd.stream()
+                            .filter(member -> member != local && member.leads())
+                            .forEach(member -> member.handOverTo(local));
+                    return local.leads() && etcd.stream().allMatch(ChaosEtcd::hasLeader);
+                });
+    }
+
+    static String load() throws IOException {
+        return Files.readString(Path.of("/proc/loadavg")).split(" ", -1)[0];
     }
 
     static void require(String what, Duration limit, BooleanSupplier condition) {
@@ -203,16 +241,19 @@ final class ChaosCluster {
 
     /** Waits until two standbys stream and one of them may take over; returns the leader. */
     ChaosNode awaitComplete() {
+        AtomicReference<Optional<ChaosNode>> found = new AtomicReference<>(Optional.empty());
         require(
                 "a complete cluster",
                 TimeLimit.scaled(Duration.ofSeconds(120)),
-                () ->
-                        healthy()
-                                && leader().filter(this::hasSuccessor)
-                                        .filter(ChaosCluster::feedsBoth)
-                                        .filter(this::hasAllVoters)
-                                        .isPresent());
-        return leader().orElseThrow(() -> new IllegalStateException("the leader is gone"));
+                () -> {
+                    found.set(
+                            leader().filter(_ -> healthy())
+                                    .filter(this::hasSuccessor)
+                                    .filter(ChaosCluster::feedsBoth)
+                                    .filter(this::hasAllVoters));
+                    return found.get().isPresent();
+                });
+        return found.get().orElseThrow();
     }
 
     /** The member keys may be older than the last fault. */

@@ -93,8 +93,10 @@ public final class ChaosMain {
 
     private static int trial(Options options) {
         try {
-            if (options.deaths() > 0) {
-                DeathBench.run(options);
+            if (options.table().isPresent()) {
+                new FaultTable(options).run();
+            } else if (options.strain().isPresent()) {
+                new Strain(options).run();
             } else {
                 new HarmlessFaults(options).run();
             }

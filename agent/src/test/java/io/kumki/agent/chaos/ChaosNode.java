@@ -33,6 +33,8 @@ final class ChaosNode {
     private final Options options;
     private final Path directory;
     private final Path log;
+    private final Optional<Volume> dataVolume;
+    private final Optional<Volume> logVolume;
     private @Nullable Process agent;
 
     /** A fault keeps it down: nobody starts its agent meanwhile. */
@@ -44,7 +46,15 @@ final class ChaosNode {
         this.hosts = hosts;
         this.options = options;
         this.directory = home.resolve(name);
-        this.data = directory.resolve("data");
+        this.dataVolume =
+                Optional.of(directory.resolve("disk"))
+                        .filter(_ -> options.usesDefaults())
+                        .map(path -> new Volume(path, 1_500));
+        this.logVolume =
+                Optional.of(directory.resolve("log"))
+                        .filter(_ -> options.usesDefaults())
+                        .map(path -> new Volume(path, 64));
+        this.data = dataVolume.map(volume -> volume.path).orElse(directory).resolve("data");
         Path logs = home.resolve("logs");
         this.log = logs.resolve(name + ".log");
         try {
@@ -71,7 +81,6 @@ final class ChaosNode {
         bootstrap:
           dcs:
             %9$s
-            primary_start_timeout: 30
         %3$s
             postgresql:
               use_pg_rewind: true
@@ -122,23 +131,27 @@ final class ChaosNode {
                                         options.etcdHosts().stream()
                                                 .map(host -> Hosts.address(host) + ":2379")
                                                 .toList()))
-                + (options.deaths() > 0
-                        ? "pgbouncer: {enabled: true, listen: '0.0.0.0:6432'}\n"
-                        : "");
+                + logVolume.map(volume -> "log: {dir: " + volume.path + "}\n").orElse("")
+                + options.table()
+                        .map(table ->
+                                "pgbouncer: {enabled: true, listen: '0.0.0.0:6432', program: "
+                                        + table.pgbouncer()
+                                        + "}\n")
+                        .orElse("");
     }
 
     private String timing() {
         if (options.harmless() > 0) {
             // only a fast failover can cost the key then, even if an agent starts slowly
-            return "ttl: 120\ncrash_loop_limit: 0";
+            return "ttl: 120\ncrash_loop_limit: 0\nprimary_start_timeout: 30";
         }
-        return options.isTrial()
+        return options.usesDefaults()
                 ? "ttl: 30"
-                : "ttl: %d\nloop_wait: 1\nretry_timeout: 3"
+                : "ttl: %d\nloop_wait: 1\nretry_timeout: 3\nprimary_start_timeout: 30"
                         .formatted(options.patroni().isPresent() ? PATRONI_MINIMUM_TTL : TTL);
     }
 
-    private static Path binDir() {
+    static Path binDir() {
         for (int major = 30; major > 12; major--) {
             Path bin = Path.of("/usr/lib/postgresql", Integer.toString(major), "bin");
             if (Files.isExecutable(bin.resolve("initdb"))) {
@@ -149,7 +162,7 @@ final class ChaosNode {
     }
 
     boolean runsPatroni() {
-        return options.patroni().isPresent() && (options.deaths() > 0 || name.equals("n3"));
+        return options.patroni().isPresent() && (options.table().isPresent() || name.equals("n3"));
     }
 
     private Path program() {
@@ -177,6 +190,49 @@ final class ChaosNode {
                                         + directory.resolve("run"),
                                 program().toString(),
                                 directory.resolve("node.yml").toString()));
+    }
+
+    Volume dataVolume() {
+        return dataVolume.orElseThrow();
+    }
+
+    Volume logVolume() {
+        return logVolume.orElseThrow();
+    }
+
+    /** Of an agent whose log has its own volume. */
+    String agentLog() {
+        try {
+            return Files.readString(logVolume().path.resolve("patroni.log"));
+        } catch (IOException e) {
+            throw new UncheckedIOException(e);
+        }
+    }
+
+    /** The volume ends with the run. */
+    void saveLog() {
+        try {
+            Files.writeString(log.resolveSibling(name + "-agent.log"), agentLog());
+        } catch (IOException e) {
+            throw new UncheckedIOException(e);
+        }
+    }
+
+    /**
+     * Changes these keys of the dynamic configuration, which are given as JSON without the braces.
+     */
+    void configure(String keys) {
+        String answer = request("PATCH", "/config", "{" + keys + "}");
+        if (!answer.startsWith("200")) {
+            throw new IllegalStateException("the configuration wasn't changed: " + answer);
+        }
+    }
+
+    /** Empty if the agent doesn't answer. */
+    String verdictOnWrites() {
+        return get("http://" + address() + ":8008/verdict", Duration.ofSeconds(20))
+                .map(answer -> ChaosEtcd.parse(answer.body()).at("/answers/write/answer").asText())
+                .orElse("");
     }
 
     boolean agentLives() {

@@ -49,7 +49,7 @@ final class HarmlessFaults {
                         Duration.ofNanos(System.nanoTime() - begunNanos).toSeconds(),
                         round,
                         fault,
-                        DeathBench.load());
+                        ChaosCluster.load());
             }
         }
         System.out.println("all held");

@@ -5,10 +5,15 @@ import java.io.UncheckedIOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Arrays;
+import java.util.HashSet;
 import java.util.List;
+import java.util.Set;
 import java.util.concurrent.TimeUnit;
+import java.util.function.Consumer;
+import java.util.stream.Stream;
 
 /**
  * The network namespaces of {@code tools/test/chaos-hosts}: starts, finds, signals and cuts off.
@@ -20,6 +25,8 @@ final class Hosts {
 
     /** A host whose processes fork while they are signalled is looked at again, so often. */
     private static final int SWEEPS = 100;
+
+    private static final Duration POWER_OFF_LIMIT = Duration.ofSeconds(30);
 
     /** Seen from the host that is cut off. */
     enum Direction {
@@ -82,6 +89,44 @@ final class Hosts {
         }
     }
 
+    /** Returns what heals it. */
+    Runnable cutAllButEtcd(String host, List<String> peers) {
+        String addresses = String.join(",", peers.stream().map(Hosts::address).toList());
+        Consumer<String> rules =
+                change -> {
+                    iptables(
+                            host,
+                            change,
+                            "INPUT",
+                            "-s",
+                            addresses,
+                            "-p",
+                            "tcp",
+                            "-m",
+                            "multiport",
+                            "--ports",
+                            "5432,8008",
+                            "-j",
+                            "DROP");
+                    iptables(
+                            host,
+                            change,
+                            "OUTPUT",
+                            "-d",
+                            addresses,
+                            "-p",
+                            "tcp",
+                            "-m",
+                            "multiport",
+                            "--ports",
+                            "5432,8008",
+                            "-j",
+                            "DROP");
+                };
+        rules.accept("-I");
+        return () -> rules.accept("-D");
+    }
+
     /** No packet in or out, to the clients neither. */
     void unplug(String host) {
         iptables(host, "-I", "INPUT", "!", "-i", "lo", "-j", "DROP");
@@ -129,17 +174,28 @@ final class Hosts {
                 .toList();
     }
 
-    /** Kills everything on a host, as if its power went. */
+    /** Kills everything on a host, as if its power went, and waits until its files are closed. */
     void powerOff(String host) {
-        for (int i = 0; i < SWEEPS; i++) {
-            List<Long> left = processes(host);
-            if (left.isEmpty()) {
-                return;
-            }
-            left.forEach(pid -> signal("KILL", pid));
-            pause();
-        }
-        throw new IllegalStateException(host + " can't be powered off: " + processes(host));
+        Set<Long> killed = new HashSet<>();
+        ChaosCluster.require(
+                "the end of all processes of " + host,
+                POWER_OFF_LIMIT,
+                () -> {
+                    List<Long> left = processes(host);
+                    left.forEach(pid -> signal("KILL", pid));
+                    killed.addAll(left);
+                    return left.isEmpty() && killed.stream().allMatch(Hosts::hasEnded);
+                });
+    }
+
+    /**
+     * A process leaves the list of its host with its first thread, but its files stay open until
+     * the last one ends.
+     */
+    private static boolean hasEnded(long pid) {
+        String status = read(pid, "status");
+        return status.isEmpty()
+                || (status.contains("State:\tZ") && status.contains("Threads:\t1\n"));
     }
 
     /** Stops everything on a host, as a hypervisor does. */
@@ -208,6 +264,15 @@ final class Hosts {
 
     private List<String> inside(String host) {
         return List.of("nsenter", "--net=/run/netns/" + prefix + host);
+    }
+
+    static String asPostgres(String... command) {
+        return run(Stream.concat(AS_POSTGRES.stream(), Arrays.stream(command)).toList());
+    }
+
+    /** Returns the output, and fails unless the program succeeds. */
+    static String run(String... command) {
+        return run(List.of(command));
     }
 
     private static String run(List<String> command) {

@@ -20,7 +20,8 @@ import java.util.Random;
  * @param distribution that is run
  * @param incidentEvery every round with a multiple of this number is an incident; 0 for none
  * @param patroni the installation of Patroni that one member runs
- * @param deaths runs {@link DeathBench} instead, with that many deaths
+ * @param table runs {@link FaultTable} instead
+ * @param strain runs {@link Strain} instead, with the cores overloaded for that long
  * @param harmless runs {@link HarmlessFaults} instead, with that many rounds
  */
 record Options(
@@ -32,8 +33,15 @@ record Options(
         Path distribution,
         int incidentEvery,
         Optional<Path> patroni,
-        int deaths,
+        Optional<Table> table,
+        Optional<Duration> strain,
         int harmless) {
+
+    /**
+     * @param samples of each fault with Kumki
+     * @param pgbouncer 1.24 or newer
+     */
+    record Table(int samples, List<TableFault> faults, String pgbouncer) {}
 
     private static final List<String> KNOWN =
             List.of(
@@ -42,7 +50,10 @@ record Options(
                     "--mode",
                     "--incident-every",
                     "--patroni",
-                    "--deaths",
+                    "--table",
+                    "--faults",
+                    "--pgbouncer",
+                    "--strain",
                     "--harmless",
                     "--slot",
                     "--home",
@@ -56,7 +67,10 @@ record Options(
         for (int i = 0; i < args.length; i += 2) {
             if (!KNOWN.contains(args[i])) {
                 throw new IllegalArgumentException(
-                        "unknown option \"" + args[i] + "\"; known are " + KNOWN.subList(0, 7));
+                        "unknown option \""
+                                + args[i]
+                                + "\"; known are "
+                                + KNOWN.subList(0, KNOWN.indexOf("--slot")));
             }
             if (i + 1 == args.length) {
                 throw new IllegalArgumentException("\"" + args[i] + "\" needs a value");
@@ -97,26 +111,40 @@ record Options(
         return new Options(
                 Duration.ofMillis((long) (Double.parseDouble(minutes) * 60_000)),
                 Long.parseLong(seed),
-                mode(values.getOrDefault("--mode", "sync")),
+                named("--mode", values.getOrDefault("--mode", "sync"), Mode.values()),
                 Integer.parseInt(values.getOrDefault("--slot", "")),
                 Path.of(values.getOrDefault("--home", "")),
                 Path.of(values.getOrDefault("--distribution", "")),
                 Integer.parseInt(every),
                 patroni,
-                count(values, "--deaths"),
+                Optional.of(values).filter(_ -> values.containsKey("--table")).map(Options::table),
+                Optional.ofNullable(values.get("--strain"))
+                        .map(_ -> Duration.ofMinutes(count(values, "--strain"))),
                 count(values, "--harmless"));
     }
 
-    private static Mode mode(String name) {
-        return Arrays.stream(Mode.values())
-                .filter(mode -> mode.name().equalsIgnoreCase(name))
+    private static Table table(Map<String, String> values) {
+        List<TableFault> faults =
+                values.containsKey("--faults")
+                        ? Arrays.stream(values.get("--faults").split(",", -1))
+                                .map(name -> named("--faults", name, TableFault.values()))
+                                .toList()
+                        : List.of(TableFault.values());
+        return new Table(
+                count(values, "--table"), faults, values.getOrDefault("--pgbouncer", "pgbouncer"));
+    }
+
+    private static <T extends Enum<T>> T named(String option, String name, T[] known) {
+        return Arrays.stream(known)
+                .filter(one -> one.name().equalsIgnoreCase(name))
                 .findFirst()
                 .orElseThrow(() ->
                         new IllegalArgumentException(
-                                "--mode \""
+                                option
+                                        + " \""
                                         + name
                                         + "\" is none of "
-                                        + Arrays.toString(Mode.values()).toLowerCase(Locale.ROOT)));
+                                        + Arrays.toString(known).toLowerCase(Locale.ROOT)));
     }
 
     private static int count(Map<String, String> values, String option) {
@@ -129,7 +157,12 @@ record Options(
     }
 
     boolean isTrial() {
-        return deaths > 0 || harmless > 0;
+        return usesDefaults() || harmless > 0;
+    }
+
+    /** Whether the timing is the default one, and each node has volumes that can fail. */
+    boolean usesDefaults() {
+        return table.isPresent() || strain.isPresent();
     }
 
     /** In a trial, each node's host has its own etcd member. */
@@ -147,7 +180,8 @@ record Options(
                 distribution,
                 incidentEvery,
                 otherPatroni,
-                deaths,
+                table,
+                strain,
                 harmless);
     }
 }

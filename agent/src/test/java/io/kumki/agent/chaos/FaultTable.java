@@ -1,0 +1,158 @@
+package io.kumki.agent.chaos;
+
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.sql.SQLException;
+import java.time.Duration;
+import java.time.LocalTime;
+import java.time.ZoneId;
+import java.util.ArrayList;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Locale;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Random;
+import java.util.function.Function;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+
+/**
+ * Applies each {@link TableFault} to three machines, and prints the table of docs/bench.md. Kumki
+ * gets several samples in one cluster, and Patroni one sample in a new cluster.
+ */
+final class FaultTable {
+
+    private record Row(TableFault fault, String clients) {}
+
+    private final Options options;
+    private final Random random;
+    private final GeneratedUrls urls;
+    private final Map<Row, List<TableTrial.Sample>> kumki = new LinkedHashMap<>();
+    private final Map<Row, List<TableTrial.Sample>> patroni = new LinkedHashMap<>();
+
+    FaultTable(Options options) throws IOException {
+        this.options = options;
+        this.random = new Random(options.seed());
+        this.urls = GeneratedUrls.of(options);
+    }
+
+    void run() throws SQLException, IOException {
+        Options.Table table = options.table().orElseThrow();
+        if (table.samples() > 0) {
+            measure(
+                    options.with(options.home(), Optional.empty()),
+                    table.faults(),
+                    table.samples(),
+                    kumki);
+        }
+        for (TableFault fault :
+                options.patroni().isPresent() ? table.faults() : List.<TableFault>of()) {
+            Path home = Files.createDirectories(options.home().resolve("patroni-" + fault.name()));
+            Path logs =
+                    Files.createDirectories(options.home().resolve("logs/patroni-" + fault.name()));
+            Files.createSymbolicLink(home.resolve("logs"), logs);
+            measure(options.with(home, options.patroni()), List.of(fault), 1, patroni);
+        }
+        print();
+        if (kumki.values().stream()
+                .flatMap(List::stream)
+                .anyMatch(sample -> sample.lostRows() > 0)) {
+            throw new IllegalStateException("acknowledged rows are lost");
+        }
+    }
+
+    private void measure(
+            Options with,
+            List<TableFault> faults,
+            int samples,
+            Map<Row, List<TableTrial.Sample>> results)
+            throws SQLException, IOException {
+        ChaosCluster cluster = new ChaosCluster(with);
+        try {
+            cluster.startForClients();
+            for (TableFault fault : faults) {
+                for (int i = 0; i < samples; i++) {
+                    String began = "%tT".formatted(LocalTime.now(ZoneId.systemDefault()));
+                    System.out.printf("%s %s begins%n", began, fault);
+                    for (TableTrial.Sample sample : trial(cluster, fault)) {
+                        results.computeIfAbsent(
+                                        new Row(fault, sample.clients()), _ -> new ArrayList<>())
+                                .add(sample);
+                        System.out.printf(
+                                "%s %s, %s: %s; load %s%n",
+                                began,
+                                with.patroni().isPresent() ? "Patroni" : "Kumki",
+                                fault,
+                                sample,
+                                ChaosCluster.load());
+                    }
+                }
+            }
+        } finally {
+            cluster.nodes.forEach(ChaosNode::saveLog);
+        }
+        cluster.nodes.forEach(node -> cluster.hosts.powerOff(node.name));
+    }
+
+    private List<TableTrial.Sample> trial(ChaosCluster cluster, TableFault fault)
+            throws SQLException, IOException {
+        cluster.awaitComplete()
+                .configure("\"synchronous_mode_strict\": " + (fault == TableFault.OTHER_AHEAD));
+        TableFault.Cast cast = TableFault.Cast.of(cluster);
+        fault.dying(cast).ifPresent(cluster::moveEtcdLeaderTo);
+        return new TableTrial(fault, cast, urls)
+                .run(Duration.ofMillis(1_000 + random.nextInt(1_000)));
+    }
+
+    private void print() {
+        System.out.println(
+                "| Fault | Kumki: no writes, s | `/primary` wrong, s | verdict wrong, s | lost rows | Patroni: no writes, s | `/primary` wrong, s | lost rows |");
+        System.out.println("|---|---|---|---|---|---|---|---|");
+        for (Row row : (kumki.isEmpty() ? patroni : kumki).keySet()) {
+            List<TableTrial.Sample> ours = kumki.getOrDefault(row, List.of());
+            List<TableTrial.Sample> theirs = patroni.getOrDefault(row, List.of());
+            boolean direct = row.clients().isEmpty();
+            System.out.println(
+                    Stream.of(
+                                    direct ? row.fault().title : "the same, with " + row.clients(),
+                                    median(ours, TableTrial.Sample::withoutWrites) + range(ours),
+                                    direct ? median(ours, TableTrial.Sample::primaryWrong) : "",
+                                    direct ? median(ours, TableTrial.Sample::verdictWrong) : "",
+                                    lost(ours),
+                                    median(theirs, TableTrial.Sample::withoutWrites),
+                                    direct ? median(theirs, TableTrial.Sample::primaryWrong) : "",
+                                    lost(theirs))
+                            .collect(Collectors.joining(" | ", "| ", " |")));
+        }
+    }
+
+    private static String median(
+            List<TableTrial.Sample> samples, Function<TableTrial.Sample, Duration> figure) {
+        return samples.isEmpty()
+                ? ""
+                : seconds(samples.stream().map(figure).sorted().toList().get(samples.size() / 2));
+    }
+
+    private static String range(List<TableTrial.Sample> samples) {
+        List<Duration> times =
+                samples.stream().map(TableTrial.Sample::withoutWrites).sorted().toList();
+        return times.size() < 2
+                ? ""
+                : " (" + seconds(times.getFirst()) + " to " + seconds(times.getLast()) + ")";
+    }
+
+    private static String seconds(Duration time) {
+        // the last answer comes a moment before the end
+        return time.plusSeconds(2).compareTo(TableTrial.CUT_OFF_AT) > 0
+                ? "over " + TableTrial.CUT_OFF_AT.toSeconds()
+                : String.format(Locale.ROOT, "%.1f", time.toMillis() / 1e3);
+    }
+
+    private static String lost(List<TableTrial.Sample> samples) {
+        return samples.isEmpty()
+                ? ""
+                : String.valueOf(samples.stream().mapToLong(TableTrial.Sample::lostRows).sum());
+    }
+}

@@ -1,0 +1,128 @@
+package io.kumki.agent.chaos;
+
+import java.sql.Connection;
+import java.sql.SQLException;
+import java.sql.Statement;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Locale;
+import java.util.Optional;
+
+/** What Kumki must do in a fault of the table, besides resuming writes and keeping every row. */
+final class TableChecks implements AutoCloseable {
+
+    private static final int POOLER_PORT = 6432;
+    private static final Duration LIMIT = Duration.ofSeconds(60);
+    private static final Duration PROBE = Duration.ofSeconds(2);
+
+    private final TableFault fault;
+    private final TableFault.Cast cast;
+    private final Optional<Long> postmaster;
+    private final int logged;
+    private final Optional<Long> otherPostmaster;
+
+    /**
+     * Clients of a surviving pooler: the first writes during the failover, and the second after it.
+     */
+    private final List<Connection> pooled = new ArrayList<>();
+
+    TableChecks(TableFault fault, TableFault.Cast cast) throws SQLException {
+        this.fault = fault;
+        this.cast = cast;
+        this.postmaster = cast.primary().postmaster();
+        this.logged = cast.other().agentLog().length();
+        this.otherPostmaster = cast.other().postmaster();
+        if (fault == TableFault.PRIMARY_DIES && !cast.other().runsPatroni()) {
+            pooled.add(Client.connect(Client.url(cast.other(), POOLER_PORT)));
+            pooled.add(Client.connect(Client.url(cast.other(), POOLER_PORT)));
+        }
+    }
+
+    void duringFault() throws SQLException {
+        ChaosNode primary = cast.primary();
+        switch (fault) {
+            case PRIMARY_DIES -> {
+                ChaosCluster.require(
+                        "the hold of a surviving pooler",
+                        LIMIT,
+                        () ->
+                                cast.other()
+                                                .agentLog()
+                                                .indexOf("so the pooler holds its clients", logged)
+                                        >= 0);
+                ChaosCluster.pause(Duration.ofMillis(100));
+                write(pooled.getFirst());
+            }
+            case CUT_OFF -> {
+                ChaosCluster.require(
+                        "a closed pooler, and 503 on /primary",
+                        LIMIT,
+                        () ->
+                                primary.status("/primary", PROBE) == 503
+                                        && cast.cluster().hosts.processes(primary.name).stream()
+                                                .noneMatch(pid ->
+                                                        Hosts.read(pid, "cmdline")
+                                                                .contains("pgbouncer.ini")));
+                require(
+                        primary.postmaster().equals(postmaster),
+                        "only the end of its lease turned the primary's clients away");
+            }
+            case DISK_HANGS, NO_SESSIONS -> {
+                ChaosCluster.require(
+                        "cannot_commit in GET /patroni",
+                        LIMIT,
+                        () ->
+                                primary.body("/patroni")
+                                        .contains(
+                                                "\"cause\": \""
+                                                        + fault.name().toLowerCase(Locale.ROOT)));
+                require(
+                        primary.status("/primary", PROBE) == 503,
+                        "/primary answers 200 without commits");
+            }
+            case STANDBY_DIES,
+                    NO_STANDBY,
+                    OTHER_AHEAD,
+                    DISK_FULL,
+                    READ_ONLY,
+                    LOG_HANGS,
+                    REBOOT -> {}
+        }
+    }
+
+    void afterFault() throws SQLException {
+        switch (fault) {
+            case PRIMARY_DIES -> write(pooled.getLast());
+            case OTHER_AHEAD ->
+                    require(
+                            cast.other().postmaster().equals(otherPostmaster),
+                            "the other standby was rewound");
+            case STANDBY_DIES, LOG_HANGS ->
+                    require(
+                            cast.primary().postmaster().equals(postmaster)
+                                    && cast.primary().status("/primary", PROBE) == 200,
+                            "a healthy primary was stopped");
+            case NO_STANDBY, CUT_OFF, DISK_HANGS, DISK_FULL, READ_ONLY, NO_SESSIONS, REBOOT -> {}
+        }
+    }
+
+    private static void write(Connection connection) throws SQLException {
+        try (Statement statement = connection.createStatement()) {
+            statement.execute("INSERT INTO chaos VALUES (0, '', '')");
+        }
+    }
+
+    private static void require(boolean holds, String otherwise) {
+        if (!holds) {
+            throw new IllegalStateException(otherwise);
+        }
+    }
+
+    @Override
+    public void close() throws SQLException {
+        for (Connection connection : pooled) {
+            connection.close();
+        }
+    }
+}

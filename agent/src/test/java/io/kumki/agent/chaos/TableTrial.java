@@ -1,0 +1,209 @@
+package io.kumki.agent.chaos;
+
+import java.io.IOException;
+import java.sql.SQLException;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Queue;
+import java.util.Set;
+import java.util.concurrent.ConcurrentLinkedQueue;
+import java.util.function.BooleanSupplier;
+import java.util.stream.IntStream;
+import java.util.stream.LongStream;
+import java.util.stream.Stream;
+
+/**
+ * One fault, once: it measures what clients, {@code /primary} and the verdict show, and checks the
+ * outcome.
+ */
+final class TableTrial {
+
+    static final Duration CUT_OFF_AT = Duration.ofSeconds(120);
+
+    private static final int SERVER_PORT = 5432;
+    private static final int POOLER_PORT = 6432;
+
+    /**
+     * Writes count as flowing again once this many have been acknowledged in the last two seconds.
+     */
+    private static final int FLOWING = 8;
+
+    /**
+     * @param clients how they connect; empty for one direct client of each server
+     * @param primaryWrong how far into that time the old primary last answered 200
+     * @param verdictWrong how far into that time the verdict last said that clients can write
+     */
+    record Sample(
+            String clients,
+            Duration withoutWrites,
+            long lostRows,
+            Duration primaryWrong,
+            Duration verdictWrong) {}
+
+    private record Gap(long fromNanos, long toNanos) {
+        Duration length() {
+            return Duration.ofNanos(toNanos - fromNanos);
+        }
+    }
+
+    /** A question that was answered with a yes. */
+    private record Yes(long askedNanos, long answeredNanos) {}
+
+    private final TableFault fault;
+    private final TableFault.Cast cast;
+    private final boolean kumki;
+    private final Map<String, List<Client>> groups = new LinkedHashMap<>();
+    private final Queue<Yes> probes = new ConcurrentLinkedQueue<>();
+    private final Queue<Yes> verdicts = new ConcurrentLinkedQueue<>();
+    private volatile boolean asking = true;
+
+    TableTrial(TableFault fault, TableFault.Cast cast, GeneratedUrls urls) {
+        this.fault = fault;
+        this.cast = cast;
+        this.kumki = !cast.primary().runsPatroni();
+        groups.put(
+                "",
+                cast.primaryFirst().stream()
+                        .map(node -> Client.url(node, SERVER_PORT))
+                        .map(
+                                fault == TableFault.NO_SESSIONS
+                                        ? Client::jdbcWithNewSessions
+                                        : Client::jdbc)
+                        .toList());
+        if (fault == TableFault.PRIMARY_DIES && kumki) {
+            groups.put(
+                    "a pooler that survives",
+                    List.of(Client.jdbc(Client.url(cast.other(), POOLER_PORT))));
+        }
+        if (fault == TableFault.PRIMARY_DIES || fault == TableFault.REBOOT) {
+            String way = kumki ? "POOLER" : "DIRECT";
+            groups.put("libpq", List.of(Client.libpq(urls.url(way + "_URL", cast.primaryFirst()))));
+            groups.put(
+                    "pgjdbc",
+                    List.of(Client.jdbc(urls.url(way + "_JDBC_URL", cast.primaryFirst()))));
+        }
+    }
+
+    /** Returns a sample for each kind of client, and leaves the fault undone. */
+    List<Sample> run(Duration delay) throws SQLException, IOException {
+        ChaosCluster.require("writes before the fault", CUT_OFF_AT, this::flows);
+        ChaosCluster.pause(delay);
+        TableChecks checks = new TableChecks(fault, cast);
+        long beganNanos = System.nanoTime();
+        keepAsking(
+                probes,
+                () -> cast.primary().status("/primary", Duration.ofSeconds(1)) == 200,
+                Duration.ofMillis(100));
+        if (kumki) {
+            keepAsking(
+                    verdicts,
+                    () -> cast.other().verdictOnWrites().matches("yes|at_risk"),
+                    Duration.ofMillis(500));
+        }
+        Runnable undo = fault.inject(cast);
+        try {
+            if (kumki) {
+                checks.duringFault();
+            }
+            boolean resumed =
+                    ChaosCluster.await(
+                            CUT_OFF_AT,
+                            () ->
+                                    System.nanoTime() - beganNanos > fault.shortestWatch().toNanos()
+                                            && flows());
+            long endNanos = System.nanoTime();
+            asking = false;
+            groups.values().forEach(group -> group.forEach(Client::stop));
+            if (kumki) {
+                if (!resumed) {
+                    throw new IllegalStateException(
+                            "no writes for "
+                                    + CUT_OFF_AT.toSeconds()
+                                    + " s\n"
+                                    + cast.cluster().describe());
+                }
+                checks.afterFault();
+            }
+            return samples(beganNanos, endNanos, undo);
+        } finally {
+            asking = false;
+            checks.close();
+        }
+    }
+
+    private List<Sample> samples(long beganNanos, long endNanos, Runnable undo)
+            throws SQLException {
+        undo.run();
+        Set<Long> rows = cast.cluster().restartAllAndRead().rows().keySet();
+        Gap outage = longestGap(groups.getOrDefault("", List.of()), beganNanos, endNanos);
+        List<Sample> samples = new ArrayList<>();
+        groups.forEach((name, clients) ->
+                samples.add(
+                        new Sample(
+                                name,
+                                longestGap(clients, beganNanos, endNanos).length(),
+                                commits(clients)
+                                        .filter(commit -> !rows.contains(commit.id()))
+                                        .count(),
+                                wrong(probes, outage),
+                                wrong(verdicts, outage))));
+        return samples;
+    }
+
+    private boolean flows() {
+        long since = System.nanoTime() - Duration.ofSeconds(2).toNanos();
+        return groups.values().stream()
+                .allMatch(group ->
+                        commits(group).filter(commit -> commit.answeredNanos() - since > 0).count()
+                                >= FLOWING);
+    }
+
+    private static Stream<Client.Commit> commits(List<Client> clients) {
+        return clients.stream().flatMap(client -> client.commits().stream());
+    }
+
+    private static Gap longestGap(List<Client> clients, long beganNanos, long endNanos) {
+        long[] times =
+                LongStream.concat(
+                                commits(clients)
+                                        .mapToLong(Client.Commit::answeredNanos)
+                                        .filter(time ->
+                                                time - beganNanos > 0 && endNanos - time > 0),
+                                LongStream.of(beganNanos, endNanos))
+                        .sorted()
+                        .toArray();
+        return IntStream.range(1, times.length)
+                .mapToObj(i -> new Gap(times[i - 1], times[i]))
+                .max(Comparator.comparing(Gap::length))
+                .orElseThrow();
+    }
+
+    private static Duration wrong(Queue<Yes> answers, Gap outage) {
+        return Duration.ofNanos(
+                answers.stream()
+                        .filter(yes ->
+                                yes.askedNanos() - outage.fromNanos() > 0
+                                        && outage.toNanos() - yes.answeredNanos() > 0)
+                        .mapToLong(yes -> yes.answeredNanos() - outage.fromNanos())
+                        .max()
+                        .orElse(0));
+    }
+
+    private void keepAsking(Queue<Yes> answers, BooleanSupplier question, Duration pause) {
+        Thread.ofPlatform()
+                .daemon()
+                .start(() -> {
+                    while (asking) {
+                        ChaosCluster.pause(pause);
+                        long askedNanos = System.nanoTime();
+                        if (question.getAsBoolean()) {
+                            answers.add(new Yes(askedNanos, System.nanoTime()));
+                        }
+                    }
+                });
+    }
+}
