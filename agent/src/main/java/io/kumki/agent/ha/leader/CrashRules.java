@@ -66,19 +66,17 @@ public final class CrashRules {
     /**
      * PostgreSQL restarts its processes after a backend crashes, so the server runs between
      * crashes. It also keeps running with a full volume, or without new sessions. A clean hand-over
-     * is tried once for each of these.
+     * is tried once for each of these. A server that still can't commit is then stopped by force.
      */
     static Optional<Decision> handsOverWhileUp(Situation s) {
         Crashes crashes = s.memory().leader().crashes();
         Optional<String> loop = CrashLoop.loop(s);
-        Optional<String> trouble =
-                loop.or(() ->
-                        Stalls.of(s)
-                                .filter(stall -> Stalls.isOverdue(s, stall))
-                                .map(Stall::described));
+        Optional<String> stall =
+                Stalls.of(s).filter(found -> Stalls.isOverdue(s, found)).map(Stall::described);
+        Optional<String> trouble = crashes.handOverTried() ? stall : loop.or(() -> stall);
         List<Member> asked =
                 trouble.isEmpty() ? List.of() : OtherMembers.toAsk(s, Optional.empty());
-        if (s.paused() || crashes.handOverTried() || asked.isEmpty()) {
+        if (s.paused() || asked.isEmpty()) {
             return Optional.empty();
         }
         if (s.peers().isEmpty()) {
@@ -98,6 +96,10 @@ public final class CrashRules {
                         .anyMatch(member -> StepDownRules.streamsFromHere(s, member));
         if (!streams) {
             return Optional.empty();
+        }
+        if (crashes.handOverTried()) {
+            return FailedLeaderRules.handOver(s, trouble.get())
+                    .map(handOver -> FailedLeaderRules.stopsFirst(s, trouble.get(), handOver));
         }
         return Optional.of(
                 Decision.of(

@@ -97,18 +97,17 @@ public final class HandOverRules {
                                     s,
                                     stepDown,
                                     "the agent missed the server's shutdown, so the end of its WAL is unknown")
-                            : cutShort(s, stepDown));
+                            : toSynchronous(s, stepDown, "the server did not shut down cleanly"));
         }
         return handOver(s, stepDown);
     }
 
     /**
-     * The stop exceeded its limit, so the end of the WAL is unknown. Only a synchronous standby may
-     * take over, because it has every acknowledged commit. In a quorum no single standby is sure
-     * to, so the members vote even if a candidate was named.
+     * No member is known to have the end of the WAL. Only a synchronous standby may take over,
+     * because it has every acknowledged commit. In a quorum no single standby is sure to, so the
+     * members vote even if a candidate was named.
      */
-    private static Decision cutShort(Situation s, StepDown stepDown) {
-        String why = "the server did not shut down cleanly";
+    private static Decision toSynchronous(Situation s, StepDown stepDown, String why) {
         SyncState sync = s.cluster().sync();
         boolean votes = sync.syncQuorum() > 0;
         boolean confirmed =
@@ -172,7 +171,15 @@ public final class HandOverRules {
         boolean stopped = s.server().postmaster() == LocalServer.Postmaster.STOPPED;
         boolean ending = s.endingAsked();
         if (stopped && !ending && s.since(shutdown.knownNanos()).compareTo(HAND_OVER_BUDGET) > 0) {
-            return Optional.of(takeBack(s, stepDown, OtherMembers.describe(refusals)));
+            String why = OtherMembers.describe(refusals);
+            // a server that was stopped for its trouble would only have that trouble again
+            return Optional.of(
+                    stepDown.requested()
+                            ? takeBack(s, stepDown, why)
+                            : toSynchronous(
+                                    s,
+                                    stepDown,
+                                    "no member has the last WAL record (" + why + ")"));
         }
         return ending
                 ? Optional.empty()
@@ -197,7 +204,7 @@ public final class HandOverRules {
 
     private static Decision takeBack(Situation s, StepDown stepDown, String why) {
         List<Action> actions = new ArrayList<>();
-        if (stepDown.requestRevision() != 0) { // a crash loop has no request
+        if (stepDown.requested()) {
             actions.add(clearOwn(stepDown));
         }
         // after an absence, RecoveryRules asks the others first

@@ -92,6 +92,11 @@ public record LeaderMemory(
         public static StepDown unasked(long nowNanos) {
             return new StepDown(0, Optional.empty(), nowNanos, Optional.empty(), Optional.empty());
         }
+
+        /** Whether it serves a request. */
+        public boolean requested() {
+            return requestRevision != 0;
+        }
     }
 
     /** The limit of a start and the reason for a stop end when the server is up. */

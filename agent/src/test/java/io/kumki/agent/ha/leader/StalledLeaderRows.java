@@ -82,6 +82,24 @@ public final class StalledLeaderRows {
                         "leader.server-silent"));
     }
 
+    private static Situations triedCleanly(Situations s) {
+        return s.memory(m -> m.inLeader(it -> it.withCrashes(it.crashes().withHandOverTried())));
+    }
+
+    private static Situations fullAndAsynchronous(int seconds) {
+        return leader().heard("n2", peer(1000)).stalls(Cause.FULL, ofSeconds(seconds));
+    }
+
+    private static Situations lastRecordMissed(Situations s) {
+        return s.stopped(ClusterState.SHUT_DOWN, false)
+                .steppingDown(Optional.of(ofSeconds(6)), Optional.empty())
+                .memory(m ->
+                        m.inLeader(it ->
+                                it.withStepDown(
+                                        it.stepDown().map(step -> step.withRequestRevision(0)))))
+                .heard("n2", peer(999));
+    }
+
     private static Stream<Arguments> causes() {
         return Stream.of(
                 row("a read-only volume", fast(Cause.STORAGE_FAILS, 3), FORCES),
@@ -97,12 +115,34 @@ public final class StalledLeaderRows {
                 row("no new sessions: a clean stop", fast(Cause.NO_SESSIONS, 11), STEPS_DOWN),
                 row(
                         "no new sessions after a clean stop failed",
-                        fast(Cause.NO_SESSIONS, 11)
-                                .memory(m ->
-                                        m.inLeader(it ->
-                                                it.withCrashes(it.crashes().withHandOverTried()))),
+                        triedCleanly(fast(Cause.NO_SESSIONS, 11)),
                         FORCES),
                 row("a full volume", fast(Cause.FULL, 3), STEPS_DOWN),
+                row(
+                        "a full volume after a clean stop failed",
+                        triedCleanly(fast(Cause.FULL, 3)),
+                        FORCES),
+                row(
+                        "the same without synchronous mode, in time",
+                        triedCleanly(fullAndAsynchronous(300)),
+                        "leader.holds-lock"),
+                row(
+                        "the same without synchronous mode, too late",
+                        triedCleanly(fullAndAsynchronous(301)),
+                        FORCES),
+                row(
+                        "the same, and all volumes are full",
+                        triedCleanly(fast(Cause.FULL, 3))
+                                .heard("n2", peer(1000).impairedBy("no room")),
+                        "leader.holds-lock"),
+                row(
+                        "stopped for its trouble, and the synchronous standby lacks the last record",
+                        lastRecordMissed(synchronous()),
+                        "switchover.hands-over-unclean"),
+                row(
+                        "stopped for its trouble, and an asynchronous standby lacks the last record",
+                        lastRecordMissed(leader()),
+                        "switchover.takes-lead-back"),
                 row(
                         "all volumes are full",
                         fast(Cause.FULL, 3).heard("n2", peer(1000).impairedBy("no room")),
