@@ -19,7 +19,8 @@ final class TableChecks implements AutoCloseable {
     private final TableFault fault;
     private final TableFault.Cast cast;
     private final Optional<Long> postmaster;
-    private final int logged;
+    private final int primaryLogged;
+    private final int otherLogged;
     private final Optional<Long> otherPostmaster;
 
     /**
@@ -31,7 +32,8 @@ final class TableChecks implements AutoCloseable {
         this.fault = fault;
         this.cast = cast;
         this.postmaster = cast.primary().postmaster();
-        this.logged = cast.other().agentLog().length();
+        this.primaryLogged = cast.primary().agentLog().length();
+        this.otherLogged = cast.other().agentLog().length();
         this.otherPostmaster = cast.other().postmaster();
         if (fault == TableFault.PRIMARY_DIES && !cast.other().runsPatroni()) {
             pooled.add(Client.connect(Client.url(cast.other(), POOLER_PORT)));
@@ -49,7 +51,9 @@ final class TableChecks implements AutoCloseable {
                         () ->
                                 cast.other()
                                                 .agentLog()
-                                                .indexOf("so the pooler holds its clients", logged)
+                                                .indexOf(
+                                                        "so the pooler holds its clients",
+                                                        otherLogged)
                                         >= 0);
                 ChaosCluster.pause(Duration.ofMillis(100));
                 write(pooled.getFirst());
@@ -103,7 +107,14 @@ final class TableChecks implements AutoCloseable {
                             cast.primary().postmaster().equals(postmaster)
                                     && cast.primary().status("/primary", PROBE) == 200,
                             "a healthy primary was stopped");
-            case NO_STANDBY, CUT_OFF, DISK_HANGS, DISK_FULL, READ_ONLY, NO_SESSIONS, REBOOT -> {}
+            case DISK_FULL ->
+                    require(
+                            cast.primary()
+                                            .agentLog()
+                                            .indexOf("checkpoint before stop failed", primaryLogged)
+                                    < 0,
+                            "the agent's checkpoint crashed the server");
+            case NO_STANDBY, CUT_OFF, DISK_HANGS, READ_ONLY, NO_SESSIONS, REBOOT -> {}
         }
     }
 

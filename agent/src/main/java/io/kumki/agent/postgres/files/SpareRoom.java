@@ -16,9 +16,6 @@ import org.slf4j.LoggerFactory;
 public final class SpareRoom {
     private static final Logger LOG = LoggerFactory.getLogger(SpareRoom.class);
 
-    /** A file system may refuse a new file with this much left. */
-    private static final long FULL_BYTES = 1L << 20;
-
     /** By how much the file may grow while the volume is full. */
     private static final int GROWTH_BYTES = 4096;
 
@@ -33,7 +30,7 @@ public final class SpareRoom {
         try {
             changed = AtomicFiles.replace(file, content, access);
         } catch (IOException noRoom) {
-            if (target.toFile().getUsableSpace() >= FULL_BYTES || !Files.isRegularFile(spare)) {
+            if (!FullVolume.holds(spare) || !Files.isRegularFile(spare)) {
                 throw noRoom;
             }
             swap(target, content, spare);

@@ -2,6 +2,7 @@ package io.kumki.agent.postgres.health;
 
 import io.kumki.agent.ha.model.LocalServer;
 import io.kumki.agent.ha.model.Stall;
+import io.kumki.agent.postgres.files.FullVolume;
 import io.kumki.agent.postgres.files.PostmasterPid;
 import io.kumki.agent.postgres.files.ProcessIdentity;
 import io.kumki.agent.postgres.process.Heartbeat;
@@ -9,7 +10,6 @@ import io.kumki.agent.postgres.process.ServerProcess;
 import io.kumki.agent.postgres.settings.Installation;
 import io.kumki.common.background.PeriodicWork;
 import io.kumki.dcs.cluster.Lsn;
-import java.io.File;
 import java.io.IOException;
 import java.nio.file.AccessDeniedException;
 import java.nio.file.AccessMode;
@@ -43,9 +43,6 @@ public final class StallWatch implements AutoCloseable {
 
     /** A shorter stall isn't reported. A large sort, for example, fills a volume for a moment. */
     private static final Duration SHORTEST = Duration.ofSeconds(3);
-
-    /** PostgreSQL extends a table by up to half as much at once. */
-    private static final long FULL_BYTES = 1L << 20;
 
     /**
      * The flush position, and the processes that wait for a file or, for a second, for a standby.
@@ -238,8 +235,7 @@ public final class StallWatch implements AutoCloseable {
                         "its storage takes no writes (" + e.getMessage() + ")");
                 return;
             }
-            File volume = directory.toFile();
-            if (volume.getUsableSpace() < FULL_BYTES && volume.getTotalSpace() > 0) {
+            if (FullVolume.holds(directory)) {
                 trouble.seen(Stall.Cause.FULL, "the volume of " + directory + " is full");
                 return;
             }

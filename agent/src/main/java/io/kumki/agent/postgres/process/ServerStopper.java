@@ -4,6 +4,7 @@ import io.kumki.agent.ha.model.CleanShutdown;
 import io.kumki.agent.ha.model.Durations;
 import io.kumki.agent.ha.model.LocalServer.ClusterState;
 import io.kumki.agent.postgres.files.ControlFile;
+import io.kumki.agent.postgres.files.FullVolume;
 import io.kumki.agent.postgres.files.ProcessIdentity;
 import io.kumki.agent.postgres.process.ServerProcess.Signal;
 import io.kumki.agent.postgres.programs.OperationResult;
@@ -134,7 +135,7 @@ public final class ServerStopper {
         ProcessIdentity server = running.get();
         orphans.follow(server);
         Deadline whole = Deadline.in(Duration.ofDays(365));
-        if (mode == StopMode.FAST && process.accepting()) {
+        if (mode == StopMode.FAST && process.accepting() && hasRoomForCheckpoint()) {
             awaitCheckpoint(server, limit.orElse(Duration.ZERO));
         }
         Deadline deadline = Deadline.in(limit.orElse(Duration.ofDays(365)));
@@ -265,6 +266,11 @@ public final class ServerStopper {
                     .log("control file can't be read during shutdown");
             return false;
         }
+    }
+
+    /** Without room, a checkpoint crashes the server, and so disconnects its standbys. */
+    private boolean hasRoomForCheckpoint() {
+        return !FullVolume.holds(installation.dataDir());
     }
 
     /** The thread of a checkpoint that hangs ends with the server. */
