@@ -54,11 +54,12 @@ public final class LogOutput {
     public static void configure(LogSettings settings) throws IOException {
         Handler handler =
                 LogQueue.start(
-                        () -> handler(settings), Math.max(SMALLEST_QUEUE, settings.maxQueueSize()));
+                        () -> handler(settings),
+                        () -> console(settings),
+                        Math.max(SMALLEST_QUEUE, settings.maxQueueSize()));
         LogManager.getLogManager().reset();
         KEPT.clear();
         Level level = level(settings.level());
-
         ROOT.addHandler(handler);
         ROOT.setLevel(level);
         for (String name : QUIET) {
@@ -84,10 +85,16 @@ public final class LogOutput {
     }
 
     private static Handler handler(LogSettings settings) throws IOException {
-        Handler handler =
-                settings.file().isEmpty()
-                        ? new ConsoleHandler()
-                        : new LogFile(settings.file().get());
+        return settings.file().isEmpty()
+                ? console(settings)
+                : formatted(new LogFile(settings.file().get()), settings);
+    }
+
+    private static Handler console(LogSettings settings) {
+        return formatted(new ConsoleHandler(), settings);
+    }
+
+    private static Handler formatted(Handler handler, LogSettings settings) {
         handler.setLevel(Level.ALL);
         handler.setFormatter(settings.json() ? new JsonLine(settings.staticFields()) : new Line());
         return handler;

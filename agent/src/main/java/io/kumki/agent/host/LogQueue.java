@@ -2,6 +2,7 @@ package io.kumki.agent.host;
 
 import java.io.IOException;
 import java.time.Duration;
+import java.util.Optional;
 import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.Callable;
 import java.util.concurrent.CompletableFuture;
@@ -11,6 +12,7 @@ import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.Supplier;
 import java.util.logging.ErrorManager;
 import java.util.logging.Handler;
 import java.util.logging.Level;
@@ -35,29 +37,31 @@ final class LogQueue extends Handler {
             new Waiting(new LogRecord(Level.OFF, ""), new CountDownLatch(0));
 
     private final BlockingQueue<Waiting> queue;
-    private final CompletableFuture<Handler> target = new CompletableFuture<>();
+    private final CompletableFuture<Boolean> openedInTime = new CompletableFuture<>();
     private final AtomicInteger unwritten = new AtomicInteger();
     private final AtomicLong dropped = new AtomicLong();
     private final Thread writer;
+    private volatile Optional<Handler> target = Optional.empty();
     private volatile boolean closed;
 
-    private LogQueue(Callable<Handler> open, int size) {
+    private LogQueue(Callable<Handler> open, Supplier<Handler> console, int size) {
         this.queue = new LinkedBlockingQueue<>(size);
-        this.writer = Thread.ofPlatform().daemon().name("log").unstarted(() -> run(open));
+        this.writer = Thread.ofPlatform().daemon().name("log").unstarted(() -> run(open, console));
     }
 
     /**
      * A log that doesn't respond gets its records once it does.
      *
+     * @param console takes the records if {@code open} hangs first and then fails
      * @throws IOException if {@code open} fails at once
      */
-    static LogQueue start(Callable<Handler> open, int size) throws IOException {
-        LogQueue log = new LogQueue(open, size);
+    static LogQueue start(Callable<Handler> open, Supplier<Handler> console, int size)
+            throws IOException {
+        LogQueue log = new LogQueue(open, console, size);
         log.writer.start();
         try {
-            log.target
-                    .copy()
-                    .completeOnTimeout(log, LONGEST_WAIT.toMillis(), TimeUnit.MILLISECONDS)
+            log.openedInTime
+                    .completeOnTimeout(false, LONGEST_WAIT.toMillis(), TimeUnit.MILLISECONDS)
                     .join();
             return log;
         } catch (CompletionException e) {
@@ -67,11 +71,7 @@ final class LogQueue extends Handler {
 
     /** The records that were dropped here, or that the file couldn't take. */
     long lost() {
-        return dropped.get()
-                + (target.state() == java.util.concurrent.Future.State.SUCCESS
-                                && target.resultNow() instanceof LogFile file
-                        ? file.lost()
-                        : 0);
+        return dropped.get() + (target.orElse(null) instanceof LogFile file ? file.lost() : 0);
     }
 
     @Override
@@ -90,15 +90,23 @@ final class LogQueue extends Handler {
         }
     }
 
-    private void run(Callable<Handler> open) {
+    private void run(Callable<Handler> open, Supplier<Handler> console) {
         Handler out;
         try {
             out = open.call();
-            target.complete(out);
         } catch (Exception e) {
-            target.completeExceptionally(e);
-            return;
+            if (openedInTime.completeExceptionally(e)) {
+                return;
+            }
+            out = console.get();
+            out.publish(
+                    new LogRecord(
+                            Level.SEVERE,
+                            "can't open the log, so its records go to standard error until the next reload: "
+                                    + e.getMessage()));
         }
+        target = Optional.of(out);
+        openedInTime.complete(true);
         try {
             long reported = 0;
             while (!closed || !queue.isEmpty()) {

@@ -2,11 +2,13 @@ package io.kumki.agent.host;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import java.io.IOException;
 import java.util.List;
 import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.Semaphore;
+import java.util.logging.ConsoleHandler;
 import java.util.logging.Handler;
 import java.util.logging.Level;
 import java.util.logging.LogRecord;
@@ -41,7 +43,7 @@ class LogQueueTest {
 
     @Test
     void aLogThatHangsBlocksNoCallerAndReportsWhatItDropped() throws Exception {
-        LogQueue log = LogQueue.start(() -> hanging, 2);
+        LogQueue log = LogQueue.start(() -> hanging, ConsoleHandler::new, 2);
         log.publish(new LogRecord(Level.INFO, "first"));
         entered.await();
 
@@ -68,6 +70,7 @@ class LogQueueTest {
                             disk.acquire();
                             return hanging;
                         },
+                        ConsoleHandler::new,
                         2);
         log.publish(new LogRecord(Level.INFO, "first"));
         log.close();
@@ -75,5 +78,24 @@ class LogQueueTest {
         disk.release(10);
 
         assertThat(List.of(written.take(), written.take())).containsExactly("first", "closed");
+    }
+
+    @Test
+    void aLogThatHangsAndThenFailsToOpenIsReplacedByTheConsole() throws Exception {
+        LogQueue log =
+                LogQueue.start(
+                        () -> {
+                            disk.acquire();
+                            throw new IOException("Input/output error");
+                        },
+                        () -> hanging,
+                        2);
+        log.publish(new LogRecord(Level.INFO, "first"));
+
+        disk.release(10);
+
+        assertThat(written.take()).contains("can't open the log", "Input/output error");
+        assertThat(written.take()).isEqualTo("first");
+        log.close();
     }
 }
