@@ -94,34 +94,8 @@ final class Hosts {
         String addresses = String.join(",", peers.stream().map(Hosts::address).toList());
         Consumer<String> rules =
                 change -> {
-                    iptables(
-                            host,
-                            change,
-                            "INPUT",
-                            "-s",
-                            addresses,
-                            "-p",
-                            "tcp",
-                            "-m",
-                            "multiport",
-                            "--ports",
-                            "5432,8008",
-                            "-j",
-                            "DROP");
-                    iptables(
-                            host,
-                            change,
-                            "OUTPUT",
-                            "-d",
-                            addresses,
-                            "-p",
-                            "tcp",
-                            "-m",
-                            "multiport",
-                            "--ports",
-                            "5432,8008",
-                            "-j",
-                            "DROP");
+                    dropServerAndApi(host, change, "INPUT", "-s", addresses);
+                    dropServerAndApi(host, change, "OUTPUT", "-d", addresses);
                 };
         rules.accept("-I");
         return () -> rules.accept("-D");
@@ -253,6 +227,24 @@ final class Hosts {
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
         }
+    }
+
+    private void dropServerAndApi(
+            String host, String change, String chain, String side, String addresses) {
+        iptables(
+                host,
+                change,
+                chain,
+                side,
+                addresses,
+                "-p",
+                "tcp",
+                "-m",
+                "multiport",
+                "--ports",
+                "5432,8008",
+                "-j",
+                "DROP");
     }
 
     private void iptables(String host, String... arguments) {
