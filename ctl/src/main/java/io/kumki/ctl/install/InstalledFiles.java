@@ -12,7 +12,6 @@ import io.kumki.ctl.setup.Template;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 
@@ -156,55 +155,8 @@ record InstalledFiles(Path root) {
         write(MachineFiles.NODE, files.node(MachineFiles.TLS), Disk.Access.POSTGRES);
     }
 
-    /** Replaces the certificates, and the lists of addresses that the operator hasn't edited. */
-    void update(Description before, Bundle bundle, Console console) throws IOException {
-        warnOfOtherRepository(bundle, console);
-        keepForeignCertificates(bundle, console);
-        switchCertificates(bundle);
-        for (MachineFiles.Passage passage : MachineFiles.PASSAGES) {
-            String old = "\n" + passage.lines().apply(before);
-            String wanted = "\n" + passage.lines().apply(bundle.cluster());
-            String text = text(passage.file());
-            if (old.equals(wanted)
-                    || text.contains(wanted)
-                    || (passage.file().equals(MachineFiles.ETCD) && !bundle.machine().etcd())) {
-                continue;
-            }
-            if (text.contains(old)) {
-                Disk.rewrite(at(passage.file()), text.replace(old, wanted));
-                console.print("Updated " + passage.setting() + " in " + at(passage.file()) + ".");
-            } else {
-                console.printError(
-                        "Warning: %s in %s was edited, so it stays as it is. The bundle would set:%s"
-                                .formatted(passage.setting(), at(passage.file()), wanted));
-            }
-        }
-        record(bundle);
-    }
-
-    /** Shows no value, because one of them is the passphrase. */
-    private void warnOfOtherRepository(Bundle bundle, Console console) {
-        if (bundle.cluster().options().backups().isEmpty()) {
-            return;
-        }
-        Map<String, String> offered = BackupPlace.options(bundle);
-        for (String key : List.of("repo1-path", "repo1-cipher-pass")) {
-            if (text(MachineFiles.PGBACKREST)
-                    .lines()
-                    .map(line -> line.strip().split("\\s*=\\s*", 2))
-                    .anyMatch(pair ->
-                            pair.length == 2
-                                    && pair[0].equals(key)
-                                    && !pair[1].equals(offered.get(key)))) {
-                console.printError(
-                        "Warning: %s in %s differs from the bundle's, which a new machine or a recovery would use. See \"Change the repository\" in docs/tasks/machines.md."
-                                .formatted(key, at(MachineFiles.PGBACKREST)));
-            }
-        }
-    }
-
     /** A file that the operator has put in place of a link may be the only copy of a key. */
-    private void keepForeignCertificates(Bundle bundle, Console console) throws IOException {
+    void keepForeignCertificates(Bundle bundle, Console console) throws IOException {
         for (var offered : bundle.tlsFiles().entrySet()) {
             Path file = MachineFiles.TLS.resolve(offered.getKey());
             boolean own =
@@ -223,7 +175,7 @@ record InstalledFiles(Path root) {
     }
 
     /** Each file is a link through the link {@code current}, so that all change in one step. */
-    private void switchCertificates(Bundle bundle) throws IOException {
+    void switchCertificates(Bundle bundle) throws IOException {
         Map<String, String> files = bundle.tlsFiles();
         if (files.entrySet().stream()
                 .allMatch(file ->
@@ -249,7 +201,7 @@ record InstalledFiles(Path root) {
         }
     }
 
-    private void record(Bundle bundle) throws IOException {
+    void record(Bundle bundle) throws IOException {
         write(MACHINE, bundle.machine() + "\n", Disk.Access.PUBLIC);
         write(
                 DESCRIPTION,
@@ -282,7 +234,7 @@ record InstalledFiles(Path root) {
     }
 
     /** The old file may have the only copy of a passphrase. */
-    private void writeKeepingOld(Path file, String text, Disk.Access access) throws IOException {
+    void writeKeepingOld(Path file, String text, Disk.Access access) throws IOException {
         String old = text(file);
         if (!old.isEmpty() && !old.equals(text)) {
             write(unusedName(Path.of(file + ".before-kumki")), old, Disk.Access.PRIVATE);
@@ -298,7 +250,7 @@ record InstalledFiles(Path root) {
         return name;
     }
 
-    private void write(Path file, String text, Disk.Access access) throws IOException {
+    void write(Path file, String text, Disk.Access access) throws IOException {
         Disk.write(
                 at(file),
                 text,

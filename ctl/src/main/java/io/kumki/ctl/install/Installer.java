@@ -6,7 +6,6 @@ import io.kumki.ctl.console.CtlException;
 import io.kumki.ctl.output.YamlText;
 import io.kumki.ctl.session.Session;
 import io.kumki.ctl.setup.Bundle;
-import io.kumki.ctl.setup.Credentials;
 import io.kumki.ctl.setup.Description;
 import io.kumki.ctl.setup.Disk;
 import io.kumki.ctl.setup.Machine;
@@ -38,7 +37,7 @@ public record Installer(Session session, Bundle bundle, InstallRequest request) 
         InstalledFiles target = new InstalledFiles(root.toAbsolutePath().normalize());
         Optional<Description> before = check(target);
         if (before.isPresent()) {
-            target.update(before.get(), bundle, session.console());
+            new FileUpdate(target).apply(before.get(), bundle, session.console());
         } else {
             MachineFiles files = files(Optional.empty());
             target.requireUnused(files);
@@ -64,7 +63,7 @@ public record Installer(Session session, Bundle bundle, InstallRequest request) 
         try (var _ = Disk.lock(Path.of("/run/kumki-install.lock"))) {
             Optional<Description> before = check(HERE);
             if (before.isPresent()) {
-                update(before.get(), consents);
+                new Update(session, bundle).apply(before.get(), consents);
             } else {
                 installFirst(consents);
             }
@@ -235,38 +234,6 @@ public record Installer(Session session, Bundle bundle, InstallRequest request) 
         LocalProgram.require("systemctl", "daemon-reload");
         SystemdUnit.of(bundle.machine())
                 .forEach(unit -> unit.control("enable", "--now", "--no-block"));
-    }
-
-    /** A service that the operator has stopped stays stopped. */
-    private void update(Description before, Set<Consent> consents) throws IOException {
-        if (before.revision().caStep() != bundle.cluster().revision().caStep()
-                && !consents.contains(Consent.IGNORE_OTHERS)) {
-            try (Trial trial = new Trial(session, bundle)) {
-                trial.requireMutualTrust();
-            }
-        }
-        // etcd reads its CAs only when it starts
-        if (bundle.machine().etcd()
-                && !HERE.text(MachineFiles.TLS.resolve(Credentials.Names.ETCD.authorities()))
-                        .equals(bundle.etcd().authorities())) {
-            HERE.note(InstalledFiles.Pending.etcd_restart);
-        }
-        HERE.update(before, bundle, session.console());
-        if (SystemdUnit.kumki.isReady()) {
-            SystemdUnit.kumki.control("reload");
-        }
-        HERE.finish(
-                InstalledFiles.Pending.etcd_restart,
-                () -> {
-                    print("Restarting etcd, because its CAs have changed.");
-                    SystemdUnit.etcd.control("try-restart", "--no-block");
-                });
-        print(
-                "%s has revision %d. Its certificates are valid until %s."
-                        .formatted(
-                                bundle.machine().name(),
-                                bundle.cluster().revision().number(),
-                                bundle.validUntil()));
     }
 
     private MachineFiles files(Optional<Integer> major) throws IOException {

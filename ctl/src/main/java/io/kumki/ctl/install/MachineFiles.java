@@ -7,11 +7,7 @@ import io.kumki.ctl.setup.Machine;
 import io.kumki.ctl.setup.StorageOptions;
 import io.kumki.ctl.setup.Template;
 import java.nio.file.Path;
-import java.util.ArrayList;
-import java.util.List;
-import java.util.function.Function;
 import java.util.stream.Collectors;
-import java.util.stream.Stream;
 
 /** The texts of a machine's configuration files. */
 record MachineFiles(Bundle bundle, LocalSoftware software, InstallRequest request) {
@@ -23,22 +19,6 @@ record MachineFiles(Bundle bundle, LocalSoftware software, InstallRequest reques
     static final Path ETCD_UNIT = Path.of("/etc/systemd/system/etcd.service.d/kumki.conf");
     static final Path ETCD_DATA = Path.of("/var/lib/etcd/kumki");
     static final Path PGBACKREST = Path.of("/etc/pgbackrest.conf");
-
-    /**
-     * Lines that follow the description in later installations, unless the operator has edited
-     * them.
-     */
-    record Passage(Path file, String setting, Function<Description, String> lines) {}
-
-    static final List<Passage> PASSAGES =
-            List.of(
-                    new Passage(NODE, "etcd3.hosts", MachineFiles::etcdHosts),
-                    new Passage(NODE, "restapi.allowlist", MachineFiles::allowlist),
-                    new Passage(NODE, "postgresql.pg_hba", MachineFiles::accessRules),
-                    new Passage(
-                            ETCD,
-                            "ETCD_INITIAL_CLUSTER",
-                            cluster -> etcdServers(EtcdStart.founding(cluster.layout()))));
 
     String node(Path tls) {
         Description cluster = bundle.cluster();
@@ -110,11 +90,11 @@ record MachineFiles(Bundle bundle, LocalSoftware software, InstallRequest reques
                 .text();
     }
 
-    private static String etcdServers(EtcdStart start) {
+    static String etcdServers(EtcdStart start) {
         return "ETCD_INITIAL_CLUSTER=" + String.join(",", start.servers()) + "\n";
     }
 
-    private static String etcdHosts(Description cluster) {
+    static String etcdHosts(Description cluster) {
         return "  hosts: "
                 + Template.list(
                         cluster.layout().etcdUrls().stream()
@@ -123,29 +103,13 @@ record MachineFiles(Bundle bundle, LocalSoftware software, InstallRequest reques
                 + "\n";
     }
 
-    private static String allowlist(Description cluster) {
-        return "  allowlist: " + Template.list(ownNetworks(cluster)) + "\n";
+    static String allowlist(Description cluster) {
+        return "  allowlist: " + Template.list(AccessRules.ownNetworks(cluster)) + "\n";
     }
 
-    /**
-     * The first and the last rule are fixed, so that one list of rules is never a part of another.
-     */
-    private static String accessRules(Description cluster) {
-        List<String> rules = new ArrayList<>();
-        for (String network : ownNetworks(cluster)) {
-            rules.add("hostssl all all " + network + " scram-sha-256");
-            rules.add("hostssl replication replicator " + network + " scram-sha-256");
-        }
-        rules.add("host all " + String.join(",", Clients.CLUSTER_ROLES) + " all reject");
-        cluster.clients()
-                .networks()
-                .forEach(network -> rules.add("hostssl all all " + network + " scram-sha-256"));
-        rules.add("local all postgres peer");
-        return rules.stream().map(rule -> "    - " + rule + "\n").collect(Collectors.joining());
-    }
-
-    private static List<String> ownNetworks(Description cluster) {
-        return Stream.concat(Stream.of("127.0.0.1/32"), cluster.layout().networks().stream())
-                .toList();
+    static String accessRules(Description cluster) {
+        return AccessRules.of(cluster).stream()
+                .map(rule -> "    - " + rule + "\n")
+                .collect(Collectors.joining());
     }
 }
