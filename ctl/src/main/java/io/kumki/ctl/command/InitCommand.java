@@ -5,6 +5,7 @@ import io.kumki.ctl.setup.ClusterDirectory;
 import io.kumki.ctl.setup.Credentials;
 import io.kumki.ctl.setup.Description;
 import io.kumki.ctl.setup.Disk;
+import io.kumki.ctl.setup.Edition;
 import io.kumki.ctl.setup.Layout;
 import io.kumki.ctl.setup.Machine;
 import io.kumki.ctl.setup.Revision;
@@ -147,7 +148,10 @@ final class InitCommand extends SetupCommand {
                                 Objects.requireNonNullElse(database, name),
                                 role),
                         new Description.Options(
-                                Optional.ofNullable(backups), restCertificates, fastFailover),
+                                Optional.ofNullable(backups),
+                                restCertificates,
+                                fastFailover,
+                                Edition.SECOND),
                         Revision.first());
         StorageOptions options =
                 storage == null

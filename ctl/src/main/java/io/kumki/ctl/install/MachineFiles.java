@@ -3,6 +3,7 @@ package io.kumki.ctl.install;
 import io.kumki.ctl.setup.Bundle;
 import io.kumki.ctl.setup.Clients;
 import io.kumki.ctl.setup.Description;
+import io.kumki.ctl.setup.Edition;
 import io.kumki.ctl.setup.Machine;
 import io.kumki.ctl.setup.StorageOptions;
 import io.kumki.ctl.setup.Template;
@@ -20,6 +21,9 @@ record MachineFiles(Bundle bundle, LocalSoftware software, InstallRequest reques
     static final Path ETCD_DATA = Path.of("/var/lib/etcd/kumki");
     static final Path PGBACKREST = Path.of("/etc/pgbackrest.conf");
 
+    private static final String RULES_COMMENT =
+            "# The first rule that matches counts. The cluster's own roles log in only from the members' networks.";
+
     String node(Path tls) {
         Description cluster = bundle.cluster();
         return bundle.passwords()
@@ -33,11 +37,20 @@ record MachineFiles(Bundle bundle, LocalSoftware software, InstallRequest reques
                 .with("verify_client", cluster.options().restCertificates() ? "optional" : "none")
                 .with("data_dir", software.dataDir())
                 .with("bin_dir", software.binDir())
-                .with("pg_hba", accessRules(cluster))
+                .with(
+                        "pg_hba",
+                        sharesRules()
+                                ? "  # The access rules (pg_hba) are the same for all members. See \"kumkictl show-config\"."
+                                : "  " + RULES_COMMENT + "\n  pg_hba:\n" + accessRules(cluster))
                 .with("pooler", software.pooler())
                 .with("backups", cluster.options().backups().isPresent())
                 .with("bootstrap", bootstrap())
                 .text();
+    }
+
+    /** A backup's dynamic configuration may not admit the addresses of the new machines. */
+    private boolean sharesRules() {
+        return bundle.cluster().options().edition() != Edition.FIRST && !request.recover();
     }
 
     private String bootstrap() {
@@ -55,6 +68,14 @@ record MachineFiles(Bundle bundle, LocalSoftware software, InstallRequest reques
                                 .formatted(software.binDir(), APPLICATION);
         return new Template("bootstrap.yml")
                 .with("fast_failover", bundle.cluster().options().fastFailover())
+                .with(
+                        "pg_hba",
+                        sharesRules()
+                                ? "\n      "
+                                        + RULES_COMMENT
+                                        + "\n      pg_hba:\n"
+                                        + accessRules(bundle.cluster()).indent(4)
+                                : "")
                 .with("source", source)
                 .text();
     }

@@ -17,7 +17,10 @@ public record Description(
      * @param restCertificates whether changes through the REST API need a client certificate
      */
     public record Options(
-            Optional<String> backups, boolean restCertificates, boolean fastFailover) {
+            Optional<String> backups,
+            boolean restCertificates,
+            boolean fastFailover,
+            Edition edition) {
         public Options {
             backups = backups.map(path -> Path.of(Syntax.PATH.check("backups", path)).toString());
         }

@@ -23,6 +23,7 @@ public final class DescriptionFile {
                     "backups",
                     "rest_certificates",
                     "fast_failover",
+                    "edition",
                     "id",
                     "revision",
                     "ca_step");
@@ -50,7 +51,10 @@ public final class DescriptionFile {
                 new Description.Options(
                         fields.textOrFalse("backups"),
                         fields.flag("rest_certificates"),
-                        fields.flag("fast_failover")),
+                        fields.flag("fast_failover"),
+                        fields.has("edition")
+                                ? Edition.of(fields.count("edition"))
+                                : Edition.FIRST),
                 new Revision(fields.text("id"), fields.count("revision"), fields.count("ca_step")));
     }
 
@@ -82,10 +86,20 @@ public final class DescriptionFile {
                 .with("backups", cluster.options().backups().orElse("false"))
                 .with("rest_certificates", cluster.options().restCertificates())
                 .with("fast_failover", cluster.options().fastFailover())
+                .with("origin", origin(cluster.options()))
                 .with("id", cluster.revision().id())
                 .with("revision", cluster.revision().number())
                 .with("ca_step", cluster.revision().caStep())
                 .text();
+    }
+
+    /** Empty for the first edition, so that older releases can still read its bundles. */
+    private static String origin(Description.Options options) {
+        return switch (options.edition()) {
+            case FIRST -> "";
+            case SECOND ->
+                    "\n# Which defaults the cluster was created with. Don't change it.\nedition: 2";
+        };
     }
 
     private static String line(Machine machine) {

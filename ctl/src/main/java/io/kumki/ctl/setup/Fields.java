@@ -69,6 +69,10 @@ final class Fields {
                 : Optional.empty();
     }
 
+    boolean has(String key) {
+        return section.has(key);
+    }
+
     boolean flag(String key) {
         return section.has(key)
                 && LenientValues.bool(section.get(key))

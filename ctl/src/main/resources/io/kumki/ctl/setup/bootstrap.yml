@@ -10,5 +10,5 @@ bootstrap:
     fast_failover: {{fast_failover}}
     postgresql:
       use_pg_rewind: true
-      parameters: {max_connections: 200}
+      parameters: {max_connections: 200}{{pg_hba}}
 {{source}}

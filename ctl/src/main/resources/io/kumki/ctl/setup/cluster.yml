@@ -21,7 +21,7 @@ database: '{{database}}'
 role: '{{role}}'
 backups: {{backups}}
 rest_certificates: {{rest_certificates}}
-fast_failover: {{fast_failover}}
+fast_failover: {{fast_failover}}{{origin}}
 
 # With these, a machine recognises another cluster's bundle, an older bundle, and a change of the CAs.
 id: '{{id}}'

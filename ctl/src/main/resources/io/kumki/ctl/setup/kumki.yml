@@ -55,8 +55,6 @@ postgresql:
       password: {{rewind_password}}
       sslmode: verify-full
       sslrootcert: {{tls}}/ca.crt
-  # The first rule that matches counts. The cluster's own roles log in only from the members' networks.
-  pg_hba:
 {{pg_hba}}
 
 # Most drivers need PgBouncer 1.21 or newer. Keep this section the same on all members.

@@ -55,6 +55,8 @@ class InstallationTest {
     @Test
     void aLaterRunUpdatesCertificatesAndAddressesButKeepsEdits() throws Exception {
         place.init();
+        Workplace.edit(place.directory().resolve("cluster.yml"), "edition: 2", "");
+        place.succeed("certificates renew");
         place.install("pg-1");
         Workplace.edit(
                 place.installed("etc/kumki/kumki.yml"),
