@@ -42,6 +42,8 @@ final class AccessRules {
      */
     AccessRules(List<String> lines, Map<String, List<String>> members) throws IOException {
         this.members = members;
+        // for the LoginCheck. Only the agent's system user can open PgBouncer's socket
+        text.append("local all " + LoginRole.NAME + " trust\n");
         write("host", List.of("pgbouncer"), ALL, EVERYWHERE, "reject");
         write("host", ALL, List.of(LoginRole.NAME), EVERYWHERE, "reject");
         for (HbaLine rule : HbaLine.parse(lines)) {

@@ -40,10 +40,15 @@ final class AdminConsole implements AutoCloseable {
     private final DataInputStream in;
 
     AdminConsole(Path path) throws IOException {
+        this(path, "pgbouncer", "pgbouncer");
+    }
+
+    /** A session in one of the server's databases, for a role that needs no password there. */
+    AdminConsole(Path path, String role, String database) throws IOException {
         socket = new UnixSocketFactory(path.toString()).createSocket();
         socket.setSoTimeout(LIMIT_MILLIS);
         in = new DataInputStream(new BufferedInputStream(socket.getInputStream()));
-        byte[] login = "user\0pgbouncer\0database\0pgbouncer\0\0".getBytes(UTF_8);
+        byte[] login = ("user\0" + role + "\0database\0" + database + "\0\0").getBytes(UTF_8);
         exchange(
                 "the agent's login",
                 ByteBuffer.allocate(8 + login.length)
@@ -57,9 +62,14 @@ final class AdminConsole implements AutoCloseable {
      * closes the console.
      */
     List<Map<String, String>> run(String command) throws IOException {
+        return run(command, command);
+    }
+
+    /** For a command that is too long for an error message. */
+    List<Map<String, String>> run(String what, String command) throws IOException {
         byte[] text = (command + "\0").getBytes(UTF_8);
         return exchange(
-                command,
+                what,
                 ByteBuffer.allocate(5 + text.length)
                         .put((byte) 'Q')
                         .putInt(4 + text.length)
@@ -76,10 +86,11 @@ final class AdminConsole implements AutoCloseable {
             if ("pgbouncer".equals(pool.get("database"))) {
                 continue;
             }
-            long itsClients = sum(pool, "cl_active", "cl_waiting");
+            boolean forLogins = LoginRole.NAME.equals(pool.get("user"));
+            // the only active client of that pool is the LoginCheck
+            long itsClients = sum(pool, "cl_waiting") + (forLogins ? 0 : sum(pool, "cl_active"));
             long itsServers = servers(pool);
-            pools +=
-                    itsClients + itsServers > 0 && !LoginRole.NAME.equals(pool.get("user")) ? 1 : 0;
+            pools += itsClients + itsServers > 0 && !forLogins ? 1 : 0;
             clients += itsClients;
             servers += itsServers;
             waiting += sum(pool, "cl_waiting");

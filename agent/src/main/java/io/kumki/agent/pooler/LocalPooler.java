@@ -39,6 +39,7 @@ final class LocalPooler {
     private final PoolerDriver standbyPort;
     private final PrimarySearch search;
     private final Routes routes;
+    private final LoginCheck logins;
     private final Map<String, Future<Integer>> drains = new HashMap<>();
     private Situation last;
     private Optional<MemberName> leader = Optional.empty();
@@ -90,6 +91,16 @@ final class LocalPooler {
                                                 },
                                                 this::searchAgain));
         this.routes = new Routes(serving, search, clock.nanos());
+        this.logins =
+                new LoginCheck(
+                        directory.resolve("primary"),
+                        clock,
+                        problems,
+                        () -> files.installed().flatMap(primaryPort::way));
+    }
+
+    LoginCheck logins() {
+        return logins;
     }
 
     void afterTurn(Situation s) {

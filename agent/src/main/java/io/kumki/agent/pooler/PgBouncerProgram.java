@@ -40,6 +40,12 @@ record PgBouncerProgram(String path, int version) {
         return version >= 119;
     }
 
+    String authQuery() {
+        return hasAuthDatabase()
+                ? LoginFunction.QUERY_IN_AGENTS_DATABASE
+                : LoginFunction.QUERY_IN_ANY_DATABASE;
+    }
+
     boolean hasPreparedStatements() {
         return version >= 121;
     }

@@ -49,6 +49,9 @@ public final class Pooler implements Companion, RoleListener, ClientHold, Pooler
     private static final Duration STATUS_AGE = Duration.ofMillis(500);
     private static final Duration STATUS_LIMIT = Duration.ofMillis(100);
 
+    /** Enough for a refusal and its second try. */
+    private static final Duration LOGIN_LIMIT = Duration.ofSeconds(2);
+
     /** How long an ending agent waits for the next primary. The next agent continues the hold. */
     private static final Duration ENDING_LIMIT = Duration.ofSeconds(5);
 
@@ -280,18 +283,37 @@ public final class Pooler implements Companion, RoleListener, ClientHold, Pooler
         }
         return clock.onLoop(() ->
                 within(STATUS_LIMIT, local.map(LocalPooler::steer).orElse(Future.succeededFuture()))
-                        .andThen(_ ->
-                                snapshot =
-                                        Optional.of(
-                                                new Snapshot(
-                                                        local.map(LocalPooler::status)
-                                                                .orElseGet(() ->
-                                                                        new PoolerStatus(
-                                                                                new TreeMap<>(),
-                                                                                problems.all(),
-                                                                                Optional.empty(),
-                                                                                Optional.empty())),
-                                                        clock.nanos()))));
+                        .andThen(_ -> takeSnapshot()));
+    }
+
+    private void takeSnapshot() {
+        // a later reader gets its result
+        local.ifPresent(pooler -> pooler.logins().refresh());
+        PoolerStatus status =
+                local.map(LocalPooler::status)
+                        .orElseGet(() ->
+                                new PoolerStatus(
+                                        new TreeMap<>(),
+                                        problems.all(),
+                                        Optional.empty(),
+                                        Optional.empty()));
+        snapshot = Optional.of(new Snapshot(status, clock.nanos()));
+    }
+
+    /**
+     * Logs in through the port to the primary, unless that was done in the last 22 seconds, or no
+     * primary serves. After two seconds, it returns the earlier result. On any thread.
+     *
+     * @return empty without a pooler
+     */
+    public Future<Optional<PooledLogin>> checkLogin() {
+        return clock.onLoop(() ->
+                local.filter(_ -> enabled)
+                        .map(LocalPooler::logins)
+                        .map(logins ->
+                                within(LOGIN_LIMIT, logins.refresh())
+                                        .map(_ -> Optional.of(logins.last())))
+                        .orElse(Future.succeededFuture(Optional.empty())));
     }
 
     /**

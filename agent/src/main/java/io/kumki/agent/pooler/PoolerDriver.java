@@ -140,6 +140,18 @@ final class PoolerDriver {
                         seen.counts()));
     }
 
+    /** Empty unless clients should reach a server that serves. */
+    Optional<LoginCheck.Way> way(PgBouncerProgram program) {
+        return goal.filter(now ->
+                        seen.state() == State.RUNNING
+                                && now.heldUntilNanos() == 0
+                                && now.revision().complete()
+                                && now.route().state() == Route.State.SERVES)
+                .map(now ->
+                        new LoginCheck.Way(
+                                now.listen(), now.database(), program.authQuery(), now.route()));
+    }
+
     /** Returns the transactions that are still open after {@code limit}. Never fails. */
     Future<Integer> drained(Duration limit) {
         if (goal.filter(now -> now.heldUntilNanos() != 0).isEmpty()) {

@@ -296,11 +296,7 @@ final class SharedFiles {
         values.put("auth_type", "hba");
         values.put("auth_hba_file", directory.resolve("hba.conf").toString());
         values.put("auth_file", directory.resolve("users.txt").toString());
-        values.put(
-                "auth_query",
-                installed.hasAuthDatabase()
-                        ? LoginFunction.QUERY_IN_AGENTS_DATABASE
-                        : LoginFunction.QUERY_IN_ANY_DATABASE);
+        values.put("auth_query", installed.authQuery());
         if (installed.hasAuthDatabase()) {
             values.put("auth_dbname", in.postgres().listen().database());
         }

@@ -216,6 +216,32 @@ abstract class EverydayPooling extends PooledCluster {
     }
 
     @Test
+    void reportsThatNoNewClientCanLogIn() throws Exception {
+        String problem = "new clients can't log in";
+        TestNode leader = leader();
+        InProcessCtl ctl = new InProcessCtl(leader);
+        leader.execute("ALTER ROLE kumki_pooler NOLOGIN");
+        try {
+            ctl.exits(0, "reconnect --force");
+            for (TestNode node : cluster.nodes) {
+                awaitProblem(node, problem);
+                assertThat(node.logText()).contains(problem + " through the pooler: ");
+            }
+        } finally {
+            leader.execute("ALTER ROLE kumki_pooler LOGIN");
+        }
+        for (TestNode node : cluster.nodes) {
+            until(
+                    "a login that works on " + node.name,
+                    () ->
+                            !node.json("/patroni")
+                                    .at("/pooler/problems")
+                                    .toString()
+                                    .contains(problem));
+        }
+    }
+
+    @Test
     void followsOnlyTheRulesInForce() throws Exception {
         Path file = newer.data().resolve("pg_hba.conf");
         String rules = Files.readString(file);

@@ -50,7 +50,7 @@ class AccessRulesTest {
                                 List.of(),
                                 "odd",
                                 List.of("a", "b\nc")));
-        assertThat(rules.text().lines().skip(4).collect(Collectors.joining(";")))
+        assertThat(rules.text().lines().skip(5).collect(Collectors.joining(";")))
                 .isEqualTo(translated);
         assertThat(rules.untranslated())
                 .hasSize(untranslated)
