@@ -92,6 +92,11 @@ public enum PostgresKey implements Key {
                             "[server parameters](configuration.md#server-parameters); some work"
                                     + " only in the dynamic configuration")
                     .allowsOtherKeys()),
+    DEFAULT_PARAMETERS(
+            key("postgresql.default_parameters", Form.MAPPING)
+                    .means(
+                            "this machine's [values](configuration.md#server-parameters) for the server parameters that nothing else sets")
+                    .allowsOtherKeys()),
     RECOVERY_CONF(
             key("postgresql.recovery_conf", Form.MAPPING)
                     .means("recovery settings of standbys, such as `restore_command`")),

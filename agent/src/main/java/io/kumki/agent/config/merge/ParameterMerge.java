@@ -3,6 +3,7 @@ package io.kumki.agent.config.merge;
 import io.kumki.agent.config.ImageSetup;
 import io.kumki.agent.config.NodeConfig;
 import io.kumki.config.Section;
+import io.kumki.config.schema.PostgresKey;
 import io.kumki.dcs.cluster.ControlledParameters;
 import io.kumki.dcs.cluster.MemberName;
 import io.kumki.dcs.cluster.SlotNames;
@@ -15,18 +16,31 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.SortedMap;
 import java.util.TreeMap;
+import java.util.TreeSet;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Merges server parameters by name. Local ones override dynamic ones, which override the image's
- * base values. {@link ControlledParameters} come from the dynamic configuration only.
+ * Merges server parameters by name. Local ones override dynamic ones, which override the local
+ * defaults and then the image's base values. {@link ControlledParameters} come from the dynamic
+ * configuration only.
  */
 final class ParameterMerge {
 
     /** Lists of SQL names. In other lists, a blank needs no quotes. */
     private static final Set<String> OF_NAMES = Set.of("search_path", "temp_tablespaces");
+
+    /** The server's list of the parameters that may differ between members on purpose. */
+    static final String OF_MACHINE = "kumki.machine_parameters";
+
+    /** PostgreSQL derives their defaults from {@code shared_buffers}. */
+    private static final List<String> FOLLOW_SHARED_BUFFERS =
+            List.of(
+                    "commit_timestamp_buffers",
+                    "subtransaction_buffers",
+                    "transaction_buffers",
+                    "wal_buffers");
 
     private final SortedMap<String, String> parameters = ControlledParameters.defaults();
     private final List<ConfigWarning> warnings = new ArrayList<>();
@@ -46,6 +60,7 @@ final class ParameterMerge {
                                         put(name, given.value());
                                     }
                                 }));
+        putDefaults(Section.of(node.postgresql()), dynamic);
         lowerCase(dynamic.section("parameters")).forEach(this::putDynamic);
         lowerCase(Section.of(node.postgresql()).section("parameters"))
                 .forEach((name, value) -> {
@@ -58,6 +73,35 @@ final class ParameterMerge {
         parameters.computeIfPresent(
                 "synchronized_standby_slots",
                 (_, slots) -> without(SlotNames.of(new MemberName(node.name())), slots));
+    }
+
+    private void putDefaults(Section local, Section dynamic) {
+        Set<String> overridden = new TreeSet<>(lowerCase(local.section("parameters")).keySet());
+        lowerCase(dynamic.section("parameters"))
+                .forEach((name, value) -> {
+                    if (value != null) {
+                        overridden.add(name);
+                    }
+                });
+        Set<String> inForce = new TreeSet<>();
+        lowerCase(PostgresKey.DEFAULT_PARAMETERS.section(local))
+                .forEach((name, value) -> {
+                    if (ControlledParameters.controlled(name)) {
+                        warn(
+                                name
+                                        + " is ignored in default_parameters, because it isn't a choice of one machine. Remove it there");
+                    } else if (value != null && !overridden.contains(name)) {
+                        put(name, value);
+                        inForce.add(name);
+                    }
+                });
+        if (inForce.contains("shared_buffers")) {
+            inForce.addAll(FOLLOW_SHARED_BUFFERS);
+            inForce.removeAll(overridden);
+        }
+        if (!inForce.isEmpty()) {
+            put(OF_MACHINE, String.join(",", inForce));
+        }
     }
 
     /** A member has no slot of its own name, so as a primary it would wait for it indefinitely. */

@@ -152,6 +152,11 @@ public final class ResultingConfig {
         parameters
                 .keySet()
                 .removeAll(Section.of(node.postgresql().get("parameters")).values().keySet());
+        parameters
+                .keySet()
+                .removeAll(
+                        Section.of(node.postgresql().get("default_parameters")).values().keySet());
+        parameters.remove(ParameterMerge.OF_MACHINE);
         Map<String, Object> section = new LinkedHashMap<>();
         for (ClusterSetting setting : ClusterSetting.values()) {
             // maintenance mode is a state, and no file should carry it

@@ -35,6 +35,27 @@ class EffectiveConfigTest {
                                 "hot_standby", "on"));
     }
 
+    @Test
+    void aMachinesDefaultsRankBelowAllOtherValues() throws Exception {
+        EffectiveConfig config =
+                merge(
+                        "postgresql: {default_parameters: {shared_buffers: 6GB, work_mem: 8MB, max_wal_size: 2GB, max_connections: 50}, parameters: {max_wal_size: 3GB}}",
+                        "postgresql: {parameters: {WORK_MEM: 16MB, wal_buffers: 1MB, shared_buffers: null}}");
+
+        assertThat(config.postgres().parameters())
+                .containsEntry("shared_buffers", "6GB")
+                .containsEntry("work_mem", "16MB")
+                .containsEntry("max_wal_size", "3GB")
+                .containsEntry("max_connections", "100")
+                .containsEntry(
+                        "kumki.machine_parameters",
+                        "commit_timestamp_buffers,shared_buffers,subtransaction_buffers,transaction_buffers");
+        assertThat(config.warnings())
+                .singleElement()
+                .asString()
+                .contains("max_connections is ignored in default_parameters");
+    }
+
     @ParameterizedTest
     @CsvSource(
             delimiter = '|',
