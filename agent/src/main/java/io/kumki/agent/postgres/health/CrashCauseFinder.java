@@ -41,8 +41,13 @@ public final class CrashCauseFinder {
 
     private static final int LONGEST = 300;
 
-    /** The message may be translated, but few languages translate the word PANIC. */
-    private static final Pattern SEVERE = Pattern.compile("\\b(PANIC|FATAL|PANIK):\\s+(.*)");
+    /**
+     * A line's first level, because a logged statement may quote another. The message may be
+     * translated, but few languages translate the word PANIC.
+     */
+    private static final Pattern LEVEL =
+            Pattern.compile(
+                    "\\b(PANIC|FATAL|PANIK|LOG|ERROR|WARNING|STATEMENT|DETAIL|CONTEXT|QUERY):\\s+(.*)");
 
     /** Errors that clients get during a start or stop don't explain a crash. */
     private static final Pattern TO_CLIENTS =
@@ -88,18 +93,23 @@ public final class CrashCauseFinder {
         Optional<String> panic = Optional.empty();
         Optional<String> fatal = Optional.empty();
         for (String line : log.split("\n", -1)) {
-            if (line.contains(UP)) {
-                panic = Optional.empty();
-                fatal = Optional.empty();
-            }
-            Matcher severe = SEVERE.matcher(line);
-            if (!severe.find() || TO_CLIENTS.matcher(line).find()) {
+            Matcher entry = LEVEL.matcher(line);
+            // a tab continues the entry before it
+            if (line.startsWith("\t") || !entry.find()) {
                 continue;
             }
-            if (severe.group(1).equals("FATAL")) {
-                fatal = Optional.of(severe.group(2));
-            } else {
-                panic = Optional.of(severe.group(2));
+            String level = entry.group(1);
+            String message = entry.group(2);
+            if (message.startsWith(UP)) {
+                panic = Optional.empty();
+                fatal = Optional.empty();
+            } else if (TO_CLIENTS.matcher(message).find()) {
+                continue;
+            }
+            if (level.equals("FATAL")) {
+                fatal = Optional.of(message);
+            } else if (level.startsWith("PANI")) {
+                panic = Optional.of(message);
             }
         }
         // a panic is the first cause; the fatal lines after it are what follows from it

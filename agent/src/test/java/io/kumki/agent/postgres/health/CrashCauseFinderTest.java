@@ -30,6 +30,18 @@ class CrashCauseFinderTest {
             """;
 
     @Test
+    void namesAndLoggedStatementsDoNotChangeTheCause() {
+        String log =
+                """
+                2026-12-31 08:00:00.000 UTC [7] app@authentication PANIC:  could not write to file: No space left on device
+                2026-12-31 08:00:00.001 UTC [8] app@shop LOG:  duration: 1500.1 ms  statement: select 'PANIC:  one',
+                \t'PANIC:  two', 'LOG:  database system is ready to accept connections'
+                """;
+
+        assertThat(CrashCauseFinder.in(log).orElseThrow().kind()).isEqualTo(Cause.Kind.NO_ROOM);
+    }
+
+    @Test
     void thePanicIsTheCauseAndTheStatementIsLeftOut() {
         Cause cause = CrashCauseFinder.in(FULL).orElseThrow();
         assertThat(cause.kind()).isEqualTo(Cause.Kind.NO_ROOM);
