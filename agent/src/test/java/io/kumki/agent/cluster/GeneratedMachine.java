@@ -85,6 +85,7 @@ final class GeneratedMachine {
         String text =
                 Files.readString(node.dir.resolve(file))
                         .replace(",https://127.0.0.1:2379", "")
+                        .replace("/var/log/postgresql/kumki", node.dir + "/server-log")
                         .replace("0.0.0.0:", address + ":")
                         .replaceAll("/etc/kumki|/var/lib/etcd", node.dir + "$0");
         return withTestPorts(text);

@@ -1,5 +1,6 @@
 package io.kumki.ctl.command;
 
+import io.kumki.ctl.setup.Adoption;
 import io.kumki.ctl.setup.Clients;
 import io.kumki.ctl.setup.ClusterDirectory;
 import io.kumki.ctl.setup.Credentials;
@@ -92,6 +93,13 @@ final class InitCommand extends SetupCommand {
     private String role = "app";
 
     @Option(
+            names = "--adopt",
+            paramLabel = "NAME:VERSION",
+            description =
+                    "begin with the data of Debian's running PostgreSQL on that machine, such as pg-1:17")
+    private @Nullable String adopt;
+
+    @Option(
             names = "--rest-certificates",
             description =
                     "changes through the REST API also need a client certificate, which disables the dashboard's buttons")
@@ -151,7 +159,9 @@ final class InitCommand extends SetupCommand {
                                 Optional.ofNullable(backups),
                                 restCertificates,
                                 fastFailover,
-                                Edition.SECOND),
+                                Edition.SECOND,
+                                Optional.ofNullable(adopt)
+                                        .map(text -> Adoption.parse("--adopt", text))),
                         Revision.first());
         StorageOptions options =
                 storage == null
@@ -164,6 +174,12 @@ final class InitCommand extends SetupCommand {
                 directory.create(cluster, options, externalEtcd(), session().clock().instant()));
         print(
                 "Copy each bundle to its machine, and run this there as root: kumkictl install NAME.kumki");
+        cluster.options()
+                .adoption()
+                .ifPresent(adoption ->
+                        print(
+                                "Begin with kumkictl install --check on %1$s, then install the other machines, and %1$s last."
+                                        .formatted(adoption.machine())));
         print(
                 "Applications may log in from %s. %s has their password and connection strings."
                         .formatted(

@@ -29,6 +29,9 @@ final class InstallCommand extends SetupCommand {
     @Option(names = "--force", description = "don't ask for confirmation")
     private boolean force;
 
+    @Option(names = "--check", description = "only run the checks, and say what would change")
+    private boolean check;
+
     @Option(
             names = "--recover",
             description = "create the cluster from its backups, after the loss of all machines")
@@ -89,6 +92,9 @@ final class InstallCommand extends SetupCommand {
         if (timeoutSeconds < 0) {
             throw wrongUsage("--timeout must be 0 or more.");
         }
+        if (check && root != null) {
+            throw wrongUsage("Give only one of --check and --root.");
+        }
         Bundle bundle = Bundle.read(file);
         Installer installer =
                 new Installer(
@@ -103,6 +109,8 @@ final class InstallCommand extends SetupCommand {
         Duration limit = Duration.ofSeconds(timeoutSeconds);
         if (root != null) {
             installer.writeBelow(root);
+        } else if (check) {
+            installer.checkOnly();
         } else {
             installer.install(consents(), limit);
         }

@@ -9,6 +9,7 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
 import java.util.TreeSet;
 
@@ -25,15 +26,13 @@ final class DebianServices {
     private final List<Preparation> preparations = new ArrayList<>();
     private final Set<Integer> ports = new TreeSet<>();
 
-    DebianServices(Bundle bundle) {
-        if (LocalProgram.find("pg_lsclusters").isPresent()) {
-            LocalProgram.require("pg_lsclusters", "--no-header")
-                    .lines()
-                    .map(line -> line.split(" +", 5))
-                    .filter(row ->
-                            row.length == 5 && row[2].equals(String.valueOf(Machine.POSTGRES_PORT)))
-                    .forEach(row -> addPostgres(row[0], row[1], row[3]));
-        }
+    /**
+     * @param adopted the server that stays
+     */
+    DebianServices(Bundle bundle, Optional<DebianServer> adopted) {
+        DebianServer.all().stream()
+                .filter(server -> server.hasClusterPort() && !adopted.equals(Optional.of(server)))
+                .forEach(this::addPostgres);
         if (bundle.cluster().layout().externalEtcd().isEmpty()
                 && SystemdUnit.etcd.runsNowOrAtBoot()) {
             addEtcd(bundle.machine());
@@ -55,14 +54,16 @@ final class DebianServices {
         return ports;
     }
 
-    private void addPostgres(String version, String name, String state) {
-        String server = version + "/" + name;
-        if (state.startsWith("online")) {
-            if (!LocalProgram.asPostgres(Map.of(), "psql", "--cluster", server, "-XwAtc", IS_UNUSED)
+    private void addPostgres(DebianServer server) {
+        String version = server.version();
+        String name = server.name();
+        if (server.runs()) {
+            if (!LocalProgram.asPostgres(
+                            Map.of(), "psql", "--cluster", server.toString(), "-XwAtc", IS_UNUSED)
                     .output()
                     .equals("t")) {
                 throw new CtlException(
-                        "Debian's PostgreSQL server %s has port 5432, and may hold data. To keep using it, see docs/start/migrate.md. Otherwise run: pg_ctlcluster %s %s stop"
+                        "Debian's PostgreSQL server %s has port 5432, and may hold data. To keep using it, give kumkictl init the option --adopt (docs/start/migrate.md). Otherwise run: pg_ctlcluster %s %s stop"
                                 .formatted(server, version, name));
             }
             ports.add(Machine.POSTGRES_PORT);
@@ -71,7 +72,7 @@ final class DebianServices {
                             "stop Debian's empty PostgreSQL server " + server,
                             () -> LocalProgram.require("pg_ctlcluster", version, name, "stop")));
         }
-        Path start = Path.of("/etc/postgresql", server, "start.conf");
+        Path start = server.configDir().resolve("start.conf");
         if (Files.exists(start)
                 && Disk.read(start).lines().anyMatch(line -> line.startsWith("auto"))) {
             preparations.add(

@@ -1,5 +1,7 @@
 package io.kumki.ctl.install;
 
+import io.kumki.ctl.setup.Adoption;
+import io.kumki.ctl.setup.Description;
 import io.kumki.ctl.setup.Machine;
 import io.kumki.ctl.setup.Syntax;
 import java.util.Optional;
@@ -42,6 +44,11 @@ public record InstallRequest(
 
     boolean needsRunningCluster(Machine machine) {
         return occasion == Occasion.USUAL && machine.added();
+    }
+
+    /** The server that the cluster begins with, unless it has been created already. */
+    Optional<Adoption> adoption(Description cluster) {
+        return cluster.options().adoption().filter(_ -> occasion == Occasion.USUAL);
     }
 
     boolean recover() {

@@ -35,6 +35,7 @@ record InstalledFiles(Path root) {
 
     /** Work that the next run must do if this one is interrupted. */
     enum Pending {
+        takeover,
         start,
         arrival,
         etcd_restart
@@ -85,12 +86,8 @@ record InstalledFiles(Path root) {
 
     /** Refuses a machine with data or settings of its own. */
     void requireUnused(MachineFiles files) throws IOException {
-        Path data = files.software().dataDir();
-        requireEmpty(data);
-        if (Files.exists(at(data).resolve("lost+found"))) {
-            throw new CtlException(
-                    "%s contains lost+found, so PostgreSQL can't create its data there. Use a subdirectory: --data-dir %s"
-                            .formatted(at(data), data.resolve("data")));
+        if (files.inherited().isEmpty()) {
+            requireNoData(files.software().dataDir());
         }
         if (files.bundle().machine().etcd()) {
             requireEmpty(MachineFiles.ETCD_DATA);
@@ -105,6 +102,15 @@ record InstalledFiles(Path root) {
                     .tlsFiles()
                     .keySet()
                     .forEach(name -> requireAbsent(MachineFiles.TLS.resolve(name)));
+        }
+    }
+
+    private void requireNoData(Path data) throws IOException {
+        requireEmpty(data);
+        if (Files.exists(at(data).resolve("lost+found"))) {
+            throw new CtlException(
+                    "%s contains lost+found, so PostgreSQL can't create its data there. Use a subdirectory: --data-dir %s"
+                            .formatted(at(data), data.resolve("data")));
         }
     }
 
@@ -146,7 +152,10 @@ record InstalledFiles(Path root) {
         if (bundle.cluster().options().backups().isPresent()) {
             writeKeepingOld(MachineFiles.PGBACKREST, files.pgBackRest(), Disk.Access.POSTGRES);
         }
-        if (!bundle.machine().added() && !files.request().recover()) {
+        if (!MachineFiles.isFirstEdition(bundle)) {
+            ServerLog.writeUnits(this);
+        }
+        if (files.mayBeginEmpty()) {
             writeKeepingOld(MachineFiles.APPLICATION, files.application(), Disk.Access.POSTGRES);
         }
     }
@@ -214,14 +223,22 @@ record InstalledFiles(Path root) {
         write(marker(work), "", Disk.Access.PUBLIC);
     }
 
+    boolean isPending(Pending work) {
+        return Files.exists(at(marker(work)));
+    }
+
     /** Does the work if it is pending, and returns whether it was. */
     boolean finish(Pending work, Runnable action) throws IOException {
-        boolean pending = Files.exists(at(marker(work)));
+        boolean pending = isPending(work);
         if (pending) {
             action.run();
-            Files.deleteIfExists(at(marker(work)));
+            done(work);
         }
         return pending;
+    }
+
+    void done(Pending work) throws IOException {
+        Files.deleteIfExists(at(marker(work)));
     }
 
     private static Path marker(Pending work) {

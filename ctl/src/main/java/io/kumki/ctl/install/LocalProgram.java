@@ -7,6 +7,7 @@ import io.kumki.ctl.console.AbortedException;
 import io.kumki.ctl.console.CtlException;
 import java.io.IOException;
 import java.io.InputStream;
+import java.io.OutputStream;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -45,6 +46,13 @@ record LocalProgram(int exitCode, String output, String errors) {
      * server.
      */
     static LocalProgram run(Map<String, String> variables, List<String> command) {
+        return run(variables, command, "");
+    }
+
+    /**
+     * @param input must fit into a pipe. Unlike the arguments, other users can't read it
+     */
+    static LocalProgram run(Map<String, String> variables, List<String> command, String input) {
         ProcessBuilder builder =
                 new ProcessBuilder(new ArrayList<>(command)).directory(Path.of("/").toFile());
         find(command.getFirst()).ifPresent(path -> builder.command().set(0, path.toString()));
@@ -53,7 +61,9 @@ record LocalProgram(int exitCode, String output, String errors) {
         builder.environment().putAll(variables);
         try {
             Process process = builder.start();
-            process.getOutputStream().close();
+            try (OutputStream in = process.getOutputStream()) {
+                in.write(input.getBytes(StandardCharsets.UTF_8));
+            }
             FutureTask<String> output = collect(process.getInputStream());
             FutureTask<String> errors = collect(process.getErrorStream());
             if (!process.waitFor(LIMIT)) {

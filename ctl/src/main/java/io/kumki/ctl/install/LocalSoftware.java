@@ -57,6 +57,13 @@ record LocalSoftware(Path binDir, Path dataDir, boolean pooler) {
                 pooler);
     }
 
+    /** Empty if the files are written for a machine whose programs aren't here. */
+    Optional<Integer> major() {
+        return Files.isExecutable(binDir.resolve("postgres"))
+                ? Optional.of(majorOf(binDir))
+                : Optional.empty();
+    }
+
     static Optional<Path> debianPrograms(Optional<Integer> major) throws IOException {
         return Disk.entries(DEBIAN_PROGRAMS).stream()
                 .filter(version ->

@@ -88,9 +88,9 @@ final class MachineChecks {
         }
     }
 
-    /** Checks all ports but those that a preparation will free. */
-    static void requirePorts(Machine machine, LocalSoftware software, Set<Integer> freed)
-            throws IOException {
+    /** Checks all ports but those that a preparation will free, and that of an adopted server. */
+    static void requirePorts(MachineFiles files, Set<Integer> freed) throws IOException {
+        Machine machine = files.bundle().machine();
         for (int port :
                 List.of(
                         Machine.POSTGRES_PORT,
@@ -98,9 +98,13 @@ final class MachineChecks {
                         Machine.REST_PORT,
                         Machine.ETCD_PORT,
                         Machine.ETCD_PEER_PORT)) {
-            boolean ofEtcd = port == Machine.ETCD_PORT || port == Machine.ETCD_PEER_PORT;
             boolean needed =
-                    ofEtcd ? machine.etcd() : port != Machine.POOLER_PORT || software.pooler();
+                    switch (port) {
+                        case Machine.ETCD_PORT, Machine.ETCD_PEER_PORT -> machine.etcd();
+                        case Machine.POOLER_PORT -> files.software().pooler();
+                        case Machine.POSTGRES_PORT -> files.inherited().isEmpty();
+                        default -> true;
+                    };
             // Debian's services listen only on loopback
             if (needed
                     && !Ports.isFree(freed.contains(port) ? machine.address() : "0.0.0.0", port)) {
@@ -118,11 +122,7 @@ final class MachineChecks {
                     ? Optional.empty()
                     : Optional.of(handOver(dataDir));
         }
-        Path existing =
-                Stream.iterate(dataDir, Objects::nonNull, Path::getParent)
-                        .filter(Files::exists)
-                        .findFirst()
-                        .orElseThrow();
+        Path existing = nearestExisting(dataDir);
         if (!LocalProgram.asPostgres(Map.of(), "test", "-w", existing.toString()).succeeded()) {
             throw new CtlException(
                     "the user postgres can't create "
@@ -131,6 +131,13 @@ final class MachineChecks {
                             + dataDir.getParent());
         }
         return Optional.empty();
+    }
+
+    static Path nearestExisting(Path path) {
+        return Stream.iterate(path, Objects::nonNull, Path::getParent)
+                .filter(Files::exists)
+                .findFirst()
+                .orElseThrow();
     }
 
     /**

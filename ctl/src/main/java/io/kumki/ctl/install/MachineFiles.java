@@ -1,5 +1,6 @@
 package io.kumki.ctl.install;
 
+import io.kumki.ctl.output.YamlText;
 import io.kumki.ctl.setup.Bundle;
 import io.kumki.ctl.setup.Clients;
 import io.kumki.ctl.setup.Description;
@@ -7,11 +8,27 @@ import io.kumki.ctl.setup.Edition;
 import io.kumki.ctl.setup.Machine;
 import io.kumki.ctl.setup.StorageOptions;
 import io.kumki.ctl.setup.Template;
+import java.io.IOException;
 import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.TreeMap;
 import java.util.stream.Collectors;
 
-/** The texts of a machine's configuration files. */
-record MachineFiles(Bundle bundle, LocalSoftware software, InstallRequest request) {
+/**
+ * The texts of a machine's configuration files.
+ *
+ * @param tuning the server parameters that suit this machine
+ * @param inherited what the cluster takes over from this machine's server, if it adopts one
+ */
+record MachineFiles(
+        Bundle bundle,
+        LocalSoftware software,
+        InstallRequest request,
+        Map<String, String> tuning,
+        Optional<Inheritance> inherited) {
 
     static final Path NODE = Path.of("/etc/kumki/kumki.yml");
     static final Path TLS = Path.of("/etc/kumki/tls");
@@ -21,8 +38,36 @@ record MachineFiles(Bundle bundle, LocalSoftware software, InstallRequest reques
     static final Path ETCD_DATA = Path.of("/var/lib/etcd/kumki");
     static final Path PGBACKREST = Path.of("/etc/pgbackrest.conf");
 
-    private static final String RULES_COMMENT =
-            "# The first rule that matches counts. The cluster's own roles log in only from the members' networks.";
+    private static final int VERIFICATION_HOURS = 7 * 24;
+
+    /** For a machine without data. Its server is sized for the volume below {@code target}. */
+    static MachineFiles of(
+            Bundle bundle, LocalSoftware software, InstallRequest request, InstalledFiles target)
+            throws IOException {
+        return new MachineFiles(
+                bundle,
+                software,
+                request,
+                isFirstEdition(bundle)
+                        ? Map.of()
+                        : MachineSize.of(target.at(software.dataDir())).parameters(software),
+                Optional.empty());
+    }
+
+    MachineFiles inheriting(Inheritance inheritance) {
+        return new MachineFiles(bundle, software, request, tuning, Optional.of(inheritance));
+    }
+
+    static boolean isFirstEdition(Bundle bundle) {
+        return bundle.cluster().options().edition() == Edition.FIRST;
+    }
+
+    /** Whether this machine may run {@code initdb}, and create the application's database. */
+    boolean mayBeginEmpty() {
+        return request.mayCreateCluster(bundle.machine())
+                && !request.recover()
+                && bundle.cluster().options().adoption().isEmpty();
+    }
 
     String node(Path tls) {
         Description cluster = bundle.cluster();
@@ -37,47 +82,97 @@ record MachineFiles(Bundle bundle, LocalSoftware software, InstallRequest reques
                 .with("verify_client", cluster.options().restCertificates() ? "optional" : "none")
                 .with("data_dir", software.dataDir())
                 .with("bin_dir", software.binDir())
-                .with(
-                        "pg_hba",
-                        sharesRules()
-                                ? "  # The access rules (pg_hba) are the same for all members. See \"kumkictl show-config\"."
-                                : "  " + RULES_COMMENT + "\n  pg_hba:\n" + accessRules(cluster))
+                .with("server", machineDefaults() + localRules())
+                .with("verification", verification())
                 .with("pooler", software.pooler())
                 .with("backups", cluster.options().backups().isPresent())
                 .with("bootstrap", bootstrap())
                 .text();
     }
 
+    private String machineDefaults() {
+        if (isFirstEdition(bundle)) {
+            return "";
+        }
+        return "  # Sized for this machine. A value from \"kumkictl edit-config -p\" overrides these.\n  default_parameters:\n"
+                + YamlText.block(tuning).indent(4)
+                + "    log_directory: "
+                + ServerLog.DIRECTORY
+                + "\n";
+    }
+
+    private String localRules() {
+        return sharesRules()
+                ? "  # The access rules (pg_hba) are the same for all members. See \"kumkictl show-config\"."
+                : "  # The first rule that matches counts. The cluster's own roles log in only from the members' networks.\n  pg_hba:\n"
+                        + accessRules(bundle.cluster());
+    }
+
     /** A backup's dynamic configuration may not admit the addresses of the new machines. */
     private boolean sharesRules() {
-        return bundle.cluster().options().edition() != Edition.FIRST && !request.recover();
+        return !isFirstEdition(bundle) && !request.recover();
+    }
+
+    private String verification() {
+        return isFirstEdition(bundle) || bundle.cluster().options().backups().isEmpty()
+                ? ""
+                : "\n  # A test restore. It needs room for a second copy of the data.\n  verify:\n    interval_hours: "
+                        + VERIFICATION_HOURS;
     }
 
     private String bootstrap() {
-        if (!request.mayCreateCluster(bundle.machine())) {
+        if (!mayBeginEmpty() && !request.recover() && inherited.isEmpty()) {
             return "# There is no section \"bootstrap\", so this member only joins a cluster, and never creates one.";
         }
-        String source =
-                request.recover()
-                        ? "  from_backup: {mode: recovery%s}"
-                                .formatted(
-                                        request.time()
-                                                .map(time -> ", time: " + Template.quoted(time))
-                                                .orElse(""))
-                        : "  initdb: [{encoding: UTF8}, {locale: C.UTF-8}, data-checksums]\n  post_bootstrap: %s/psql -X -v ON_ERROR_STOP=1 -f %s -d"
-                                .formatted(software.binDir(), APPLICATION);
         return new Template("bootstrap.yml")
                 .with("fast_failover", bundle.cluster().options().fastFailover())
-                .with(
-                        "pg_hba",
-                        sharesRules()
-                                ? "\n      "
-                                        + RULES_COMMENT
-                                        + "\n      pg_hba:\n"
-                                        + accessRules(bundle.cluster()).indent(4)
-                                : "")
-                .with("source", source)
+                .with("shared", YamlText.block(shared()).indent(4))
+                .with("source", source())
                 .text();
+    }
+
+    /** The part of the dynamic configuration that concerns the servers. */
+    private Map<String, Object> shared() {
+        Map<String, Object> parameters =
+                new TreeMap<>(Map.of("max_connections", MachineSize.CONNECTIONS));
+        Map<String, Object> server =
+                new TreeMap<>(Map.of("use_pg_rewind", true, "parameters", parameters));
+        Map<String, Object> shared = new TreeMap<>(Map.of("postgresql", server));
+        List<String> rules = new ArrayList<>();
+        if (!isFirstEdition(bundle)) {
+            parameters.putAll(ServerLog.PARAMETERS);
+        }
+        inherited.ifPresent(old -> {
+            parameters.putAll(old.parameters());
+            rules.addAll(old.accessRules());
+            if (!old.userMaps().isEmpty()) {
+                server.put("pg_ident", old.userMaps());
+            }
+            if (!old.slots().isEmpty()) {
+                shared.put(
+                        "ignore_slots",
+                        old.slots().stream().map(name -> Map.of("name", name)).toList());
+            }
+        });
+        if (sharesRules()) {
+            rules.addAll(AccessRules.of(bundle.cluster()));
+            server.put("pg_hba", rules);
+        }
+        return shared;
+    }
+
+    private String source() {
+        if (inherited.isPresent()) {
+            return "  # The cluster began with the data of this machine's earlier server.";
+        }
+        return request.recover()
+                ? "  from_backup: {mode: recovery%s}"
+                        .formatted(
+                                request.time()
+                                        .map(time -> ", time: " + Template.quoted(time))
+                                        .orElse(""))
+                : "  initdb: [{encoding: UTF8}, {locale: C.UTF-8}, data-checksums]\n  post_bootstrap: %s/psql -X -v ON_ERROR_STOP=1 -f %s -d"
+                        .formatted(software.binDir(), APPLICATION);
     }
 
     String application() {

@@ -1,5 +1,6 @@
 package io.kumki.ctl.setup;
 
+import io.kumki.ctl.console.CtlException;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Optional;
@@ -15,12 +16,14 @@ public record Description(
      *
      * @param backups the path of pgBackRest's repository; empty for no backups
      * @param restCertificates whether changes through the REST API need a client certificate
+     * @param adoption empty if the cluster begins with an empty database
      */
     public record Options(
             Optional<String> backups,
             boolean restCertificates,
             boolean fastFailover,
-            Edition edition) {
+            Edition edition,
+            Optional<Adoption> adoption) {
         public Options {
             backups = backups.map(path -> Path.of(Syntax.PATH.check("backups", path)).toString());
         }
@@ -28,10 +31,26 @@ public record Description(
 
     public Description {
         Syntax.NAME.check("the cluster's name", name);
+        if (options.adoption().isPresent()
+                && layout.machines().stream().noneMatch(options.adoption().get()::isOn)) {
+            throw new CtlException(
+                    "adopt is %s, but must name one of the cluster's first machines: %s"
+                            .formatted(options.adoption().get(), layout.machines()));
+        }
     }
 
+    /** The adoption is forgotten together with its machine. */
     public Description with(Layout changed) {
-        return new Description(name, changed, clients, options, revision);
+        Options kept =
+                new Options(
+                        options.backups(),
+                        options.restCertificates(),
+                        options.fastFailover(),
+                        options.edition(),
+                        options.adoption()
+                                .filter(adoption ->
+                                        changed.machines().stream().anyMatch(adoption::isOn)));
+        return new Description(name, changed, clients, kept, revision);
     }
 
     public Description withClientNetworks(List<String> networks) {

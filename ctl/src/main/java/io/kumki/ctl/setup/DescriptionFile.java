@@ -1,6 +1,7 @@
 package io.kumki.ctl.setup;
 
 import java.util.List;
+import java.util.Optional;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
@@ -24,6 +25,7 @@ public final class DescriptionFile {
                     "rest_certificates",
                     "fast_failover",
                     "edition",
+                    "adopt",
                     "id",
                     "revision",
                     "ca_step");
@@ -52,9 +54,10 @@ public final class DescriptionFile {
                         fields.textOrFalse("backups"),
                         fields.flag("rest_certificates"),
                         fields.flag("fast_failover"),
-                        fields.has("edition")
-                                ? Edition.of(fields.count("edition"))
-                                : Edition.FIRST),
+                        fields.has("edition") ? Edition.of(fields.count("edition")) : Edition.FIRST,
+                        fields.has("adopt")
+                                ? Optional.of(Adoption.parse("adopt", fields.text("adopt")))
+                                : Optional.empty()),
                 new Revision(fields.text("id"), fields.count("revision"), fields.count("ca_step")));
     }
 
@@ -86,7 +89,7 @@ public final class DescriptionFile {
                 .with("backups", cluster.options().backups().orElse("false"))
                 .with("rest_certificates", cluster.options().restCertificates())
                 .with("fast_failover", cluster.options().fastFailover())
-                .with("origin", origin(cluster.options()))
+                .with("origin", edition(cluster.options()) + adoption(cluster.options()))
                 .with("id", cluster.revision().id())
                 .with("revision", cluster.revision().number())
                 .with("ca_step", cluster.revision().caStep())
@@ -94,12 +97,21 @@ public final class DescriptionFile {
     }
 
     /** Empty for the first edition, so that older releases can still read its bundles. */
-    private static String origin(Description.Options options) {
+    private static String edition(Description.Options options) {
         return switch (options.edition()) {
             case FIRST -> "";
             case SECOND ->
                     "\n# Which defaults the cluster was created with. Don't change it.\nedition: 2";
         };
+    }
+
+    private static String adoption(Description.Options options) {
+        return options.adoption()
+                .map(adoption ->
+                        "\n# The machine whose server the cluster began with, and its version then.\nadopt: '"
+                                + adoption
+                                + "'")
+                .orElse("");
     }
 
     private static String line(Machine machine) {

@@ -74,7 +74,7 @@ public final class Disk {
         write(file, text.getBytes(StandardCharsets.UTF_8), access);
     }
 
-    static void write(Path file, byte[] content, Access access) throws IOException {
+    public static void write(Path file, byte[] content, Access access) throws IOException {
         replace(
                 file,
                 content,

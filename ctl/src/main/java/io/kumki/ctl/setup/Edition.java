@@ -9,7 +9,10 @@ import io.kumki.ctl.console.CtlException;
 public enum Edition {
     /** Each machine's file has the access rules. {@code cluster.yml} names no edition. */
     FIRST,
-    /** The dynamic configuration has the access rules. */
+    /**
+     * The dynamic configuration has the access rules. Servers are tuned and have log files, and
+     * backups are verified.
+     */
     SECOND;
 
     static Edition of(int number) {

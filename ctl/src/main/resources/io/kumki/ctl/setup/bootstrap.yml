@@ -8,7 +8,5 @@ bootstrap:
     # An automatic failover loses no acknowledged commit.
     synchronous_mode: on
     fast_failover: {{fast_failover}}
-    postgresql:
-      use_pg_rewind: true
-      parameters: {max_connections: 200}{{pg_hba}}
+{{shared}}
 {{source}}

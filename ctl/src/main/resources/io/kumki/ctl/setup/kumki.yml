@@ -55,7 +55,7 @@ postgresql:
       password: {{rewind_password}}
       sslmode: verify-full
       sslrootcert: {{tls}}/ca.crt
-{{pg_hba}}
+{{server}}
 
 # Most drivers need PgBouncer 1.21 or newer. Keep this section the same on all members.
 pgbouncer:
@@ -65,6 +65,6 @@ pgbouncer:
 
 # /etc/pgbackrest.conf names the repository. Keep this section the same on all members.
 backup:
-  enabled: {{backups}}
+  enabled: {{backups}}{{verification}}
 
 {{bootstrap}}

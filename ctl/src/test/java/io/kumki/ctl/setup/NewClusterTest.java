@@ -4,6 +4,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import java.io.IOException;
 import java.nio.file.Path;
+import java.util.List;
+import java.util.Map;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -54,10 +56,77 @@ class NewClusterTest {
     }
 
     @Test
+    void anAddedMachineIsTunedAndVerifiesBackups() {
+        place.succeed("machine add pg-4=10.0.0.4");
+
+        String printed = place.install("pg-4");
+
+        for (String name : List.of("shared_buffers", "max_slot_wal_keep_size")) {
+            assertThat(printed)
+                    .containsPattern(name + "=\\d+[MG]B")
+                    .contains(name + "=" + place.setting("postgresql.default_parameters." + name));
+        }
+        assertThat(place.setting("backup.verify.interval_hours")).isEqualTo(168);
+        assertThat(place.installed("etc/systemd/system/kumki-logs.path"))
+                .content()
+                .contains(
+                        "PathChanged="
+                                + place.setting("postgresql.default_parameters.log_directory"));
+    }
+
+    @Test
+    void aMachineOfAnOlderClusterMatchesTheOthers() throws IOException {
+        setEdition("");
+        place.succeed("certificates renew");
+
+        place.install("pg-1");
+
+        assertThat(place.setting("postgresql.default_parameters")).isEqualTo("absent");
+        assertThat(place.setting("bootstrap.dcs.postgresql.parameters"))
+                .isEqualTo(Map.of("max_connections", 200));
+        assertThat(place.setting("backup")).isEqualTo(Map.of("enabled", true));
+        assertThat(place.installed("etc/systemd/system/kumki-logs.path")).doesNotExist();
+    }
+
+    @Test
+    void besideAnAdoptedServerNoMachineCreatesACluster() throws IOException {
+        adopt("pg-1:17");
+        place.succeed("certificates renew");
+        place.refuses("which --root can't do", () -> place.install(place.file("pg-1"), ""));
+
+        place.install("pg-2");
+
+        assertThat(place.setting("bootstrap")).isEqualTo("absent");
+        assertThat(place.installed("etc/kumki/application.sql")).doesNotExist();
+    }
+
+    @Test
+    void theReplacementOfTheAdoptedMachineOnlyJoins() throws IOException {
+        adopt("pg-1:17");
+        place.succeed("machine add pg-1=10.0.0.9 --replaces pg-1");
+
+        place.install("pg-1");
+
+        assertThat(place.setting("bootstrap")).isEqualTo("absent");
+    }
+
+    @ParameterizedTest
+    @CsvSource({"pg-1,such as pg-1:17", "pg-1:11,12 or newer", "pg-9:17,first machines"})
+    void anAdoptionNamesAMachineAndItsVersion(String value, String message) throws IOException {
+        adopt(value);
+
+        place.refuses(message, () -> place.run("certificates renew"));
+    }
+
+    @Test
     void anUnknownEditionIsRefused() throws IOException {
         setEdition("edition: 9");
 
         place.refuses("edition is 9", () -> place.run("certificates renew"));
+    }
+
+    private void adopt(String value) throws IOException {
+        setEdition("edition: 2\nadopt: '" + value + "'");
     }
 
     private void setEdition(String line) throws IOException {

@@ -1,0 +1,66 @@
+package io.kumki.ctl.install;
+
+import java.util.List;
+import java.util.regex.MatchResult;
+import java.util.regex.Pattern;
+
+/** A line of a {@code pg_hba.conf} or {@code pg_ident.conf} that PostgreSQL has accepted. */
+record AccessLine(List<String> fields) {
+
+    /** A comment, or a field. A list continues after a comma and blanks. */
+    private static final Pattern FIELD =
+            Pattern.compile("#.*|(?:\"[^\"]*+\"|,[ \t]*+|[^\\s\"#])++");
+
+    private static final Pattern QUOTED = Pattern.compile("\"[^\"]*\"");
+
+    /** Without comments and empty lines. */
+    static List<AccessLine> parse(String file) {
+        return file.replaceAll("\\\\\r?\n", "")
+                .lines()
+                .map(line ->
+                        FIELD.matcher(line)
+                                .results()
+                                .map(MatchResult::group)
+                                .filter(field -> !field.startsWith("#"))
+                                .map(String::strip)
+                                .toList())
+                .filter(fields -> !fields.isEmpty())
+                .map(AccessLine::new)
+                .toList();
+    }
+
+    boolean readsOtherFile() {
+        return fields.getFirst().matches("include(_dir|_if_exists)?")
+                || QUOTED.matcher(toString()).replaceAll("_").matches(".*[ ,]@.*");
+    }
+
+    boolean hasSecret() {
+        return fields.stream()
+                .anyMatch(field -> field.matches("\"?(ldapbindpasswd|radiussecrets)=.*"));
+    }
+
+    boolean isOverNetwork() {
+        return fields.getFirst().startsWith("host");
+    }
+
+    boolean admitsOtherMachines() {
+        return isOverNetwork() && !field(3).matches("127\\..*|::1(/128)?|localhost|samehost");
+    }
+
+    /** An address may have its mask in a field of its own. */
+    String method() {
+        if (!isOverNetwork()) {
+            return field(3);
+        }
+        return field(field(4).matches(".*[.:].*") ? 5 : 4);
+    }
+
+    private String field(int index) {
+        return index < fields.size() ? fields.get(index).replace("\"", "") : "";
+    }
+
+    @Override
+    public String toString() {
+        return String.join(" ", fields);
+    }
+}

@@ -1,0 +1,109 @@
+package io.kumki.ctl.install;
+
+import io.kumki.ctl.console.CtlException;
+import io.kumki.ctl.setup.Adoption;
+import io.kumki.ctl.setup.Machine;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.Map;
+
+/** A PostgreSQL server that Debian's tools manage, as {@code pg_lsclusters} shows it. */
+record DebianServer(String version, String name, String port, String state, String owner) {
+
+    /** The server's own defaults mustn't hold up these sessions, or log their statements. */
+    private static final Map<String, String> SESSION =
+            Map.of(
+                    "PGCLIENTENCODING",
+                    "UTF8",
+                    "PGOPTIONS",
+                    "-c default_transaction_read_only=off -c statement_timeout=0 -c search_path=pg_catalog -c log_statement=none"
+                            + " -c log_min_duration_statement=-1 -c log_min_error_statement=panic");
+
+    static List<DebianServer> all() {
+        return LocalProgram.find("pg_lsclusters").isEmpty()
+                ? List.of()
+                : parse(LocalProgram.require("pg_lsclusters", "--no-header"));
+    }
+
+    static List<DebianServer> parse(String listing) {
+        return listing.lines()
+                .map(line -> line.split(" +", 6))
+                .filter(row -> row.length == 6)
+                .map(row -> new DebianServer(row[0], row[1], row[2], row[3], row[4]))
+                .toList();
+    }
+
+    /** The only running server, which must be the one that the cluster's description names. */
+    static DebianServer toAdopt(List<DebianServer> servers, Adoption adoption) {
+        List<DebianServer> running = servers.stream().filter(DebianServer::runs).toList();
+        if (running.isEmpty()) {
+            throw new CtlException(
+                    "the cluster begins with this machine's data, but pg_lsclusters shows no running server. Start it with pg_ctlcluster. If the cluster has run before, check its other machines");
+        }
+        if (running.size() > 1) {
+            throw new CtlException(
+                    "several PostgreSQL servers run here: %s. A member is sized for the whole machine, so stop all but one: pg_ctlcluster VERSION NAME stop"
+                            .formatted(running));
+        }
+        DebianServer server = running.getFirst();
+        if (!server.version.equals(String.valueOf(adoption.major()))) {
+            throw new CtlException(
+                    "adopt is %s, but the running server is %s. Correct adopt in cluster.yml, and make new bundles with kumkictl certificates renew"
+                            .formatted(adoption, server));
+        }
+        if (!server.hasClusterPort()) {
+            throw new CtlException(
+                    "the server %s has the port %s, but members need 5432. Run pg_conftool %s %s set port 5432, and restart it"
+                            .formatted(server, server.port, server.version, server.name));
+        }
+        if (!server.owner.equals("postgres")) {
+            throw new CtlException(
+                    "the server %s belongs to the user %s, but the agent runs as postgres. %s"
+                            .formatted(server, server.owner, AdoptionChecks.BY_HAND));
+        }
+        return server;
+    }
+
+    boolean runs() {
+        return state.startsWith("online");
+    }
+
+    boolean hasClusterPort() {
+        return port.equals(String.valueOf(Machine.POSTGRES_PORT));
+    }
+
+    Path configDir() {
+        return Path.of("/etc/postgresql", version, name);
+    }
+
+    /** Runs the statements as the superuser, and stops at the first error. */
+    LocalProgram sql(String statements) {
+        LocalProgram psql =
+                LocalProgram.run(
+                        SESSION,
+                        List.of(
+                                "runuser",
+                                "-u",
+                                "postgres",
+                                "--",
+                                "psql",
+                                "--cluster",
+                                toString(),
+                                "-XwAtq",
+                                "-v",
+                                "ON_ERROR_STOP=1",
+                                "postgres"),
+                        statements);
+        if (!psql.succeeded()) {
+            throw new CtlException(
+                    "psql failed on the server %s: %s. The system user postgres must be a superuser in the database postgres, with the rule: local all postgres peer"
+                            .formatted(this, psql.errors()));
+        }
+        return psql;
+    }
+
+    @Override
+    public String toString() {
+        return version + "/" + name;
+    }
+}

@@ -1,0 +1,253 @@
+package io.kumki.ctl.install;
+
+import io.kumki.ctl.console.AbortedException;
+import io.kumki.ctl.console.Console;
+import io.kumki.ctl.console.CtlException;
+import io.kumki.ctl.session.Session;
+import io.kumki.ctl.setup.Adoption;
+import io.kumki.ctl.setup.Bundle;
+import io.kumki.ctl.setup.Machine;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.stream.Collectors;
+
+/** Prepares a machine that isn't a member yet, and writes its files. It starts nothing. */
+record FirstInstallation(Session session, Bundle bundle, InstallRequest request) {
+
+    private static final InstalledFiles HERE = InstalledFiles.HERE;
+
+    /**
+     * What the checks have found.
+     *
+     * @param adopted this machine's server, if the cluster begins with it
+     * @param awaited the other machine whose server the cluster begins with, until it is adopted
+     */
+    record Plan(
+            MachineFiles files,
+            EtcdStart etcd,
+            List<Preparation> preparations,
+            Optional<AdoptionPlan> adopted,
+            Optional<String> awaited) {
+
+        /**
+         * Prints the changes that need the operator's consent, and returns whether there are any.
+         */
+        boolean describe(Console console) {
+            List<String> changes = new ArrayList<>();
+            adopted.ifPresent(plan -> changes.addAll(plan.changes()));
+            preparations.forEach(preparation -> changes.add(preparation.description()));
+            etcd.removes()
+                    .ifPresent(old ->
+                            changes.add(
+                                    "replace the etcd server at "
+                                            + old.peerUrl()
+                                            + " with a new one here"));
+            if (!changes.isEmpty()) {
+                console.print("The installation deletes no data. It will:");
+                changes.forEach(change -> console.print("  - " + change));
+            }
+            return !changes.isEmpty();
+        }
+    }
+
+    /** Runs all checks, and changes nothing. */
+    Plan plan() throws IOException {
+        MachineChecks.requirePrograms(bundle, request);
+        // before the look at etcd: a cluster that is starting is in etcd before its first backup
+        BackupPlace backups = BackupPlace.inspect(bundle);
+        Trial.Seen seen = lookAtCluster(files(request, Optional.empty()));
+        Optional<Adoption> adoption =
+                request.adoption(bundle.cluster()).filter(_ -> !seen.exists());
+        requireSource(seen, backups);
+        Optional<AdoptionPlan> adopted =
+                adoption.filter(one -> one.isOn(bundle.machine()))
+                        .map(one -> AdoptionPlan.inspect(bundle, one));
+        DebianServices debian = new DebianServices(bundle, adopted.map(AdoptionPlan::debian));
+        Optional<Integer> major =
+                seen.major().or(backups::major).or(() -> adoption.map(Adoption::major));
+        MachineFiles files =
+                adopted.isPresent()
+                        ? files(inPlace(adopted.get().dataDir()), major)
+                                .inheriting(adopted.get().inheritance())
+                        : files(request, major);
+        MachineChecks.requirePorts(files, debian.ports());
+        HERE.requireUnused(files);
+
+        List<Preparation> preparations = new ArrayList<>(backups.preparations());
+        MachineChecks.dataAccess(files.software().dataDir()).ifPresent(preparations::add);
+        preparations.addAll(debian.preparations());
+        backups.warnings().forEach(this::warn);
+        adopted.ifPresent(plan -> plan.warnings().forEach(this::warn));
+        return new Plan(
+                files,
+                seen.etcd(),
+                preparations,
+                adopted,
+                adoption.filter(_ -> adopted.isEmpty()).map(Adoption::machine));
+    }
+
+    /** Returns the machine that must be adopted before this one can have data. */
+    Optional<String> run(Set<Installer.Consent> consents) throws IOException {
+        Plan plan = plan();
+        if (plan.adopted().isPresent()) {
+            requireEtcdServers();
+        }
+        if (plan.describe(session.console())
+                && !consents.contains(Installer.Consent.PREPARATIONS)
+                && !session.console().confirm("Continue?")) {
+            throw new AbortedException();
+        }
+
+        plan.preparations().forEach(preparation -> preparation.action().run());
+        HERE.begin(plan.files(), plan.etcd());
+        new EtcdServers(bundle, MachineFiles.TLS).prepare(plan.etcd(), session);
+        if (plan.adopted().isPresent()) {
+            AdoptionPlan adopted = plan.adopted().get();
+            adopted.debian().sql(adopted.statements());
+            Takeover.note(adopted.debian());
+        }
+        HERE.note(InstalledFiles.Pending.start);
+        if (plan.awaited().isEmpty()) {
+            HERE.note(InstalledFiles.Pending.arrival);
+        }
+        HERE.complete(plan.files());
+        print(
+                "Installed %s of the cluster %s. Its settings are in %s."
+                        .formatted(
+                                bundle.machine().name(),
+                                bundle.cluster().name(),
+                                MachineFiles.NODE));
+        printDefaults(plan.files(), session.console());
+        return plan.awaited();
+    }
+
+    static void printDefaults(MachineFiles files, Console console) {
+        if (MachineFiles.isFirstEdition(files.bundle())) {
+            return;
+        }
+        Map<String, String> tuning = new TreeMap<>(files.tuning());
+        files.inherited().ifPresent(old -> tuning.keySet().removeAll(old.parameters().keySet()));
+        console.print(
+                "Sized for this machine, unless the dynamic configuration (kumkictl edit-config) has other values:\n  "
+                        + tuning.entrySet().stream()
+                                .map(Object::toString)
+                                .collect(Collectors.joining(", ")));
+        console.print("PostgreSQL's log is in " + ServerLog.DIRECTORY + ".");
+    }
+
+    private InstallRequest inPlace(Path dataDir) {
+        if (request.dataDir().map(Path::of).filter(other -> !other.equals(dataDir)).isPresent()) {
+            throw new CtlException(
+                    "--data-dir is %s, but the adopted server's data stays in %s. Leave the option out"
+                            .formatted(request.dataDir().get(), dataDir));
+        }
+        return new InstallRequest(
+                request.binDir(),
+                Optional.of(dataDir.toString()),
+                request.pooler(),
+                request.occasion(),
+                request.time());
+    }
+
+    private void requireEtcdServers() {
+        List<String> missing =
+                Ports.missingForQuorum(bundle.cluster().layout(), bundle.machine()::equals);
+        if (!missing.isEmpty()) {
+            throw new CtlException(
+                    "the server would stay down until etcd runs, so nothing was changed. Install %s first, and repeat this command"
+                            .formatted(String.join(" and ", missing)));
+        }
+    }
+
+    /** A founder that finds no etcd creates it with the others. */
+    private Trial.Seen lookAtCluster(MachineFiles files) throws IOException {
+        Optional<Machine> survivor =
+                bundle.others().stream()
+                        .filter(other ->
+                                Ports.answers(other.address(), Machine.POSTGRES_PORT)
+                                        && !awaitsAdoption(other))
+                        .findFirst();
+        try (Trial trial = new Trial(session, bundle)) {
+            Trial.Seen seen =
+                    trial.join(files)
+                            .orElseGet(() ->
+                                    new Trial.Seen(
+                                            false,
+                                            Optional.empty(),
+                                            EtcdStart.founding(bundle.cluster().layout())));
+            if (survivor.isPresent() && !seen.exists() && !request.newEtcd()) {
+                throw new CtlException(
+                        "PostgreSQL runs on "
+                                + survivor.get().name()
+                                + ", but etcd has no quorum or no such cluster. That server may have the newest data. See \"After the loss of two machines\" in docs/tasks/machines.md");
+            }
+            return seen;
+        }
+    }
+
+    /** Once it is adopted, an agent runs beside that server. */
+    private boolean awaitsAdoption(Machine other) {
+        return request.adoption(bundle.cluster())
+                        .filter(adoption -> adoption.isOn(other))
+                        .isPresent()
+                && !Ports.answers(other.address(), Machine.REST_PORT);
+    }
+
+    private void requireSource(Trial.Seen seen, BackupPlace backups) {
+        String name = bundle.cluster().name();
+        if (request.needsRunningCluster(bundle.machine()) && !seen.exists()) {
+            throw new CtlException(
+                    "this machine can only join a running cluster, but %s wasn't found at %s. Check those machines and the firewall. If they are lost, see docs/tasks/machines.md"
+                            .formatted(name, bundle.cluster().layout().etcdUrls()));
+        }
+        if (request.recover() && backups.major().isEmpty()) {
+            throw new CtlException(
+                    "the repository has no backup of "
+                            + name
+                            + ". Check that it is mounted, and that its path is right");
+        }
+        if (!request.recover()
+                && !request.newEtcd()
+                && !seen.exists()
+                && backups.major().isPresent()) {
+            throw new CtlException(
+                    "the repository has backups of "
+                            + name
+                            + ", but that cluster doesn't answer. If all its machines are lost, add --recover. If one still has its data, see docs/tasks/machines.md");
+        }
+        if (request.recover()) {
+            print(
+                    "The newest backup in %s ended at %s."
+                            .formatted(
+                                    bundle.cluster().options().backups().orElseThrow(),
+                                    backups.newest().orElseThrow().end()));
+        }
+        if (request.recover() && seen.exists()) {
+            print(
+                    seen.major().isPresent() || bundle.cluster().layout().externalEtcd().isEmpty()
+                            ? "The cluster "
+                                    + name
+                                    + " is in etcd already, so this machine joins it."
+                            : Arrival.leaderless(name));
+        }
+    }
+
+    private MachineFiles files(InstallRequest wanted, Optional<Integer> major) throws IOException {
+        return MachineFiles.of(
+                bundle, LocalSoftware.choose(bundle.cluster().name(), wanted, major), wanted, HERE);
+    }
+
+    private void warn(String text) {
+        session.console().printError("Warning: " + text);
+    }
+
+    private void print(String line) {
+        session.console().print(line);
+    }
+}
