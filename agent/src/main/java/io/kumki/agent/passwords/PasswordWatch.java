@@ -4,6 +4,8 @@ import io.kumki.agent.config.PasswordPair.InForce;
 import io.kumki.agent.config.PostgresConfig;
 import io.kumki.agent.config.PostgresConfig.Credentials;
 import io.kumki.agent.ha.history.Following;
+import io.kumki.agent.ha.model.LocalServer.Answer;
+import io.kumki.agent.ha.model.LocalServer.Receiver;
 import io.kumki.agent.ha.model.Situation;
 import io.kumki.agent.ha.procedure.Runs;
 import io.kumki.agent.node.Companion;
@@ -32,6 +34,9 @@ public final class PasswordWatch implements Companion {
 
     /** Each check costs two logins. */
     private static final Duration INTERVAL = Duration.ofSeconds(10);
+
+    /** After a rotation, a file may keep both passwords until the machine's next installation. */
+    private static final Duration SETTLED_INTERVAL = Duration.ofMinutes(10);
 
     private static final Duration URGENT_INTERVAL = Duration.ofMillis(500);
 
@@ -86,7 +91,18 @@ public final class PasswordWatch implements Companion {
         if (justSet && checkedRevision != s.cluster().procedures().modRevision()) {
             return Duration.ZERO;
         }
-        return justSet || unknown ? URGENT_INTERVAL : INTERVAL;
+        if (justSet || unknown) {
+            return URGENT_INTERVAL;
+        }
+        boolean settled = roles.stream().allMatch(role -> role.has(InForce.NEXT)) && inService(s);
+        return settled ? SETTLED_INTERVAL : INTERVAL;
+    }
+
+    /** A failover that has lost the change also ends a standby's streaming. */
+    private static boolean inService(Situation s) {
+        return s.server().primary()
+                || (s.server().answer().orElse(null) instanceof Answer.Standby standby
+                        && standby.receiver().filter(Receiver::streaming).isPresent());
     }
 
     private void report(List<Credentials> before, List<Credentials> found) {
