@@ -25,8 +25,7 @@ final class CertificatesCommand extends CtlCommand {
         @Override
         void run() throws IOException {
             update(UnaryOperator.identity());
-            print(
-                    "Copy each bundle to its machine, and run this there: kumkictl install NAME.kumki");
+            print(INSTALL);
         }
     }
 

@@ -28,7 +28,8 @@ public final class Commands {
                         .with("init", InitCommand::new)
                         .with("install", InstallCommand::new)
                         .with("machine", MachineCommand::new)
-                        .with("certificates", CertificatesCommand::new),
+                        .with("certificates", CertificatesCommand::new)
+                        .with("storage", StorageCommand::new),
                 new Group("Look at a cluster")
                         .with("list", ListCommand::new)
                         .with("topology", TopologyCommand::new)

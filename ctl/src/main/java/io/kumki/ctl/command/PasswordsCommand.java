@@ -3,7 +3,10 @@ package io.kumki.ctl.command;
 import io.kumki.ctl.procedure.ProcedureClient;
 import io.kumki.ctl.procedure.ProcedureFlow;
 import io.kumki.ctl.session.ClusterAccess;
+import io.kumki.ctl.setup.ClusterDirectory;
+import io.kumki.ctl.setup.Passwords;
 import io.kumki.dcs.cluster.ProcedureKind;
+import java.io.IOException;
 import java.util.Map;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
@@ -15,11 +18,28 @@ import picocli.CommandLine.Parameters;
 @Command(
         name = "passwords",
         description = "Change the passwords of the cluster's own roles.",
-        subcommands = PasswordsCommand.Rotate.class)
+        subcommands = {PasswordsCommand.Renew.class, PasswordsCommand.Rotate.class})
 final class PasswordsCommand extends CtlCommand {
     @Override
     public Integer call() {
-        throw wrongUsage("Missing command: rotate.");
+        throw wrongUsage("Missing command: renew or rotate.");
+    }
+
+    @Command(
+            name = "renew",
+            description = "Write bundles with new passwords, for a cluster that init made.")
+    static final class Renew extends SetupCommand.Change {
+        @Override
+        void run() throws IOException {
+            Passwords passwords = write(ClusterDirectory::renewPasswords).passwords();
+            print(INSTALL);
+            print(
+                    "The last installation changes the passwords. Update your safe copy of this directory.");
+            print(
+                    passwords.find(Passwords.Use.pooler).isPresent()
+                            ? "The passwords of the applications, the REST API and the pooler stay. See \"Change passwords\" in docs/tasks/security.md."
+                            : "The passwords of the applications and the REST API stay.");
+        }
     }
 
     @Command(

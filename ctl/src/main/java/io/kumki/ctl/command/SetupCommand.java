@@ -8,6 +8,7 @@ import io.kumki.ctl.setup.Disk;
 import java.io.IOException;
 import java.nio.file.FileSystemException;
 import java.nio.file.Path;
+import java.time.Instant;
 import java.util.List;
 import java.util.function.UnaryOperator;
 import picocli.CommandLine.Option;
@@ -68,11 +69,24 @@ abstract class SetupCommand extends CtlCommand {
                         "the directory that init wrote (default: the current one, or the only one in it)")
         private Path start = Path.of("");
 
+        static final String INSTALL =
+                "Copy each bundle to its machine, and run this there: kumkictl install NAME.kumki";
+
+        @FunctionalInterface
+        interface Writing {
+            List<Bundle> write(ClusterDirectory directory, Instant now) throws IOException;
+        }
+
         Description update(UnaryOperator<Description> change) throws IOException {
+            return write((directory, now) -> directory.update(change, now)).cluster();
+        }
+
+        /** Returns one of the new bundles. */
+        Bundle write(Writing writing) throws IOException {
             ClusterDirectory directory = ClusterDirectory.find(start);
-            List<Bundle> bundles = directory.update(change, session().clock().instant());
+            List<Bundle> bundles = writing.write(directory, session().clock().instant());
             printBundles(directory, bundles);
-            return bundles.getFirst().cluster();
+            return bundles.getFirst();
         }
     }
 }

@@ -4,10 +4,23 @@ import io.kumki.ctl.setup.Clients;
 import io.kumki.ctl.setup.Description;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Optional;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
 import java.util.stream.Stream;
 
 /** The lines of {@code pg_hba.conf} that follow from a cluster's description. */
 final class AccessRules {
+
+    private static final String LOOPBACK = "127.0.0.1/32";
+    private static final String FIRST = admit(LOOPBACK);
+    private static final String REJECT =
+            "host all " + String.join(",", Clients.CLUSTER_ROLES) + " all reject";
+    private static final String LAST = "local all postgres peer";
+
+    private static final Pattern REPLICATION =
+            Pattern.compile("hostssl replication replicator (\\S+) scram-sha-256");
+
     private AccessRules() {}
 
     /**
@@ -15,20 +28,80 @@ final class AccessRules {
      */
     static List<String> of(Description cluster) {
         List<String> rules = new ArrayList<>();
-        for (String network : ownNetworks(cluster)) {
-            rules.add("hostssl all all " + network + " scram-sha-256");
-            rules.add("hostssl replication replicator " + network + " scram-sha-256");
-        }
-        rules.add("host all " + String.join(",", Clients.CLUSTER_ROLES) + " all reject");
-        cluster.clients()
-                .networks()
-                .forEach(network -> rules.add("hostssl all all " + network + " scram-sha-256"));
-        rules.add("local all postgres peer");
+        ownNetworks(cluster).forEach(network -> rules.addAll(ofMembers(network)));
+        rules.add(REJECT);
+        cluster.clients().networks().forEach(network -> rules.add(admit(network)));
+        rules.add(LAST);
         return List.copyOf(rules);
     }
 
+    private static List<String> ofMembers(String network) {
+        return List.of(
+                admit(network), "hostssl replication replicator " + network + " scram-sha-256");
+    }
+
+    private static String admit(String network) {
+        return "hostssl all all " + network + " scram-sha-256";
+    }
+
+    /**
+     * Makes the change from {@code old} to {@code wanted} in a list that also has other rules.
+     * Those keep their order, and a generated rule that the operator has removed stays away. A
+     * second call changes nothing.
+     *
+     * @return empty if the list lacks one of the three fixed rules, which show where a rule belongs
+     */
+    static Optional<List<String>> updated(
+            List<String> present, List<String> old, List<String> wanted) {
+        int first = present.indexOf(FIRST);
+        int reject = present.indexOf(REJECT);
+        if (first < 0
+                || reject < first
+                || !present.subList(reject, present.size()).contains(LAST)) {
+            return Optional.empty();
+        }
+        List<String> rules = new ArrayList<>(present);
+        change(members(rules), members(old), members(wanted));
+        change(clients(rules), clients(old), clients(wanted));
+        return Optional.of(List.copyOf(rules));
+    }
+
+    /**
+     * The same for a backup's list, whose description is lost. It drops the networks of former
+     * members. Those of clients stay, because they look like the operator's own rules.
+     */
+    static Optional<List<String>> recovered(List<String> present, List<String> wanted) {
+        List<String> old = new ArrayList<>(List.of(FIRST));
+        for (String rule : present) {
+            Matcher replication = REPLICATION.matcher(rule);
+            if (replication.matches() && present.contains(admit(replication.group(1)))) {
+                old.addAll(ofMembers(replication.group(1)));
+            }
+        }
+        old.addAll(List.of(REJECT, LAST));
+        return present.isEmpty() ? Optional.of(wanted) : updated(present, old, wanted);
+    }
+
+    private static void change(List<String> part, List<String> old, List<String> wanted) {
+        part.removeIf(rule -> old.contains(rule) && !wanted.contains(rule));
+        part.addAll(
+                wanted.stream()
+                        .filter(rule -> !old.contains(rule) && !part.contains(rule))
+                        .toList());
+    }
+
+    /** A view of the rules that also admit the cluster's own roles. */
+    private static List<String> members(List<String> rules) {
+        return rules.subList(rules.indexOf(FIRST), rules.indexOf(REJECT));
+    }
+
+    /** A view of the rules that admit only other roles. */
+    private static List<String> clients(List<String> rules) {
+        List<String> rest = rules.subList(rules.indexOf(REJECT), rules.size());
+        return rest.subList(0, rest.indexOf(LAST));
+    }
+
     static List<String> ownNetworks(Description cluster) {
-        return Stream.concat(Stream.of("127.0.0.1/32"), cluster.layout().networks().stream())
-                .toList();
+        return Stream.concat(Stream.of(LOOPBACK), cluster.layout().networks().stream()).toList();
     }
 }

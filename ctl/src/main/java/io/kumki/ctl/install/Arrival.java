@@ -9,6 +9,7 @@ import io.kumki.ctl.session.Session;
 import io.kumki.ctl.session.Waiting;
 import io.kumki.ctl.setup.Bundle;
 import io.kumki.ctl.setup.ClientFiles;
+import io.kumki.ctl.setup.Disk;
 import io.kumki.ctl.setup.Layout;
 import io.kumki.ctl.setup.Machine;
 import io.kumki.dcs.WriteOutcome;
@@ -80,6 +81,11 @@ public final class Arrival {
             }
         } else {
             printWaiting(missing);
+        }
+        try {
+            MemberUpdate.here(session, bundle).changeCluster();
+        } catch (IOException e) {
+            throw new CtlException("can't change " + MachineFiles.NODE + ": " + Disk.reason(e), e);
         }
         printConnection();
     }

@@ -9,7 +9,6 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Instant;
 import java.util.List;
-import java.util.Locale;
 import java.util.Map;
 import java.util.Optional;
 import java.util.SortedMap;
@@ -21,9 +20,6 @@ import java.util.TreeMap;
  * @param newest empty if the cluster has no backup there
  */
 record BackupPlace(Optional<Backup> newest, List<Preparation> preparations, List<String> warnings) {
-
-    /** The status of {@code pgbackrest info} for a repository that it can't read. */
-    private static final int UNREADABLE = 99;
 
     /** A backup, with its version of PostgreSQL. */
     record Backup(int major, Instant end) {}
@@ -90,39 +86,7 @@ record BackupPlace(Optional<Backup> newest, List<Preparation> preparations, List
     }
 
     private static Optional<Backup> readNewest(Bundle bundle) {
-        Map<String, String> variables = new TreeMap<>();
-        options(bundle)
-                .forEach((key, value) ->
-                        variables.put(
-                                "PGBACKREST_" + key.toUpperCase(Locale.ROOT).replace('-', '_'),
-                                value));
-        LocalProgram info =
-                LocalProgram.asPostgres(
-                        variables,
-                        "pgbackrest",
-                        "--no-config",
-                        "--io-timeout=15",
-                        "--log-level-console=off",
-                        "--log-level-stderr=warn",
-                        "--stanza=" + bundle.cluster().name(),
-                        "--output=json",
-                        "info");
-        if (!info.succeeded()) {
-            throw new CtlException("pgBackRest can't use the repository: " + info.errors());
-        }
-        JsonNode stanza = info.json().path(0);
-        if (stanza.at("/status/code").asInt() == UNREADABLE) {
-            throw new CtlException(
-                    "the repository can't be read. If it has the backups of an earlier cluster %s, use that cluster's bundles or another path. pgBackRest says: %s"
-                            .formatted(
-                                    bundle.cluster().name(),
-                                    stanza.at("/repo/0/status/message")
-                                            .asText()
-                                            .lines()
-                                            .findFirst()
-                                            .orElse("")));
-        }
-        return newestOf(stanza);
+        return newestOf(new Repository(bundle.cluster().name(), options(bundle)).stanza());
     }
 
     static Optional<Backup> newestOf(JsonNode stanza) {

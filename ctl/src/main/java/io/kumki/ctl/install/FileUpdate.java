@@ -7,7 +7,7 @@ import io.kumki.ctl.setup.Disk;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.List;
-import java.util.Map;
+import java.util.Optional;
 import java.util.function.Function;
 import java.util.stream.Collectors;
 
@@ -24,7 +24,7 @@ record FileUpdate(InstalledFiles files) {
             List.of(
                     new Passage(MachineFiles.NODE, "etcd3.hosts", MachineFiles::etcdHosts),
                     new Passage(MachineFiles.NODE, "restapi.allowlist", MachineFiles::allowlist),
-                    new Passage(MachineFiles.NODE, "postgresql.pg_hba", FileUpdate::accessRules),
+                    new Passage(MachineFiles.NODE, SharedRules.KEY, FileUpdate::accessRules),
                     new Passage(
                             MachineFiles.ETCD,
                             "ETCD_INITIAL_CLUSTER",
@@ -32,9 +32,46 @@ record FileUpdate(InstalledFiles files) {
                                     MachineFiles.etcdServers(
                                             EtcdStart.founding(cluster.layout()))));
 
-    /** Replaces the certificates, and the lists of addresses that the operator hasn't edited. */
+    /** For {@code --root}, which asks neither the cluster nor the repository. */
     void apply(Description before, Bundle bundle, Console console) throws IOException {
-        warnOfOtherRepository(bundle, console);
+        NodeFile node =
+                new NextPasswords(before, bundle, console)
+                        .addTo(NodeFile.of(files), (role, _) -> assumed(role, bundle, console));
+        write(before, bundle, node, console);
+        if (Rotation.isPending(bundle, node)) {
+            console.print(
+                    "When all members have reloaded their new files, run: kumkictl passwords rotate");
+        }
+        if (RulesUpdate.changes(before, bundle)) {
+            console.printError(
+                    "Warning: --root doesn't change the access rules in etcd. "
+                            + RulesUpdate.byHand(bundle));
+        }
+    }
+
+    private static Optional<String> assumed(RolePasswords role, Bundle bundle, Console console) {
+        Optional<String> previous =
+                bundle.passwords().previous(role.use()).filter(role.both()::contains);
+        if (previous.isPresent() && previous.equals(role.next())) {
+            console.printError(
+                    "Warning: the file drops the oldest %s password. Use it only if the last rotation has ended."
+                            .formatted(role.use()));
+        }
+        return previous;
+    }
+
+    /**
+     * Replaces the certificates, the storage options, and the lists of addresses that the operator
+     * hasn't edited. The record of the bundle comes last, so an interrupted run can be repeated.
+     *
+     * @param node the agent's file with its next passwords
+     */
+    void write(Description before, Bundle bundle, NodeFile node, Console console)
+            throws IOException {
+        IgnoredChanges.of(before, bundle, node)
+                .forEach(warning -> console.printError("Warning: " + warning));
+        new StorageChange(files, before, bundle, console).apply();
+        node.write(files);
         files.keepForeignCertificates(bundle, console);
         files.switchCertificates(bundle);
         for (Passage passage : PASSAGES) {
@@ -43,6 +80,8 @@ record FileUpdate(InstalledFiles files) {
             String text = files.text(passage.file());
             if (old.equals(wanted)
                     || text.contains(wanted)
+                    || (passage.setting().equals(SharedRules.KEY)
+                            && node.get(SharedRules.KEY) == null)
                     || (passage.file().equals(MachineFiles.ETCD) && !bundle.machine().etcd())) {
                 continue;
             }
@@ -57,27 +96,6 @@ record FileUpdate(InstalledFiles files) {
             }
         }
         files.record(bundle);
-    }
-
-    /** Shows no value, because one of them is the passphrase. */
-    private void warnOfOtherRepository(Bundle bundle, Console console) {
-        if (bundle.cluster().options().backups().isEmpty()) {
-            return;
-        }
-        Map<String, String> offered = BackupPlace.options(bundle);
-        for (String key : List.of("repo1-path", "repo1-cipher-pass")) {
-            if (files.text(MachineFiles.PGBACKREST)
-                    .lines()
-                    .map(line -> line.strip().split("\\s*=\\s*", 2))
-                    .anyMatch(pair ->
-                            pair.length == 2
-                                    && pair[0].equals(key)
-                                    && !pair[1].equals(offered.get(key)))) {
-                console.printError(
-                        "Warning: %s in %s differs from the bundle's, which a new machine or a recovery would use. See \"Change the repository\" in docs/tasks/machines.md."
-                                .formatted(key, files.at(MachineFiles.PGBACKREST)));
-            }
-        }
     }
 
     private static String accessRules(Description cluster) {

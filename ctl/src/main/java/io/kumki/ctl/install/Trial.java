@@ -11,7 +11,6 @@ import io.kumki.ctl.setup.Bundle;
 import io.kumki.ctl.setup.Disk;
 import io.kumki.ctl.setup.Machine;
 import io.kumki.ctl.setup.Passwords;
-import io.kumki.ctl.sql.Login;
 import io.kumki.dcs.cluster.ClusterView;
 import io.kumki.dcs.cluster.Member;
 import java.io.IOException;
@@ -37,7 +36,6 @@ final class Trial implements AutoCloseable {
 
     private static final int UNAUTHORIZED = 401;
     private static final int FORBIDDEN = 403;
-    private static final String INVALID_PASSWORD = "28P01";
 
     private final Bundle bundle;
     private final Path directory;
@@ -127,17 +125,19 @@ final class Trial implements AutoCloseable {
         return logIn(leader, "postgres", Passwords.Use.superuser);
     }
 
+    /** The cluster may not have taken renewed passwords yet. */
     private int logIn(Member leader, String role, Passwords.Use use) {
-        try (Connection connection =
-                Login.superuser(session, LIMIT)
-                        .user(Optional.of(role))
-                        .password(Optional.of(bundle.passwords().of(use)))
-                        .database(Optional.of("postgres"))
-                        .connect(leader)) {
+        RoleLogin login = RoleLogin.of(session, role);
+        String password =
+                bundle.passwords()
+                        .previous(use)
+                        .filter(_ -> !login.accepts(leader, bundle.passwords().of(use)))
+                        .orElse(bundle.passwords().of(use));
+        try (Connection connection = login.open(leader, password)) {
             return connection.getMetaData().getDatabaseMajorVersion();
         } catch (SQLException e) {
             throw new CtlException(
-                    INVALID_PASSWORD.equals(e.getSQLState())
+                    RoleLogin.isWrongPassword(e)
                             ? outdated(use)
                             : "can't log in to the leader "
                                     + leader.name()
@@ -149,10 +149,14 @@ final class Trial implements AutoCloseable {
         }
     }
 
-    private static String outdated(Passwords.Use use) {
+    private String outdated(Passwords.Use use) {
         return "the cluster refuses the bundle's "
                 + use
-                + " password. Write the present one into secrets/passwords.yml, and make new bundles with kumkictl certificates renew";
+                + " password. "
+                + (bundle.passwords().previous(use).isPresent()
+                        ? "Use the newest bundles, and install them on the other machines first. If you have changed it by hand, write"
+                        : "Write")
+                + " the present one into secrets/passwords.yml, and make new bundles with kumkictl certificates renew";
     }
 
     /**

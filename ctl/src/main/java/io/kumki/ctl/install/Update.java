@@ -26,10 +26,8 @@ record Update(Session session, Bundle bundle) {
                         .equals(bundle.etcd().authorities())) {
             HERE.note(InstalledFiles.Pending.etcd_restart);
         }
-        new FileUpdate(HERE).apply(before, bundle, session.console());
-        if (SystemdUnit.kumki.isReady()) {
-            SystemdUnit.kumki.control("reload");
-        }
+        MemberUpdate member = MemberUpdate.here(session, bundle);
+        member.writeFiles();
         HERE.finish(
                 InstalledFiles.Pending.etcd_restart,
                 () -> {
@@ -42,6 +40,7 @@ record Update(Session session, Bundle bundle) {
                                 bundle.machine().name(),
                                 bundle.cluster().revision().number(),
                                 bundle.validUntil()));
+        member.changeCluster();
     }
 
     private void print(String line) {

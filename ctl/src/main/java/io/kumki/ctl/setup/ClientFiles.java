@@ -3,6 +3,7 @@ package io.kumki.ctl.setup;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.List;
+import java.util.Optional;
 import java.util.stream.Collectors;
 
 /** The files for applications, HAProxy and Prometheus. */
@@ -53,6 +54,37 @@ public final class ClientFiles {
                 .toList();
     }
 
+    /**
+     * The connection strings of an application, as variables for a shell.
+     *
+     * @param password empty if it isn't known
+     */
+    public static String connections(
+            Description installed, Clients application, Optional<String> password) {
+        Description cluster =
+                new Description(
+                        installed.name(),
+                        installed.layout(),
+                        application,
+                        installed.options(),
+                        installed.revision());
+        return new Template("connections.env")
+                .with("name", cluster.name())
+                .with("role", cluster.clients().role())
+                .with("database", cluster.clients().database())
+                .with(
+                        "password",
+                        password.map(text ->
+                                        "export PGPASSWORD='" + text.replace("'", "'\\''") + "'")
+                                .orElse("# The password is unchanged."))
+                .with("pooler", url(cluster, Machine.POOLER_PORT))
+                .with("direct", url(cluster, Machine.POSTGRES_PORT))
+                .with("pooler_jdbc", jdbcUrl(cluster, Machine.POOLER_PORT, JDBC_LIMITS))
+                .with("direct_jdbc", jdbcUrl(cluster, Machine.POSTGRES_PORT, JDBC_LIMITS))
+                .with("batch_jdbc", jdbcUrl(cluster, Machine.POSTGRES_PORT, JDBC_WITHOUT_LIMIT))
+                .text();
+    }
+
     /** Any machine's bundle gives the same files. */
     static void write(Path directory, Bundle bundle) throws IOException {
         Description cluster = bundle.cluster();
@@ -65,34 +97,22 @@ public final class ClientFiles {
                                                 machine.address(),
                                                 Machine.POSTGRES_PORT))
                         .collect(Collectors.joining());
-        for (String name : List.of("haproxy.cfg", "prometheus.yml", "connections.env")) {
+        for (String name : List.of("haproxy.cfg", "prometheus.yml")) {
             String text =
                     new Template(name)
                             .with("name", cluster.name())
                             .with("servers", servers)
                             .with("targets", Template.list(hosts(cluster, Machine.REST_PORT)))
-                            .with("role", cluster.clients().role())
-                            .with("database", cluster.clients().database())
-                            .with(
-                                    "password",
-                                    bundle.passwords()
-                                            .of(Passwords.Use.application)
-                                            .replace("'", "'\\''"))
-                            .with("pooler", url(cluster, Machine.POOLER_PORT))
-                            .with("direct", url(cluster, Machine.POSTGRES_PORT))
-                            .with("pooler_jdbc", jdbcUrl(cluster, Machine.POOLER_PORT, JDBC_LIMITS))
-                            .with(
-                                    "direct_jdbc",
-                                    jdbcUrl(cluster, Machine.POSTGRES_PORT, JDBC_LIMITS))
-                            .with(
-                                    "batch_jdbc",
-                                    jdbcUrl(cluster, Machine.POSTGRES_PORT, JDBC_WITHOUT_LIMIT))
                             .text();
-            Disk.write(
-                    directory.resolve(name),
-                    text,
-                    name.endsWith(".env") ? Disk.Access.PRIVATE : Disk.Access.PUBLIC);
+            Disk.write(directory.resolve(name), text, Disk.Access.PUBLIC);
         }
+        Disk.write(
+                directory.resolve("connections.env"),
+                connections(
+                        cluster,
+                        cluster.clients(),
+                        Optional.of(bundle.passwords().of(Passwords.Use.application))),
+                Disk.Access.PRIVATE);
         Disk.write(directory.resolve("ca.crt"), bundle.node().authorities(), Disk.Access.PUBLIC);
     }
 }

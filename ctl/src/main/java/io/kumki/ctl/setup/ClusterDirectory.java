@@ -11,6 +11,7 @@ import java.time.Instant;
 import java.util.List;
 import java.util.Optional;
 import java.util.function.BiFunction;
+import java.util.function.Function;
 import java.util.function.UnaryOperator;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
@@ -23,6 +24,9 @@ public record ClusterDirectory(Path path) {
 
     private static final String CA = "ca";
     private static final String ETCD_CA = "etcd-ca";
+
+    /** The secrets that a command may change. */
+    private record Secrets(Passwords passwords, StorageOptions storage) {}
 
     /** The given directory, or the only one directly below it that describes a cluster. */
     public static ClusterDirectory find(Path start) throws IOException {
@@ -55,6 +59,7 @@ public record ClusterDirectory(Path path) {
             Optional<Credentials> externalEtcd,
             Instant now)
             throws IOException {
+        Secrets secrets = new Secrets(Passwords.random(), storage.writtenIn(0));
         try {
             Files.createDirectory(
                     path,
@@ -66,19 +71,50 @@ public record ClusterDirectory(Path path) {
                             + " exists already, and may hold a cluster's only keys. Choose another place with --directory",
                     e);
         }
-        Disk.write(secret(Passwords.FILE), Passwords.random().text(), Disk.Access.PRIVATE);
-        Disk.write(secret(StorageOptions.FILE), storage.text(), Disk.Access.PRIVATE);
         if (externalEtcd.isPresent()) {
             for (var file : externalEtcd.get().files(Credentials.Names.ETCD).entrySet()) {
                 Disk.write(secret(file.getKey()), file.getValue(), Disk.Access.PRIVATE);
             }
         }
         createAuthorities(cluster, now);
-        return write(cluster, now);
+        return write(cluster, secrets, now);
     }
 
     /** Writes the next revision. A change that is refused writes nothing. */
     public List<Bundle> update(UnaryOperator<Description> change, Instant now) throws IOException {
+        return update(change, _ -> new Secrets(passwords(), storage()), now);
+    }
+
+    /** Writes the next revision, with new passwords for the cluster's own roles. */
+    public List<Bundle> renewPasswords(Instant now) throws IOException {
+        return update(
+                UnaryOperator.identity(),
+                next -> new Secrets(passwords().renewed(next.revision().number()), storage()),
+                now);
+    }
+
+    /**
+     * Writes the next revision, with other storage options.
+     *
+     * @param given all options if they include the type, and otherwise only those that change
+     */
+    public List<Bundle> changeStorage(StorageOptions given, Instant now) throws IOException {
+        return update(
+                UnaryOperator.identity(),
+                next -> {
+                    if (next.options().backups().isEmpty()) {
+                        throw new CtlException(
+                                "the cluster was set up with --no-backups, so it has no storage options. See docs/tasks/backup.md");
+                    }
+                    StorageOptions all = given.namesType() ? given : given.over(storage());
+                    return new Secrets(passwords(), all.writtenIn(next.revision().number()));
+                },
+                now);
+    }
+
+    private List<Bundle> update(
+            UnaryOperator<Description> change, Function<Description, Secrets> secrets, Instant now)
+            throws IOException {
         try (var _ = Disk.lock(path.resolve(".lock"))) {
             Path file = path.resolve(DescriptionFile.NAME);
             Description before = DescriptionFile.parse(Disk.read(file), file.toString());
@@ -87,7 +123,7 @@ public record ClusterDirectory(Path path) {
                     > before.revision().trustedCas().getLast()) {
                 createAuthorities(after, now);
             }
-            List<Bundle> bundles = write(after, now);
+            List<Bundle> bundles = write(after, secrets.apply(after), now);
             for (Machine old : before.layout().machines()) {
                 if (bundles.stream()
                         .noneMatch(bundle -> bundle.machine().name().equals(old.name()))) {
@@ -109,12 +145,21 @@ public record ClusterDirectory(Path path) {
                 .isBefore(bundle.node().validFrom().plus(Authority.CERTIFICATE_LIFE));
     }
 
-    private List<Bundle> write(Description cluster, Instant now) throws IOException {
+    private List<Bundle> write(Description cluster, Secrets secrets, Instant now)
+            throws IOException {
         List<Bundle> bundles =
                 cluster.layout().machines().stream()
-                        .map(machine -> bundle(cluster, machine, now))
+                        .map(machine -> bundle(cluster, machine, secrets, now))
                         .toList();
-        // first, so that no bundle is ever newer than the description
+        // other revisions leave these files alone, because the operator may have added comments
+        int revision = cluster.revision().number();
+        if (revision == 1 || secrets.passwords().renewedIn() == revision) {
+            Disk.write(secret(Passwords.FILE), secrets.passwords().text(), Disk.Access.PRIVATE);
+        }
+        if (revision == 1 || secrets.storage().changedIn() == revision) {
+            Disk.write(secret(StorageOptions.FILE), secrets.storage().text(), Disk.Access.PRIVATE);
+        }
+        // before the bundles, so that none is ever newer than the description
         Disk.write(
                 path.resolve(DescriptionFile.NAME),
                 DescriptionFile.text(cluster),
@@ -126,7 +171,7 @@ public record ClusterDirectory(Path path) {
         return bundles;
     }
 
-    private Bundle bundle(Description cluster, Machine machine, Instant now) {
+    private Bundle bundle(Description cluster, Machine machine, Secrets secrets, Instant now) {
         List<String> hosts = List.of(machine.name(), machine.address(), "localhost", "127.0.0.1");
         Credentials node =
                 issue(
@@ -138,13 +183,15 @@ public record ClusterDirectory(Path path) {
                 cluster.layout().externalEtcd().isEmpty()
                         ? issue(ETCD_CA, cluster.revision(), hosts, now)
                         : Credentials.read(Credentials.Names.ETCD, name -> Disk.read(secret(name)));
-        return new Bundle(
-                cluster,
-                machine,
-                readSecret(Passwords.FILE, Passwords::parse),
-                readSecret(StorageOptions.FILE, StorageOptions::parse),
-                node,
-                etcd);
+        return new Bundle(cluster, machine, secrets.passwords(), secrets.storage(), node, etcd);
+    }
+
+    private Passwords passwords() {
+        return readSecret(Passwords.FILE, Passwords::parse);
+    }
+
+    private StorageOptions storage() {
+        return readSecret(StorageOptions.FILE, StorageOptions::parse);
     }
 
     private Credentials issue(String kind, Revision revision, List<String> hosts, Instant now) {

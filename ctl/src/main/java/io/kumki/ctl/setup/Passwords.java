@@ -2,14 +2,20 @@ package io.kumki.ctl.setup;
 
 import io.kumki.ctl.console.CtlException;
 import java.security.SecureRandom;
+import java.util.ArrayList;
 import java.util.EnumMap;
+import java.util.List;
 import java.util.Map;
 import java.util.Objects;
-import java.util.function.Function;
+import java.util.Optional;
 import java.util.stream.Collectors;
-import java.util.stream.Stream;
 
-/** The passwords of a cluster, and the passphrase of its backups. */
+/**
+ * The passwords of a cluster, and the passphrase of its backups.
+ *
+ * <p>The directory never learns whether the cluster has taken renewed passwords. So it keeps the
+ * previous ones, and a new machine gets both.
+ */
 public final class Passwords {
 
     /** What a password is for. The names are the keys of the file. */
@@ -17,61 +23,145 @@ public final class Passwords {
         superuser,
         replication,
         rewind,
+        /** Optional. Without it, the agents derive the pooler's from the replication password. */
         pooler,
         rest,
         application,
         backups
     }
 
+    /** The passwords that a renewal changes. Each names a section of the agent's file. */
+    public static final List<Use> RENEWED = List.of(Use.superuser, Use.replication, Use.rewind);
+
     static final String FILE = "passwords.yml";
+
+    private static final String PREVIOUS = "previous_";
+    private static final String RENEWED_IN = "renewed_in";
 
     private static final String ALPHABET =
             "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789";
     private static final int LENGTH = 32;
     private static final SecureRandom RANDOM = new SecureRandom();
 
-    private final Map<Use, String> values = new EnumMap<>(Use.class);
+    private final Map<Use, String> values;
+    private final Map<Use, String> previous;
+    private final int renewedIn;
 
-    private Passwords(Function<Use, String> source) {
-        for (Use use : Use.values()) {
-            String value = source.apply(use);
-            if (!value.matches("[^\\p{C}\\p{Zl}\\p{Zp}]+") || !value.equals(value.strip())) {
-                throw new CtlException(
-                        use + " must be one line that isn't empty, without blanks at its ends");
-            }
-            values.put(use, value);
-        }
+    private Passwords(Map<Use, String> values, Map<Use, String> previous, int renewedIn) {
+        this.values = values;
+        this.previous = previous;
+        this.renewedIn = renewedIn;
     }
 
     static Passwords random() {
-        return new Passwords(_ -> randomText());
+        Map<Use, String> values = new EnumMap<>(Use.class);
+        for (Use use : Use.values()) {
+            values.put(use, randomText());
+        }
+        values.remove(Use.pooler);
+        return new Passwords(values, Map.of(), 0);
     }
 
-    static String randomText() {
+    /** Letters and digits, so it needs no quotes anywhere. */
+    public static String randomText() {
         return RANDOM.ints(LENGTH, 0, ALPHABET.length())
                 .mapToObj(index -> ALPHABET.substring(index, index + 1))
                 .collect(Collectors.joining());
     }
 
     static Passwords parse(String text, String file) {
-        return Fields.read(
-                text,
-                file,
-                Stream.of(Use.values()).map(Use::name).toList(),
-                fields -> new Passwords(use -> fields.text(use.name())));
+        List<String> keys = new ArrayList<>();
+        List.of(Use.values()).forEach(use -> keys.add(use.name()));
+        RENEWED.forEach(use -> keys.add(PREVIOUS + use));
+        keys.add(RENEWED_IN);
+        return Fields.read(text, file, keys, Passwords::read);
     }
 
+    private static Passwords read(Fields fields) {
+        Map<Use, String> values = new EnumMap<>(Use.class);
+        for (Use use : Use.values()) {
+            if (use != Use.pooler || fields.has(use.name())) {
+                values.put(use, line(fields, use.name()));
+            }
+        }
+        if (!fields.has(RENEWED_IN)) {
+            return new Passwords(values, Map.of(), 0);
+        }
+        Map<Use, String> previous = new EnumMap<>(Use.class);
+        RENEWED.forEach(use -> previous.put(use, line(fields, PREVIOUS + use)));
+        return new Passwords(values, previous, fields.count(RENEWED_IN));
+    }
+
+    private static String line(Fields fields, String key) {
+        String value = fields.text(key);
+        if (!value.matches("[^\\p{C}\\p{Zl}\\p{Zp}]+") || !value.equals(value.strip())) {
+            throw new CtlException(
+                    key + " must be one line that isn't empty, without blanks at its ends");
+        }
+        return value;
+    }
+
+    /** Keeps a renewal that was interrupted before it wrote that revision. */
+    Passwords renewed(int revision) {
+        if (renewedIn == revision) {
+            return this;
+        }
+        Map<Use, String> next = new EnumMap<>(values);
+        Map<Use, String> old = new EnumMap<>(Use.class);
+        for (Use use : RENEWED) {
+            old.put(use, of(use));
+            next.put(use, randomText());
+        }
+        return new Passwords(next, old, revision);
+    }
+
+    /** For {@link Use#pooler}, use {@link #find}. */
     public String of(Use use) {
         return Objects.requireNonNull(values.get(use));
     }
 
-    /** Gives the template each password in quotes, at places such as {@code rest_password}. */
+    public Optional<String> find(Use use) {
+        return Optional.ofNullable(values.get(use));
+    }
+
+    /** The password before the last renewal, which the cluster may still have. */
+    public Optional<String> previous(Use use) {
+        return Optional.ofNullable(previous.get(use));
+    }
+
+    /** The revision of the last renewal, or 0. */
+    public int renewedIn() {
+        return renewedIn;
+    }
+
+    /**
+     * Gives the template each password in quotes, at places such as {@code rest_password}. A
+     * renewed role gets both passwords, as two lines of its section in {@code kumki.yml}.
+     */
     public Template fill(Template template) {
-        values.forEach((use, value) -> template.with(use + "_password", Template.quoted(value)));
+        template.with("pooler_password", "null # so it changes with the replication password");
+        values.forEach((use, value) ->
+                template.with(
+                        use + "_password",
+                        previous(use)
+                                        .map(old ->
+                                                Template.quoted(old) + "\n      next_password: ")
+                                        .orElse("")
+                                + Template.quoted(value)));
         return template;
     }
 
     String text() {
-        return fill(new Template(FILE)).text();
+        StringBuilder more = new StringBuilder();
+        find(Use.pooler).ifPresent(value -> more.append("\npooler: " + Template.quoted(value)));
+        if (!previous.isEmpty()) {
+            more.append("\n# From \"kumkictl passwords renew\". The cluster may still have these:");
+            previous.forEach((use, value) ->
+                    more.append("\n" + PREVIOUS + use + ": " + Template.quoted(value)));
+            more.append("\n" + RENEWED_IN + ": " + renewedIn);
+        }
+        Template template = new Template(FILE).with("more", more);
+        values.forEach((use, value) -> template.with(use.name(), Template.quoted(value)));
+        return template.text();
     }
 }

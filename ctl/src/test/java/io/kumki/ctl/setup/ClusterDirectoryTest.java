@@ -38,7 +38,7 @@ class ClusterDirectoryTest {
         }
         List<String> passwords =
                 Stream.of(Passwords.Use.values())
-                        .map(place.bundle("pg-1").passwords()::of)
+                        .flatMap(use -> place.bundle("pg-1").passwords().find(use).stream())
                         .toList();
         assertThat(passwords).doesNotHaveDuplicates().allMatch(text -> text.matches("\\w{32}"));
         assertThat(place.directory().resolve("cluster.yml")).content().doesNotContain(passwords);
