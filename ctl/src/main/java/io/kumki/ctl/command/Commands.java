@@ -56,7 +56,8 @@ public final class Commands {
                 new Group("Configure")
                         .with("show-config", ShowConfigCommand::new)
                         .with("edit-config", EditConfigCommand::new)
-                        .with("passwords", PasswordsCommand::new),
+                        .with("passwords", PasswordsCommand::new)
+                        .with("application", ApplicationCommand::new),
                 new Group("Back up and restore")
                         .with("backup", BackupCommand::new)
                         .with("dump", DumpCommand::new)

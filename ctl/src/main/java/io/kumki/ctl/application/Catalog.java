@@ -1,0 +1,110 @@
+package io.kumki.ctl.application;
+
+import io.kumki.common.sql.Sql;
+import io.kumki.ctl.console.CtlException;
+import io.kumki.ctl.setup.Clients;
+import io.kumki.ctl.setup.Template;
+import java.sql.Connection;
+import java.sql.SQLException;
+import java.sql.Statement;
+import java.util.Optional;
+import org.postgresql.util.PasswordUtil;
+
+/**
+ * An application's role and database on the primary.
+ *
+ * <p>The role gets a comment when it is created, and its password last. So a later run recognises
+ * its own role, and an interrupted one.
+ */
+record Catalog(Connection primary, Clients application) {
+
+    private static final String COMMENT = "Created by kumkictl application add";
+
+    /** Even a password's hash allows guessing, so no log or statistic may keep the statement. */
+    private static final String SILENCE =
+            """
+            SELECT set_config(name, quiet, false) FROM pg_settings JOIN (VALUES
+                ('log_statement', 'none'), ('log_min_error_statement', 'panic'),
+                ('log_min_duration_statement', '-1'), ('log_min_duration_sample', '-1'),
+                ('log_transaction_sample_rate', '0'), ('log_lock_waits', 'off'),
+                ('debug_print_parse', 'off'), ('debug_print_rewritten', 'off'),
+                ('debug_print_plan', 'off'), ('track_activities', 'off'),
+                ('pg_stat_statements.track_utility', 'off'), ('pgaudit.log', 'none')
+            ) AS wanted (name, quiet) USING (name)\
+            """;
+
+    /** Changes nothing. */
+    void requireFreeNames() throws SQLException {
+        if (roleComment().filter(comment -> !comment.equals(COMMENT)).isPresent()) {
+            throw new CtlException(
+                    "the role %s exists, and this command didn't create it. Choose another name with --role"
+                            .formatted(application.role()));
+        }
+        Optional<String> other = owner().filter(owner -> !owner.equals(application.role()));
+        if (other.isPresent()) {
+            throw new CtlException(
+                    "the database %s exists, and belongs to %s. Choose another name with --database"
+                            .formatted(application.database(), other.get()));
+        }
+    }
+
+    /** Creates what is missing. */
+    void create() throws SQLException {
+        if (roleComment().isEmpty()) {
+            execute(
+                    "BEGIN; CREATE ROLE %1$s LOGIN; COMMENT ON ROLE %1$s IS %2$s; COMMIT"
+                            .formatted(quoted(application.role()), Template.quoted(COMMENT)));
+        }
+        if (owner().isEmpty()) {
+            execute(
+                    "CREATE DATABASE %s OWNER %s"
+                            .formatted(quoted(application.database()), quoted(application.role())));
+        }
+    }
+
+    boolean hasPassword() throws SQLException {
+        return Sql.value(
+                        primary,
+                        "SELECT 1 FROM pg_authid WHERE rolname = ? AND rolpassword IS NOT NULL",
+                        application.role())
+                .isPresent();
+    }
+
+    /** The server gets only the hash. */
+    void setPassword(String password) throws SQLException {
+        execute(SILENCE);
+        execute(
+                "ALTER ROLE %s PASSWORD %s"
+                        .formatted(
+                                quoted(application.role()),
+                                Template.quoted(
+                                        PasswordUtil.encodeScramSha256(password.toCharArray()))));
+    }
+
+    /** Empty if there is no such role. */
+    private Optional<String> roleComment() throws SQLException {
+        return Sql.value(
+                primary,
+                "SELECT coalesce(shobj_description(oid, 'pg_authid'), '') FROM pg_roles WHERE rolname = ?",
+                application.role());
+    }
+
+    /** Empty if there is no such database. */
+    private Optional<String> owner() throws SQLException {
+        return Sql.value(
+                primary,
+                "SELECT pg_get_userbyid(datdba) FROM pg_database WHERE datname = ?",
+                application.database());
+    }
+
+    /** For SQL and for {@code pg_hba.conf}. {@link Clients} allows no quote in a name. */
+    static String quoted(String name) {
+        return '"' + name + '"';
+    }
+
+    private void execute(String sql) throws SQLException {
+        try (Statement statement = primary.createStatement()) {
+            statement.execute(sql);
+        }
+    }
+}
