@@ -9,6 +9,7 @@ import io.kumki.ctl.session.EtcdStores;
 import io.kumki.ctl.session.Kumkictl;
 import io.kumki.ctl.session.Surroundings;
 import io.kumki.ctl.setup.Bundle;
+import io.kumki.ctl.setup.Disk;
 import io.kumki.ctl.setup.Passwords;
 import io.kumki.dcs.TimeLimit;
 import java.io.BufferedReader;
@@ -85,10 +86,13 @@ class RoutineChangesIT {
         try (Connection session = pooled(first, application)) {
             assertThat(Sql.value(session, "SELECT count(*) FROM written")).contains("" + rows);
         }
-        for (GeneratedMachine machine : machines) {
-            assertThat(machine.node.logText())
-                    .doesNotContain(variable(application, "PGPASSWORD"), "SCRAM-SHA-256$");
+        StringBuilder logs = new StringBuilder(first.node.logText());
+        for (Path file : Disk.entries(first.node.dir.resolve("server-log"))) {
+            logs.append(Files.readString(file));
         }
+        assertThat(logs)
+                .contains("CREATE DATABASE \"replication\"")
+                .doesNotContain(variable(application, "PGPASSWORD"), "SCRAM-SHA-256$");
         takesOverTheRulesAfterARecovery();
     }
 

@@ -92,7 +92,9 @@ final class AccessRules {
 
     /** A view of the rules that also admit the cluster's own roles. */
     private static List<String> members(List<String> rules) {
-        return rules.subList(rules.indexOf(FIRST), rules.indexOf(REJECT));
+        List<String> head = rules.subList(0, rules.indexOf(REJECT));
+        // an adopted server's rules come first, and may include the same one
+        return head.subList(head.lastIndexOf(FIRST), head.size());
     }
 
     /** A view of the rules that admit only other roles. */

@@ -14,9 +14,10 @@ class AccessRulesTest {
         List<String> wanted = rules("( m2 | c2 )");
 
         List<String> updated =
-                AccessRules.updated(rules("a ( m1 b | c c1 ) d c1"), old, wanted).orElseThrow();
+                AccessRules.updated(rules("( c1 ) ( m1 b | c c1 ) d c1"), old, wanted)
+                        .orElseThrow();
 
-        assertThat(updated).isEqualTo(rules("a ( b m2 | c c2 ) d c1"));
+        assertThat(updated).isEqualTo(rules("( c1 ) ( b m2 | c c2 ) d c1"));
         assertThat(AccessRules.updated(updated, old, wanted)).contains(updated);
     }
 
