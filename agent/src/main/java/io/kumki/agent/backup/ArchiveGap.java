@@ -12,7 +12,7 @@ import java.util.Set;
 import java.util.stream.Collectors;
 
 /**
- * Finds WAL that is missing after the newest backup, for example because archiving was off for a
+ * Finds WAL that is missing in or after a backup, for example because archiving was off for a
  * while. It compares only names.
  */
 final class ArchiveGap {
@@ -31,27 +31,58 @@ final class ArchiveGap {
                         .filter(one -> one.path("label").asText().equals(label))
                         .findFirst()
                         .orElseThrow();
-        JsonNode archive =
-                stanza.path("archive")
-                        .valueStream()
-                        .filter(one -> one.path("database").equals(backup.path("database")))
-                        .findFirst()
-                        .orElseGet(MissingNode::getInstance);
+        JsonNode archive = archiveOf(stanza, backup);
         String first = backup.at("/archive/stop").asText();
         String last = archive.path("max").asText();
         // a new timeline makes a backup due anyway
         if (first.length() != NAME_LENGTH || !last.startsWith(first.substring(0, 8))) {
             return Optional.empty();
         }
+        long perDirectory = perDirectory(tool);
+        return between(tool, archive, next(first, perDirectory), last, perDirectory);
+    }
+
+    /**
+     * The first missing segment of those that make this entry of the stanza's backups consistent.
+     */
+    static Optional<String> within(PgBackRest tool, JsonNode stanza, JsonNode backup)
+            throws IOException {
+        String first = backup.at("/archive/start").asText();
+        String last = backup.at("/archive/stop").asText();
+        if (first.length() != NAME_LENGTH || !last.startsWith(first.substring(0, 8))) {
+            return Optional.empty(); // a backup of a stopped server has its WAL inside
+        }
+        JsonNode archive = archiveOf(stanza, backup);
+        if (archive.isMissingNode()) {
+            return Optional.of(first);
+        }
+        long perDirectory = perDirectory(tool);
+        return between(tool, archive, first, next(last, perDirectory), perDirectory);
+    }
+
+    private static JsonNode archiveOf(JsonNode stanza, JsonNode backup) {
+        return stanza.path("archive")
+                .valueStream()
+                .filter(one -> one.path("database").equals(backup.path("database")))
+                .findFirst()
+                .orElseGet(MissingNode::getInstance);
+    }
+
+    private static long perDirectory(PgBackRest tool) throws IOException {
+        return DIRECTORY_BYTES
+                / ControlFile.read(
+                                new PgPrograms(tool.postgres()::files),
+                                tool.postgres().files().dataDir())
+                        .number("Bytes per WAL segment");
+    }
+
+    /** From {@code first} up to, but without, {@code end}. */
+    private static Optional<String> between(
+            PgBackRest tool, JsonNode archive, String first, String end, long perDirectory)
+            throws IOException {
         Path data = tool.postgres().files().dataDir();
-        long perDirectory =
-                DIRECTORY_BYTES
-                        / ControlFile.read(new PgPrograms(tool.postgres()::files), data)
-                                .number("Bytes per WAL segment");
         Set<String> listed = Set.of();
-        for (String name = next(first, perDirectory);
-                name.compareTo(last) < 0;
-                name = next(name, perDirectory)) {
+        for (String name = first; name.compareTo(end) < 0; name = next(name, perDirectory)) {
             if (listed.contains(name)) {
                 continue;
             }

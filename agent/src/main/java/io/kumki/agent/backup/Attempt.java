@@ -87,12 +87,12 @@ final class Attempt {
             Optional<BackupType> due =
                     Schedule.due(duty.settings(), read(stanza), clock.instant(), duty.timeline());
             if (due.isEmpty() && !(order instanceof Order.Take) && duty.leads() && hasGap(stanza)) {
-                return take(BackupType.DIFF);
+                return take(BackupType.DIFF, stanza);
             }
             return switch (order) {
-                case Order.Take(BackupType type) -> take(type);
+                case Order.Take(BackupType type) -> take(type, stanza);
                 case Order.TakeWhatIsDue() ->
-                        due.isPresent() ? take(due.get()) : new Outcome.NothingDue();
+                        due.isPresent() ? take(due.get(), stanza) : new Outcome.NothingDue();
                 case Order.OnlyWatch() ->
                         due.isPresent() ? new Outcome.Elsewhere() : new Outcome.NothingDue();
             };
@@ -137,9 +137,37 @@ final class Attempt {
         return backups;
     }
 
-    private Outcome take(BackupType type) throws IOException {
-        LOG.atInfo().addKeyValue("type", type).log("a backup begins");
+    /** A backup that builds on lost files would be useless too. */
+    private BackupType whole(BackupType wanted, JsonNode stanza) {
+        if (wanted == BackupType.FULL || newest.isEmpty()) {
+            return wanted;
+        }
+        Optional<String> problem;
+        try {
+            problem =
+                    new BackupFiles(
+                                    tool,
+                                    stanza,
+                                    newest.get().label(),
+                                    stanza.at("/repo/0/key").asInt())
+                            .missingFile()
+                            .map(file -> "it lacks " + file);
+        } catch (IOException e) {
+            problem = Optional.of(String.valueOf(e.getMessage()));
+        }
+        problem.filter(_ -> !tool.cancellation().cancelled())
+                .ifPresent(reason ->
+                        LOG.atWarn()
+                                .addKeyValue("reason", reason)
+                                .log(
+                                        "the newest backup can't be built on, so the next one is a full backup"));
+        return problem.isPresent() ? BackupType.FULL : wanted;
+    }
+
+    private Outcome take(BackupType wanted, JsonNode stanza) throws IOException {
         runningSince = Optional.of(clock.instant());
+        BackupType type = whole(wanted, stanza);
+        LOG.atInfo().addKeyValue("type", type).log("a backup begins");
         CountDownLatch ended = new CountDownLatch(1);
         Thread.ofVirtual().name("backup-progress").start(() -> followProgress(ended));
         try {

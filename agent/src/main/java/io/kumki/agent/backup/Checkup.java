@@ -1,5 +1,6 @@
 package io.kumki.agent.backup;
 
+import com.fasterxml.jackson.databind.JsonNode;
 import io.kumki.restapi.BackupControl.Check;
 import io.kumki.restapi.BackupControl.Finding;
 import io.kumki.restapi.BackupControl.Stored;
@@ -32,11 +33,13 @@ record Checkup(PgBackRest tool, Optional<Duty> duty, BackupStatus status) {
                                         "the last attempt failed: " + error)));
         Check running = Check.REPOSITORY;
         try {
-            List<Stored> backups = tool.list();
+            JsonNode stanza = tool.info();
+            List<Stored> backups = PgBackRest.list(stanza);
             findings.add(new Finding(Check.REPOSITORY, true, "the repository can be read"));
             if (duty.isPresent()) {
                 if (duty.get().leads()) {
-                    findings.add(newest(backups, duty.get().timeline()));
+                    running = Check.NEWEST_BACKUP;
+                    findings.add(newest(stanza, backups, duty.get().timeline()));
                     missingStandby(duty.get()).ifPresent(findings::add);
                 }
                 running = duty.get().leads() ? Check.ARCHIVE : Check.PRIMARY;
@@ -55,12 +58,25 @@ record Checkup(PgBackRest tool, Optional<Duty> duty, BackupStatus status) {
         return findings;
     }
 
-    private Finding newest(List<Stored> backups, int timeline) {
+    private Finding newest(JsonNode stanza, List<Stored> backups, int timeline) throws IOException {
         Optional<Stored> newest = Schedule.newest(backups);
         if (newest.isEmpty()) {
             return new Finding(Check.NEWEST_BACKUP, false, "there is no complete backup yet");
         }
         String text = "the newest backup ended at " + newest.get().ended();
+        Optional<String> missing =
+                new BackupFiles(
+                                tool,
+                                stanza,
+                                newest.get().label(),
+                                stanza.at("/repo/0/key").asInt())
+                        .missing();
+        if (missing.isPresent()) {
+            return new Finding(
+                    Check.NEWEST_BACKUP,
+                    false,
+                    text + " and lacks " + missing.get() + "; run kumkictl backup run --type full");
+        }
         if (newest.get().damaged()) {
             return new Finding(
                     Check.NEWEST_BACKUP,

@@ -12,7 +12,9 @@ import io.kumki.agent.postgres.programs.Programs;
 import io.kumki.agent.postgres.sql.PgConnections;
 import io.kumki.restapi.BackupControl.BackupType;
 import io.kumki.restapi.BackupControl.Stored;
+import java.io.BufferedReader;
 import java.io.IOException;
+import java.io.InputStreamReader;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -27,6 +29,7 @@ import java.util.Optional;
 import java.util.OptionalInt;
 import java.util.SortedMap;
 import java.util.TreeMap;
+import java.util.function.Function;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
@@ -229,12 +232,18 @@ public record PgBackRest(
         return longOutput("info", "--output=" + format);
     }
 
-    private String longOutput(String command, String... arguments) throws IOException {
-        // the captured output of a program is limited, and this one grows with every backup
+    private String longOutput(String... arguments) throws IOException {
+        // with a wrong passphrase, the error quotes random bytes
+        return lines(List.of(arguments), lines -> lines.collect(Collectors.joining("\n")))
+                .replaceAll("[\\p{Cc}\\x{FFFD}&&[^\\n]]", "");
+    }
+
+    /** Reads a command's output through a file, because a program's captured output is limited. */
+    <T> T lines(List<String> arguments, Function<Stream<String>, T> reader) throws IOException {
         Path output = Files.createTempFile("kumki-backups", ".txt");
         try {
             run(
-                    command,
+                    arguments.getFirst(),
                     ProgramCall.of(
                                     List.of(
                                             "/bin/sh",
@@ -242,16 +251,16 @@ public record PgBackRest(
                                             "exec \"$@\" >\"$0\"",
                                             output.toString()))
                             .plus(settings.program())
-                            .plus(
-                                    List.of(
-                                            "--log-level-console=off",
-                                            "--log-level-stderr=error",
-                                            command))
-                            .plus(List.of(arguments))
+                            .plus(List.of("--log-level-console=off", "--log-level-stderr=error"))
+                            .plus(arguments)
                             .within(QUERY_LIMIT));
-            // with a wrong passphrase, the error quotes random bytes
-            return new String(Files.readAllBytes(output), StandardCharsets.UTF_8)
-                    .replaceAll("[\\p{Cc}\\x{FFFD}&&[^\\n]]", "");
+            // unlike Files.lines, this accepts bytes that aren't UTF-8
+            try (BufferedReader text =
+                    new BufferedReader(
+                            new InputStreamReader(
+                                    Files.newInputStream(output), StandardCharsets.UTF_8))) {
+                return reader.apply(text.lines());
+            }
         } finally {
             Files.delete(output);
         }

@@ -1,5 +1,6 @@
 package io.kumki.agent.restore;
 
+import com.fasterxml.jackson.databind.JsonNode;
 import io.kumki.agent.backup.PgBackRest;
 import io.kumki.agent.config.PostgresConfig;
 import io.kumki.agent.ha.model.Situation;
@@ -24,6 +25,8 @@ import java.time.format.DateTimeFormatter;
 import java.util.Collections;
 import java.util.List;
 import java.util.Locale;
+import java.util.Optional;
+import java.util.stream.Collectors;
 
 /**
  * Finds out whether this member can take part in a request. Calls block. A refusal is an {@link
@@ -52,15 +55,17 @@ record RestoreCheck(Situation s, PostgresConfig postgres, DataShelf shelf, PgBac
             return keeps;
         }
         Instant target = request.target().orElseThrow();
-        List<BaseBackup> usable = usableBackups();
+        JsonNode stanza = stanza();
+        List<BaseBackup> usable = usableBackups(stanza);
         Instant newest = archivedUntil();
         String range =
                 "oldest possible time: "
                         + TIME.format(usable.getFirst().usableFrom())
                         + "\nnewest possible time: "
                         + TIME.format(newest);
+        BackupChoice choice = BackupChoice.before(target, usable, repository, stanza);
         BaseBackup backup =
-                BaseBackup.before(target, usable)
+                whole(choice)
                         .filter(_ -> !target.isAfter(newest))
                         .orElseThrow(() ->
                                 new IOException(
@@ -74,6 +79,9 @@ record RestoreCheck(Situation s, PostgresConfig postgres, DataShelf shelf, PgBac
                 + " ("
                 + (backup.bytes() >> 20)
                 + " MB)\n"
+                + choice.incomplete().stream()
+                        .map(line -> "warning: " + line + "\n")
+                        .collect(Collectors.joining())
                 + (backup.damaged()
                         ? "warning: this backup has pages with wrong checksums, and there is no sound one before that time\n"
                         : "")
@@ -107,14 +115,32 @@ record RestoreCheck(Situation s, PostgresConfig postgres, DataShelf shelf, PgBac
                 + Collections.max(List.of(control.checkpointLsn(), control.minRecoveryEnd()));
     }
 
-    /** Never empty. */
-    List<BaseBackup> usableBackups() throws IOException {
+    /** Empty if no backup ended before this time. */
+    Optional<BaseBackup> backupBefore(Instant target) throws IOException {
+        JsonNode stanza = stanza();
+        return whole(BackupChoice.before(target, usableBackups(stanza), repository, stanza));
+    }
+
+    private static Optional<BaseBackup> whole(BackupChoice choice) throws IOException {
+        if (choice.backup().isEmpty() && !choice.incomplete().isEmpty()) {
+            throw new IOException(
+                    "no backup before that time is complete: " + choice.incomplete().getFirst());
+        }
+        return choice.backup();
+    }
+
+    private JsonNode stanza() throws IOException {
         if (!s.server().primary()) {
             throw new IOException("its server isn't a running primary");
         }
+        return repository.info();
+    }
+
+    /** Never empty. */
+    private List<BaseBackup> usableBackups(JsonNode stanza) throws IOException {
         List<BaseBackup> usable =
                 BaseBackup.usable(
-                        repository.info(),
+                        stanza,
                         s.cluster().systemIdentifier().orElse(""),
                         s.timeline(),
                         HistoryFile.read(

@@ -111,7 +111,8 @@ record RestoreWork(
     private String prepare(DataShelf shelf) throws IOException, SQLException, InterruptedException {
         Instant target = request().target().orElseThrow();
         BaseBackup backup =
-                BaseBackup.before(target, check(shelf).usableBackups())
+                check(shelf)
+                        .backupBefore(target)
                         .orElseThrow(() -> new IOException("the backup of the plan has expired"));
         Path data = shelf.prepared();
         RestoredCatalog catalog =
