@@ -24,6 +24,20 @@ groups:
         annotations:
           summary: "{{ $labels.scope }}: the check {{ $labels.check }} can't run"
           action: "kumkictl doctor names the cause and the remedy."
+      - alert: KumkiTransactionIdsRunOut
+        expr: kumki_health_transaction_id_age > 1.5e9 or kumki_health_multixact_id_age > 1.5e9
+        for: 10m
+        labels: {severity: critical}
+        annotations:
+          summary: "{{ $labels.scope }} has used 70 % of its transaction IDs, and refuses writes when they run out"
+          action: "kumkictl doctor names what keeps vacuum from freeing them."
+      - alert: KumkiOldPreparedTransaction
+        expr: kumki_health_prepared_transaction_seconds > 3600
+        for: 2m
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.scope }} has had a prepared transaction for over an hour"
+          action: "Find it in pg_prepared_xacts, and end it with COMMIT PREPARED or ROLLBACK PREPARED."
       - alert: KumkiNoVerdict
         expr: patroni_primary == 1 unless on (namespace, scope, name) kumki_health_status
         for: 30m

@@ -8,6 +8,10 @@ tests:
       - {series: 'kumki_health_findings{namespace="production",scope="shop",name="a",check="backups",level="critical"}', values: 1x40}
       - {series: 'kumki_health_findings{namespace="production",scope="shop",name="a",check="backups",level="warning"}', values: 1x40}
       - {series: 'kumki_health_findings{namespace="production",scope="shop",name="a",check="backups",level="unknown"}', values: 1x40}
+      - {series: 'kumki_health_transaction_id_age{namespace="production",scope="shop",name="a"}', values: 1600000000x40}
+      - {series: 'kumki_health_prepared_transaction_seconds{namespace="production",scope="shop",name="a"}', values: 3601x40}
+      - {series: 'kumki_health_transaction_id_age{namespace="citus",scope="shop",name="a"}', values: 200000000x40}
+      - {series: 'kumki_health_prepared_transaction_seconds{namespace="citus",scope="shop",name="a"}', values: 60x40}
       - {series: 'patroni_xlog_location{namespace="production",scope="shop",name="a"}', values: 2000000000x40}
       - {series: 'patroni_xlog_replayed_location{namespace="production",scope="shop",name="b"}', values: 1x40}
       - {series: 'patroni_replica{namespace="production",scope="shop",name="b"}', values: 1x40}
@@ -33,3 +37,5 @@ tests:
           - {labels: '{namespace="production",alertname="KumkiWarning"}', value: 1}
           - {labels: '{namespace="production",alertname="KumkiUnknown"}', value: 1}
           - {labels: '{namespace="production",alertname="KumkiStandbyLags"}', value: 1}
+          - {labels: '{namespace="production",alertname="KumkiTransactionIdsRunOut"}', value: 1}
+          - {labels: '{namespace="production",alertname="KumkiOldPreparedTransaction"}', value: 1}

@@ -14,6 +14,7 @@ import io.kumki.agent.ha.model.Action;
 import io.kumki.agent.health.ClusterHealth;
 import io.kumki.agent.health.LocalFacts;
 import io.kumki.agent.health.RosterKeeper;
+import io.kumki.agent.health.SelfTestPlans;
 import io.kumki.agent.health.VerifiedKeeper;
 import io.kumki.agent.host.CrashFile;
 import io.kumki.agent.host.DataDirectoryLock;
@@ -199,7 +200,10 @@ final class AgentParts {
                 store,
                 peers,
                 clock,
-                new LocalFacts(this::node, configuration::postgres, view, clock::wall));
+                new LocalFacts(
+                        this::node,
+                        configuration::postgres,
+                        new SelfTestPlans(view, pooler::checkLogin, clock::wall)));
     }
 
     NodeConfig node() {

@@ -71,8 +71,8 @@ final class BackupChecks {
     }
 
     /** The chosen standby sees its own backup before the leader does. */
-    static Optional<Instant> lastBackup(Evidence evidence) {
-        return evidence.reports().stream()
+    static Optional<Instant> lastBackup(List<Report> reports) {
+        return reports.stream()
                 .map(report -> report.status().at("/backup/last_success"))
                 .filter(JsonNode::isTextual)
                 .map(time -> Instant.parse(time.asText()))
@@ -86,7 +86,7 @@ final class BackupChecks {
             return citus.filter(BackupChecks::coordinates)
                     .flatMap(leader -> evidence.factsOf(leader).archivedUntil());
         }
-        return lastBackup(evidence)
+        return lastBackup(evidence.reports())
                 .map(backup ->
                         evidence.leader()
                                 .flatMap(leader -> evidence.factsOf(leader).archivedUntil())

@@ -26,7 +26,15 @@ final class BestReplies {
         write(evidence).ifPresent(reply -> replies.put(Question.write, reply));
         failover(evidence).ifPresent(reply -> replies.put(Question.failover, reply));
         restore(evidence).ifPresent(reply -> replies.put(Question.restore, reply));
+        Proofs proofs = evidence.proofs();
+        replies.replaceAll((question, reply) ->
+                reply.answer() == Answer.yes ? withAge(reply, proofs.age(question)) : reply);
         return replies;
+    }
+
+    private static Reply withAge(Reply reply, Duration age) {
+        String when = age.toSeconds() == 0 ? "just now" : Amounts.time(age) + " ago";
+        return new Reply(Answer.yes, reply.reason() + "; checked " + when, Optional.of(age));
     }
 
     private static Optional<Reply> write(Evidence evidence) {
@@ -73,7 +81,7 @@ final class BestReplies {
         if (evidence.leader()
                 .filter(leader -> leader.status().has("citus") && !BackupChecks.coordinates(leader))
                 .isPresent()) {
-            return BackupChecks.lastBackup(evidence)
+            return BackupChecks.lastBackup(evidence.reports())
                     .map(_ ->
                             new Reply(Answer.yes, "to the coordinator's restore points; " + proof));
         }

@@ -20,9 +20,13 @@ final class Checks {
                 new ArrayList<>(GroupChecks.of(evidence.view(), evidence.reports()));
 
         evidence.reports()
-                .forEach(report -> findings.addAll(MemberChecks.of(evidence.view(), report)));
+                .forEach(report ->
+                        findings.addAll(
+                                MemberChecks.of(
+                                        evidence.view(), report, evidence.factsOf(report))));
         findings.addAll(ServerChecks.of(evidence.view(), evidence.servers()));
         findings.addAll(BackupChecks.of(evidence));
+        findings.addAll(evidence.proofs().findings());
         findings.addAll(SectionChecks.of(evidence.facts()));
         findings.addAll(ofMembersThemselves(evidence));
         FastFailoverCheck.of(evidence.view()).ifPresent(findings::add);

@@ -118,6 +118,10 @@ public record Evidence(
         return Report.ofLeader(view, reports);
     }
 
+    Proofs proofs() {
+        return new Proofs(view, reports, facts);
+    }
+
     MemberFacts factsOf(Report report) {
         return facts.getOrDefault(report.member(), MemberFacts.NONE);
     }

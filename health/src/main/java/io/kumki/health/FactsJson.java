@@ -44,6 +44,7 @@ public final class FactsJson {
         server.socketInData().ifPresent(directory -> fields.put("socket_in_data", directory));
         server.failure().ifPresent(failure -> fields.put("error", failure));
         facts.archivedUntil().ifPresent(time -> fields.put("archived_until", time.toString()));
+        facts.own().ifPresent(own -> fields.put("evidence", OwnEvidenceJson.write(own)));
         fields.put("sections", facts.sections());
         fields.put("findings", facts.findings().stream().map(FactsJson::write).toList());
         return fields;
@@ -99,7 +100,8 @@ public final class FactsJson {
                         text(fields, "error")),
                 sections,
                 text(fields, "archived_until").map(Instant::parse),
-                fields.path("findings").valueStream().map(FactsJson::finding).toList());
+                fields.path("findings").valueStream().map(FactsJson::finding).toList(),
+                fields.optional("evidence").filter(JsonNode::isObject).map(OwnEvidenceJson::read));
     }
 
     private static Finding finding(JsonNode fields) {

@@ -56,6 +56,8 @@ public record Finding(
     /** The subjects of the checks, named as on the command line. */
     public enum Check {
         leader,
+        clients,
+        transactions,
         members,
         standbys,
         sync,
@@ -107,7 +109,9 @@ public record Finding(
                 case members, standbys, sync, fencing, lag, timelines, etcd ->
                         List.of(Question.failover);
                 case archiver, backups -> List.of(Question.restore);
-                case slots,
+                case clients,
+                        transactions,
+                        slots,
                         parameters,
                         restarts,
                         dumps,

@@ -24,6 +24,9 @@ final class MemberChecks {
     private static final int CRITICAL_FREE_PERCENT = 3;
     private static final int FULL_SOON_MINUTES = 60;
 
+    /** {@link Proofs} reports this problem of a pooler, with its cause. */
+    private static final String POOLED_LOGIN = "new clients can't log in through the pooler";
+
     private final Report report;
     private final String name;
     private final List<Finding> findings = new ArrayList<>();
@@ -33,7 +36,7 @@ final class MemberChecks {
         this.name = report.name();
     }
 
-    static List<Finding> of(ClusterView view, Report report) {
+    static List<Finding> of(ClusterView view, Report report, MemberFacts facts) {
         if (report.failure().isPresent()) {
             return List.of(
                     Check.members.warning(
@@ -51,7 +54,7 @@ final class MemberChecks {
         checks.replay();
         checks.volumes(report.leads(view) ? Question.write : Question.failover);
         checks.dumps();
-        checks.pooler();
+        checks.pooler(facts);
         checks.clock();
 
         return checks.findings;
@@ -156,10 +159,13 @@ final class MemberChecks {
         }
     }
 
-    private void pooler() {
+    private void pooler(MemberFacts facts) {
         JsonNode pooler = report.status().path("pooler");
         boolean down = pooler.at("/primary/state").asText().equals("down");
         pooler.path("problems")
+                .valueStream()
+                .filter(problem ->
+                        facts.own().isEmpty() || !problem.asText().startsWith(POOLED_LOGIN))
                 .forEach(problem ->
                         findings.add(
                                 Check.pooler

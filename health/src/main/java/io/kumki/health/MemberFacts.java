@@ -16,15 +16,18 @@ import java.util.stream.Stream;
  * @param archivedUntil on a primary, about the time up to which all commits are archived; on a
  *     Citus coordinator, the last archived restore point
  * @param findings of the checks that only the member itself can run. They don't name the member
+ * @param own empty if its agent runs no self-tests
  */
 public record MemberFacts(
         ServerFacts server,
         Map<String, Map<String, String>> sections,
         Optional<Instant> archivedUntil,
-        List<Finding> findings) {
+        List<Finding> findings,
+        Optional<OwnEvidence> own) {
 
     public static final MemberFacts NONE =
-            new MemberFacts(ServerFacts.NONE, Map.of(), Optional.empty(), List.of());
+            new MemberFacts(
+                    ServerFacts.NONE, Map.of(), Optional.empty(), List.of(), Optional.empty());
 
     public MemberFacts {
         sections = Collections.unmodifiableMap(new TreeMap<>(sections));
@@ -41,7 +44,8 @@ public record MemberFacts(
                         Finding.Check.security.unknown(
                                 "its security, certificates and local settings weren't checked, because "
                                         + why,
-                                "This needs Kumki 0.4 or newer there. Its restapi.authentication and restapi.allowlist must admit the caller.")));
+                                "This needs Kumki 0.4 or newer there. Its restapi.authentication and restapi.allowlist must admit the caller.")),
+                Optional.empty());
     }
 
     public MemberFacts with(Finding finding) {
@@ -49,11 +53,12 @@ public record MemberFacts(
                 server,
                 sections,
                 archivedUntil,
-                Stream.concat(findings.stream(), Stream.of(finding)).toList());
+                Stream.concat(findings.stream(), Stream.of(finding)).toList(),
+                own);
     }
 
     public MemberFacts with(ServerFacts other) {
-        return new MemberFacts(other, sections, archivedUntil, findings);
+        return new MemberFacts(other, sections, archivedUntil, findings, own);
     }
 
     Map<String, String> section(String name) {

@@ -137,6 +137,10 @@ final class ServerChecks {
                                     parameter.equals("server_version")
                                             ? "Finish the upgrade on all members."
                                             : "Look for ALTER SYSTEM, a value in a member's file, or a pending restart.")
+                            .answersIf(
+                                    parameter.endsWith("_preload_libraries"),
+                                    Answer.at_risk,
+                                    Question.failover)
                             .openly("a parameter differs between the members"));
         }
         membersByValue.forEach((value, members) ->

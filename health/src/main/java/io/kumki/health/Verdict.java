@@ -3,6 +3,7 @@ package io.kumki.health;
 import io.kumki.health.Finding.Check;
 import io.kumki.health.Finding.Severity;
 import io.kumki.health.Question.Answer;
+import java.time.Duration;
 import java.time.Instant;
 import java.util.Collection;
 import java.util.Collections;
@@ -22,15 +23,25 @@ import java.util.stream.Stream;
  * @param findings worst first
  * @param atBest the reply to each question that no finding affects
  * @param restorableUntil about the latest time that a restore could reach
+ * @param transactions of the primary; with Citus, the worst of all groups
  */
 public record Verdict(
         Instant time,
         List<Finding> findings,
         Map<Question, Reply> atBest,
-        Optional<Instant> restorableUntil) {
+        Optional<Instant> restorableUntil,
+        Optional<TransactionAges> transactions) {
 
-    /** An answer with its reason. */
-    public record Reply(Answer answer, String reason) {}
+    /**
+     * An answer with its reason.
+     *
+     * @param evidenceAge of a yes, the age of the oldest test on which it rests
+     */
+    public record Reply(Answer answer, String reason, Optional<Duration> evidenceAge) {
+        public Reply(Answer answer, String reason) {
+            this(answer, reason, Optional.empty());
+        }
+    }
 
     /** The verdict in one word, named as in JSON and metrics. */
     public enum Status {
@@ -60,7 +71,10 @@ public record Verdict(
                 evidence.now(),
                 findings,
                 BestReplies.of(evidence),
-                BackupChecks.restorableUntil(evidence).filter(_ -> restorable));
+                BackupChecks.restorableUntil(evidence).filter(_ -> restorable),
+                evidence.leader()
+                        .flatMap(leader -> evidence.factsOf(leader).own())
+                        .flatMap(OwnEvidence::transactions));
     }
 
     /** When etcd can't be read, so that not even the members are known. */
@@ -74,7 +88,7 @@ public record Verdict(
 
     /** When this finding prevents all other checks. */
     public static Verdict only(Instant time, Finding finding) {
-        return new Verdict(time, List.of(finding), Map.of(), Optional.empty());
+        return new Verdict(time, List.of(finding), Map.of(), Optional.empty(), Optional.empty());
     }
 
     /** For a Citus cluster, which is as healthy as its worst group. */
@@ -104,7 +118,10 @@ public record Verdict(
                 groups.firstEntry().getValue().time,
                 List.copyOf(findings),
                 replies,
-                Optional.empty());
+                Optional.empty(),
+                groups.values().stream()
+                        .flatMap(group -> group.transactions.stream())
+                        .reduce(TransactionAges::worst));
     }
 
     public Verdict with(List<Finding> more) {
@@ -112,7 +129,8 @@ public record Verdict(
                 time,
                 Stream.concat(findings.stream(), more.stream()).toList(),
                 atBest,
-                restorableUntil);
+                restorableUntil,
+                transactions);
     }
 
     /**
@@ -137,13 +155,18 @@ public record Verdict(
                 time,
                 findings.stream().filter(one -> !skipped.contains(one.check())).toList(),
                 replies,
-                restorableUntil);
+                restorableUntil,
+                transactions);
     }
 
     /** As a reader without a password may see it. */
     public Verdict toOpen() {
         return new Verdict(
-                time, findings.stream().map(Finding::toOpen).toList(), atBest, restorableUntil);
+                time,
+                findings.stream().map(Finding::toOpen).toList(),
+                atBest,
+                restorableUntil,
+                transactions);
     }
 
     public Reply reply(Question question) {

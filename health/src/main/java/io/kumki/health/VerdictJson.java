@@ -19,17 +19,7 @@ public final class VerdictJson {
         Verdict verdict = confidential.toOpen();
         Map<String, Object> answers = new LinkedHashMap<>();
         for (Question question : Question.values()) {
-            Verdict.Reply reply = verdict.reply(question);
-            answers.put(
-                    question.name(),
-                    new TreeMap<>(
-                            Map.of(
-                                    "question",
-                                    question.text(),
-                                    "answer",
-                                    reply.answer().name(),
-                                    "reason",
-                                    reply.reason())));
+            answers.put(question.name(), answer(question, verdict.reply(question)));
         }
         Map<String, Object> fields = new LinkedHashMap<>();
         fields.put("status", verdict.status().name());
@@ -39,7 +29,7 @@ public final class VerdictJson {
         verdict.restorableUntil()
                 .ifPresent(time -> fields.put("restorable_until", time.toString()));
         evidence.ifPresent(known -> {
-            BackupChecks.lastBackup(known)
+            BackupChecks.lastBackup(known.reports())
                     .ifPresent(time -> fields.put("last_backup", time.toString()));
             BackupChecks.verified(known).ifPresent(time -> fields.put("verified", time.toString()));
             fields.put("members", members(known));
@@ -49,6 +39,15 @@ public final class VerdictJson {
                             .map(VerdictJson::change)
                             .toList());
         });
+        return fields;
+    }
+
+    private static Map<String, Object> answer(Question question, Verdict.Reply reply) {
+        Map<String, Object> fields = new TreeMap<>();
+        fields.put("question", question.text());
+        fields.put("answer", reply.answer().name());
+        fields.put("reason", reply.reason());
+        reply.evidenceAge().ifPresent(age -> fields.put("evidence_age_seconds", age.toSeconds()));
         return fields;
     }
 

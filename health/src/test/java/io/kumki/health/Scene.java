@@ -98,7 +98,7 @@ final class Scene {
                 FactsJson.read(
                         200,
                         text(
-                                "'parameters': {'work_mem': '4MB'}, 'sections': {'backup': {'enabled': 'true'}, 'pgbouncer': {'enabled': 'true'}}, "
+                                "'evidence': {}, 'parameters': {'work_mem': '4MB'}, 'sections': {'backup': {'enabled': 'true'}, 'pgbouncer': {'enabled': 'true'}}, "
                                         + fields)));
     }
 

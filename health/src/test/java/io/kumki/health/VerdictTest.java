@@ -43,9 +43,9 @@ class VerdictTest {
         assertThat(Question.values())
                 .extracting(question -> scene.verdict().reply(question).reason())
                 .containsExactly(
-                        "postgresql0 is the primary",
-                        "postgresql1 would take over with every synchronous commit",
-                        "up to about 2030-01-01 11:59:00 UTC; no test restore has run yet");
+                        "postgresql0 is the primary; checked just now",
+                        "postgresql1 would take over with every synchronous commit; checked just now",
+                        "up to about 2030-01-01 11:59:00 UTC; no test restore has run yet; checked just now");
     }
 
     @ParameterizedTest

@@ -15,8 +15,16 @@ public interface HealthControl {
     /** Checks the cluster, unless that was done a moment ago. */
     Future<Examination> examine();
 
+    /** How old the results of this member's self-tests may be. */
+    enum Freshness {
+        /** Up to some minutes, so that regular readers cost little. */
+        RECENT,
+        /** A few seconds, for an operator who has just changed something. */
+        NEW
+    }
+
     /** What only this member can report. */
-    Future<MemberFacts> facts();
+    Future<MemberFacts> facts(Freshness freshness);
 
     /** The last verdict, from memory, if it is recent. Starts the next check if one is due. */
     Optional<Verdict> sample();

@@ -1019,6 +1019,8 @@ paths:
       tags: [control]
       summary: "Kumki's: what this member contributes to the verdict"
       security: [{basic: []}, {}]
+      parameters:
+        - {name: fresh, in: query, description: With any value the member repeats its self-tests, schema: {type: string}}
       responses:
         '200':
           description: for other members and kumkictl doctor
@@ -1034,6 +1036,7 @@ paths:
                   socket_in_data: {type: string}
                   archived_until: {type: string}
                   error: {type: string, description: why PostgreSQL couldn't be asked}
+                  evidence: {type: object, additionalProperties: true, description: 'its self-tests, its access rules, and the age of its transactions'}
                   sections: {type: object, additionalProperties: true}
                   findings: {type: array, items: {$ref: '#/components/schemas/HealthFinding'}}
         '401': {$ref: '#/components/responses/Unauthorized'}
@@ -1826,6 +1829,7 @@ components:
               question: {type: string}
               answer: {type: string, enum: ['yes', at_risk, unknown, changing, 'no', 'off']}
               reason: {type: string}
+              evidence_age_seconds: {type: integer, description: 'for a yes, the age of the oldest test on which it rests'}
         findings: {type: array, items: {$ref: '#/components/schemas/HealthFinding'}}
         restorable_until: {type: string}
         last_backup: {type: string}

@@ -12,6 +12,7 @@ import io.kumki.dcs.cluster.MemberName;
 import io.kumki.dcs.cluster.ProcedureState;
 import io.kumki.dcs.cluster.ScheduledRestart;
 import io.kumki.health.MemberFacts;
+import io.kumki.health.TransactionAges;
 import io.kumki.health.Verdict;
 import io.kumki.health.VerdictJson;
 import io.kumki.restapi.NodeControl.Candidacy;
@@ -154,7 +155,13 @@ public final class FakeNode implements NodeView, NodeControl {
 
     @Override
     public Optional<HealthControl> health() {
-        Verdict verdict = Verdict.withoutEtcd(Instant.EPOCH, "no answer from 192.0.2.9");
+        Verdict verdict =
+                new Verdict(
+                        Instant.EPOCH,
+                        Verdict.withoutEtcd(Instant.EPOCH, "no answer from 192.0.2.9").findings(),
+                        Map.of(),
+                        Optional.empty(),
+                        Optional.of(new TransactionAges(1, 1, Duration.ZERO)));
         return Optional.of(
                 new HealthControl() {
                     @Override
@@ -165,7 +172,7 @@ public final class FakeNode implements NodeView, NodeControl {
                     }
 
                     @Override
-                    public Future<MemberFacts> facts() {
+                    public Future<MemberFacts> facts(Freshness freshness) {
                         return Future.succeededFuture(
                                 MemberFacts.NONE.with(verdict.findings().getFirst()));
                     }

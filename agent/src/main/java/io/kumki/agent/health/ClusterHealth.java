@@ -55,6 +55,7 @@ public final class ClusterHealth implements HealthControl, Evidence.Members {
     private final LocalFacts local;
     private final SharedWork<Examination> examinations;
     private final SharedWork<MemberFacts> facts;
+    private final SharedWork<MemberFacts> newFacts;
 
     public ClusterHealth(OperatorStore store, HttpPeers peers, LoopClock clock, LocalFacts local) {
         this.store = store;
@@ -62,7 +63,8 @@ public final class ClusterHealth implements HealthControl, Evidence.Members {
         this.clock = clock;
         this.local = local;
         this.examinations = new SharedWork<>(this::check, clock::nanos);
-        this.facts = new SharedWork<>(local::read, clock::nanos);
+        this.facts = new SharedWork<>(() -> local.read(Freshness.RECENT), clock::nanos);
+        this.newFacts = new SharedWork<>(() -> local.read(Freshness.NEW), clock::nanos);
     }
 
     @Override
@@ -99,7 +101,7 @@ public final class ClusterHealth implements HealthControl, Evidence.Members {
 
     @Override
     public boolean standalone() {
-        return local.node().get().standalone();
+        return local.node().standalone();
     }
 
     @Override
@@ -126,15 +128,15 @@ public final class ClusterHealth implements HealthControl, Evidence.Members {
     }
 
     @Override
-    public Future<MemberFacts> facts() {
-        return facts.get(Duration.ZERO);
+    public Future<MemberFacts> facts(Freshness freshness) {
+        return (freshness == Freshness.NEW ? newFacts : facts).get(Duration.ZERO);
     }
 
     @Override
     public MemberFacts facts(Report report) {
         try {
-            if (report.name().equals(local.node().get().name())) {
-                return await(facts(), FACTS_LIMIT);
+            if (report.name().equals(local.node().name())) {
+                return await(facts(Freshness.RECENT), FACTS_LIMIT);
             }
             HttpPeers.Reply reply = get(report.member(), "/facts", FACTS_LIMIT);
             return FactsJson.read(reply.status(), reply.body());

@@ -5,13 +5,17 @@ import io.kumki.agent.config.NodeConfig;
 import io.kumki.agent.config.PostgresConfig;
 import io.kumki.agent.postgres.sql.PgConnections;
 import io.kumki.common.sql.Sql;
+import io.kumki.health.AccessRule;
 import io.kumki.health.CertificateChecks;
 import io.kumki.health.FencingCheck;
 import io.kumki.health.Finding;
 import io.kumki.health.Finding.Check;
 import io.kumki.health.MemberFacts;
+import io.kumki.health.OwnEvidence;
 import io.kumki.health.ServerFacts;
+import io.kumki.health.TransactionAges;
 import io.kumki.restapi.CitusStatus;
+import io.kumki.restapi.HealthControl.Freshness;
 import io.kumki.restapi.LoopMetrics;
 import io.kumki.restapi.NodeSnapshot;
 import io.kumki.restapi.NodeView;
@@ -27,22 +31,86 @@ import java.time.InstantSource;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
+import java.util.Set;
+import java.util.TreeSet;
 import java.util.function.Supplier;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
 
-/** Collects this member's {@link MemberFacts}. */
-public record LocalFacts(
-        Supplier<NodeConfig> node,
-        Supplier<PostgresConfig> postgres,
-        NodeView view,
-        InstantSource clock) {
+/** Collects this member's {@link MemberFacts}. Thread-safe. */
+public final class LocalFacts {
 
     private static final Duration SQL_LIMIT = Duration.ofSeconds(2);
 
+    /** How long a reader waits for a self-test. Both are shorter than the callers' limits. */
+    private static final Duration PATIENCE = Duration.ofSeconds(3);
+
+    private static final Duration OPERATORS_PATIENCE = Duration.ofSeconds(7);
+
+    private static final String POOLER_ROLE = "kumki_pooler";
+
+    private final Supplier<NodeConfig> node;
+    private final Supplier<PostgresConfig> postgres;
+    private final NodeView view;
+    private final InstantSource clock;
+    private final SelfTestPlans plans;
+    private final Rechecks rechecks;
+    private final ClientChecks clients = new ClientChecks();
+
+    public LocalFacts(
+            Supplier<NodeConfig> node, Supplier<PostgresConfig> postgres, SelfTestPlans plans) {
+        this.node = node;
+        this.postgres = postgres;
+        this.view = plans.view();
+        this.clock = plans.clock();
+        this.plans = plans;
+        this.rechecks = new Rechecks(view::nowNanos);
+    }
+
+    /** What the local server has said so far. */
+    private static final class Answers {
+        final List<Finding> findings = new ArrayList<>();
+        Optional<Instant> archived = Optional.empty();
+        Optional<List<AccessRule>> rules = Optional.empty();
+        Optional<TransactionAges> transactions = Optional.empty();
+    }
+
+    NodeConfig node() {
+        return node.get();
+    }
+
     /** Blocks. It opens a new connection each time, which shows that a client could. */
-    MemberFacts read() {
+    MemberFacts read(Freshness freshness) throws InterruptedException {
         NodeConfig config = node.get();
         NodeSnapshot now = view.snapshot();
         view.pooler().ifPresent(PoolerControl::refresh);
+        rechecks.start(plans.of(config, postgres.get(), now), freshness);
+        Answers answers = new Answers();
+        answers.findings.addAll(ofAgent(config, now));
+        ServerFacts server = ServerFacts.failed("its state is " + now.server().state());
+        if (now.server().state().equals("running")) {
+            try (Connection connection =
+                    PgConnections.open(
+                            PgConnections.Target.local(postgres.get(), "health"), SQL_LIMIT)) {
+                server = ask(connection, config, answers);
+            } catch (SQLException e) {
+                server = ServerFacts.failed(Sql.message(e));
+            }
+        }
+        return new MemberFacts(
+                server,
+                SharedSettings.of(config),
+                answers.archived,
+                answers.findings,
+                Optional.of(
+                        new OwnEvidence(
+                                rechecks.results(
+                                        freshness == Freshness.NEW ? OPERATORS_PATIENCE : PATIENCE),
+                                answers.rules,
+                                answers.transactions)));
+    }
+
+    private List<Finding> ofAgent(NodeConfig config, NodeSnapshot now) {
         List<Finding> findings = new ArrayList<>(SecurityChecks.ofSettings(config, postgres.get()));
         findings.addAll(certificates());
         if (now.leadership().held(view.nowNanos())) {
@@ -55,34 +123,63 @@ public record LocalFacts(
                                 "Its log has the answer of Kubernetes' API server."));
             }
         }
-        ServerFacts server = ServerFacts.failed("its state is " + now.server().state());
-        Optional<Instant> archived = Optional.empty();
-        if (now.server().state().equals("running")) {
-            try (Connection connection =
-                            PgConnections.open(
-                                    PgConnections.Target.local(postgres.get(), "health"),
-                                    SQL_LIMIT);
-                    Statement statement = connection.createStatement()) {
-                statement.execute("RESET synchronous_commit"); // to the value that clients get
-                server = ServerFacts.read(connection);
-                findings.addAll(SecurityChecks.ofServer(connection));
-                findings.addAll(WriteChecks.of(connection));
-                if (view.backup().isPresent()) {
-                    Optional<Finding> diverted = Archiving.diverted(connection);
-                    diverted.ifPresent(findings::add);
-                    archived = diverted.isEmpty() ? Archiving.until(connection) : Optional.empty();
-                    if (archived.isPresent()
-                            && config.citus()
-                                    .filter(own -> own.group() == CitusNode.COORDINATOR)
-                                    .isPresent()) {
-                        archived = Archiving.lastRestorePoint(postgres.get(), archived.get());
-                    }
-                }
-            } catch (SQLException e) {
-                server = ServerFacts.failed(Sql.message(e));
-            }
+        return findings;
+    }
+
+    private ServerFacts ask(Connection connection, NodeConfig config, Answers answers)
+            throws SQLException, InterruptedException {
+        try (Statement statement = connection.createStatement()) {
+            statement.execute("RESET synchronous_commit"); // to the value that clients get
         }
-        return new MemberFacts(server, SharedSettings.of(config), archived, findings);
+        ServerFacts server = ServerFacts.read(connection);
+        answers.findings.addAll(SecurityChecks.ofServer(connection));
+        // applications may log in as the superuser too
+        Set<String> neverClients = new TreeSet<>(ownRoles());
+        postgres.get().superuser().username().ifPresent(neverClients::remove);
+        answers.rules = LocalAccessRules.read(connection, neverClients);
+        if (Sql.value(connection, "SELECT 1 WHERE NOT pg_is_in_recovery()").isPresent()) {
+            askPrimary(connection, answers);
+        }
+        if (view.backup().isPresent()) {
+            Optional<Finding> diverted = Archiving.diverted(connection);
+            diverted.ifPresent(answers.findings::add);
+            Optional<Instant> archived =
+                    diverted.isEmpty() ? Archiving.until(connection) : Optional.empty();
+            boolean coordinates =
+                    config.citus().filter(own -> own.group() == CitusNode.COORDINATOR).isPresent();
+            answers.archived =
+                    archived.isPresent() && coordinates
+                            ? Archiving.lastRestorePoint(postgres.get(), archived.get())
+                            : archived;
+        }
+        return server;
+    }
+
+    private void askPrimary(Connection connection, Answers answers)
+            throws SQLException, InterruptedException {
+        answers.findings.addAll(WriteChecks.of(connection));
+        TransactionChecks transactions = TransactionChecks.read(connection);
+        answers.transactions = Optional.of(transactions.ages());
+        answers.findings.addAll(transactions.findings());
+        if (answers.rules.isEmpty()) {
+            answers.findings.add(WriteChecks.CLIENTS_BLOCKED);
+            return;
+        }
+        long now = view.nowNanos();
+        answers.findings.addAll(
+                clients.of(
+                        ClientAccess.read(
+                                connection, clients.earlier(now), ownRoles(), answers.rules.get()),
+                        now));
+    }
+
+    private Set<String> ownRoles() {
+        PostgresConfig config = postgres.get();
+        return Stream.concat(
+                        Stream.of(POOLER_ROLE),
+                        Stream.of(config.superuser(), config.replication(), config.rewind())
+                                .flatMap(role -> role.username().stream()))
+                .collect(Collectors.toSet());
     }
 
     List<Finding> certificates() {

@@ -1,5 +1,7 @@
 package io.kumki.agent.health;
 
+import io.kumki.agent.postgres.sql.PgConnections;
+import io.kumki.agent.time.Deadline;
 import io.kumki.common.sql.Sql;
 import io.kumki.health.Finding;
 import io.kumki.health.Finding.Check;
@@ -7,8 +9,11 @@ import io.kumki.health.Question;
 import io.kumki.health.Question.Answer;
 import java.sql.Connection;
 import java.sql.SQLException;
+import java.time.Duration;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.List;
+import java.util.Optional;
 
 /**
  * Finds the reasons why a running primary would refuse a client's write. It writes nothing itself.
@@ -43,16 +48,56 @@ final class WriteChecks {
                                             "End idle sessions, use the pooler, or raise max_connections.")
                                     .openly("the primary refuses new clients")));
 
+    static final Finding CLIENTS_BLOCKED =
+            Check.sync
+                    .critical(
+                            "it blocks clients until a standby has confirmed its WAL",
+                            "Start a standby. See docs/options/synchronous.md.")
+                    .answers(Answer.no, Question.write);
+
+    /** Longer than a leader needs to replace a silent standby. */
+    private static final String WAITING =
+            "SELECT pid || ' ' || query_start FROM pg_stat_activity WHERE wait_event = 'SyncRep' AND query_start < now() - interval '10 s'";
+
+    private static final String CONFIRMED =
+            "SELECT min(flush_lsn)::text, min(replay_lsn)::text FROM pg_stat_replication WHERE sync_state IN ('sync', 'quorum')";
+
+    private static final Duration SECOND_LOOK = Duration.ofSeconds(1);
+
     private WriteChecks() {}
 
-    static List<Finding> of(Connection connection) throws SQLException {
+    /** On a primary. */
+    static List<Finding> of(Connection connection) throws SQLException, InterruptedException {
         List<Finding> findings = new ArrayList<>();
         for (Obstacle obstacle : OBSTACLES) {
-            Sql.value(
-                            connection,
-                            "SELECT 1 WHERE NOT pg_is_in_recovery() AND " + obstacle.condition())
+            Sql.value(connection, "SELECT 1 WHERE " + obstacle.condition())
                     .ifPresent(_ -> findings.add(obstacle.finding()));
         }
+        if (findings.stream().noneMatch(one -> one.check() == Check.sync)
+                && commitsHang(connection)) {
+            findings.add(
+                    Check.sync
+                            .critical(
+                                    "commits wait for a synchronous standby that is connected, but confirms nothing",
+                                    "Repair or stop that standby. kumkictl list shows which one it is.")
+                            .answers(Answer.no, Question.write));
+        }
         return findings;
+    }
+
+    /** A long statement also waits for a moment at its commit, so this looks twice. */
+    private static boolean commitsHang(Connection connection)
+            throws SQLException, InterruptedException {
+        List<String> waiting = Sql.rows(connection, row -> row.getString(1), WAITING);
+        if (waiting.isEmpty()) {
+            return false;
+        }
+        List<Optional<String>> before = PgConnections.rows(connection, CONFIRMED).getFirst();
+        Deadline.in(SECOND_LOOK).pause(SECOND_LOOK);
+        List<Optional<String>> after = PgConnections.rows(connection, CONFIRMED).getFirst();
+        return !Collections.disjoint(
+                        waiting, Sql.rows(connection, row -> row.getString(1), WAITING))
+                && (before.getFirst().equals(after.getFirst())
+                        || before.getLast().equals(after.getLast()));
     }
 }

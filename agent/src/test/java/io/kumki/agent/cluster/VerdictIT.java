@@ -1,25 +1,23 @@
 package io.kumki.agent.cluster;
 
+import static io.kumki.agent.cluster.WatchedCluster.alter;
+import static io.kumki.agent.cluster.WatchedCluster.metrics;
+import static io.kumki.agent.cluster.WatchedCluster.reload;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
-import com.fasterxml.jackson.databind.JsonNode;
-import io.kumki.dcs.FreePort;
 import io.kumki.dcs.etcd.EtcdProcess;
-import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
 import java.sql.Connection;
-import java.sql.SQLException;
 import java.time.Duration;
 import java.time.Instant;
 import java.time.temporal.ChronoUnit;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
-import java.util.function.Predicate;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.MethodOrderer;
@@ -40,27 +38,15 @@ class VerdictIT {
 
     private static final Duration LIMIT = Duration.ofSeconds(90);
 
-    private final TestCluster cluster =
-            TestCluster.prepare(
-                    3,
-                    new TestCluster.Settings(20, 1, 5, "synchronous_mode: true", ""),
-                    EtcdProcess.three());
-    private final TestNode first = cluster.nodes.getFirst();
+    private final WatchedCluster watched = new WatchedCluster(3, EtcdProcess.three());
+    private final TestCluster cluster = watched.cluster;
+    private final TestNode first = watched.first;
     private final TestNode third = cluster.nodes.getLast();
-    private final InProcessCtl kumkictl = new InProcessCtl(first);
-
-    /** A promotion waits while this file exists. */
-    private final Path hold = cluster.home().resolve("hold");
+    private final InProcessCtl kumkictl = watched.kumkictl;
 
     @BeforeAll
     void start() throws Exception {
-        for (TestNode node : cluster.nodes) {
-            configure(node);
-            node.start();
-            cluster.awaitLeader(LIMIT);
-        }
-        cluster.awaitHealthy();
-        awaitNoProblem();
+        watched.start();
     }
 
     @AfterAll
@@ -72,8 +58,8 @@ class VerdictIT {
     @Order(1)
     void aQuietClusterCanBeRestoredToAfterItsLastArchivedCommit() throws Exception {
         Instant before = Instant.now().truncatedTo(ChronoUnit.SECONDS);
-        archiveSomething();
-        await(
+        watched.archiveSomething();
+        watched.await(
                 "a later time",
                 verdict ->
                         !Instant.parse(verdict.path("restorable_until").asText()).isBefore(before));
@@ -102,10 +88,10 @@ class VerdictIT {
                     """)
     void aParameter(String name, String value, String check, String problem) throws Exception {
         alter(first, "SET " + name + " = '" + value + "'");
-        awaitFinding(check, problem);
-        assertThat(verdict().toString()).doesNotContain(name);
+        watched.awaitFinding(check, problem);
+        assertThat(watched.verdict().toString()).doesNotContain(name);
         alter(first, "RESET " + name);
-        awaitNoProblem();
+        watched.awaitNoProblem();
     }
 
     @ParameterizedTest
@@ -125,9 +111,9 @@ class VerdictIT {
     void aMembersFile(String old, String changed, String check, String problem) throws Exception {
         String good = Files.readString(third.config());
         reload(third, good.replace(old, changed));
-        awaitFinding(check, problem);
+        watched.awaitFinding(check, problem);
         reload(third, good);
-        awaitNoProblem();
+        watched.awaitNoProblem();
     }
 
     @Test
@@ -135,10 +121,10 @@ class VerdictIT {
     void archivingThatIsOff() throws Exception {
         alter(third, "SET archive_mode = off");
         kumkictl.exits(0, "restart --force it n3");
-        awaitFinding("backups", "archive_mode is off on n3");
+        watched.awaitFinding("backups", "archive_mode is off on n3");
         alter(third, "RESET archive_mode");
         kumkictl.exits(0, "restart --force it n3");
-        awaitNoProblem();
+        watched.awaitNoProblem();
     }
 
     @Test
@@ -148,13 +134,13 @@ class VerdictIT {
         Path away = Files.move(repository, cluster.home().resolve("away"));
         // the agent's next attempt would create an empty repository here
         Files.createFile(repository);
-        archiveSomething();
+        watched.archiveSomething();
         kumkictl.exits(1, "backup run");
-        awaitFinding("archiver", "the archiver of n1");
-        awaitFinding("backups", "the backups on n1 fail");
+        watched.awaitFinding("archiver", "the archiver of n1");
+        watched.awaitFinding("backups", "the backups on n1 fail");
         Files.move(away, repository, StandardCopyOption.REPLACE_EXISTING);
         kumkictl.exits(0, "backup run");
-        awaitNoProblem();
+        watched.awaitNoProblem();
     }
 
     @Test
@@ -162,10 +148,10 @@ class VerdictIT {
     void aGapInTheArchiveIsClosedByANewBackup() throws Exception {
         int backups = first.logText().split("the backup is complete", -1).length;
         alter(first, "SET archive_command = '/bin/true'");
-        awaitFinding("backups", "doesn't archive with pgBackRest");
+        watched.awaitFinding("backups", "doesn't archive with pgBackRest");
         String lost = TestRepository.archive(first, "CREATE TABLE public.gap ()");
         alter(first, "RESET archive_command");
-        awaitNoProblem();
+        watched.awaitNoProblem();
         TestRepository.archive(first, "DROP TABLE public.gap");
         // other settings make the leader read the repository now
         for (TestNode node : cluster.nodes) {
@@ -180,7 +166,7 @@ class VerdictIT {
                 () -> first.logText().split("the backup is complete", -1).length > backups,
                 first::logTail);
         assertThat(first.logText()).contains("the archived WAL has a gap");
-        awaitNoProblem();
+        watched.awaitNoProblem();
     }
 
     @Test
@@ -189,8 +175,8 @@ class VerdictIT {
         Path bundle = cluster.home().resolve("repo/backup/it/latest/bundle/1");
         Path away = Files.move(bundle, cluster.home().resolve("bundle"));
         kumkictl.exits(1, "backup verify");
-        awaitFinding("backups", "the last verification of a backup failed");
-        assertThat(verdict().at("/answers/restore/answer").asText()).isEqualTo("no");
+        watched.awaitFinding("backups", "the last verification of a backup failed");
+        assertThat(watched.verdict().at("/answers/restore/answer").asText()).isEqualTo("no");
         Await.until(
                 "the result in etcd",
                 LIMIT,
@@ -198,7 +184,7 @@ class VerdictIT {
                 cluster::describe);
         Files.move(away, bundle);
         kumkictl.exits(0, "backup verify");
-        awaitNoProblem();
+        watched.awaitNoProblem();
     }
 
     @Test
@@ -207,11 +193,11 @@ class VerdictIT {
         // outside maintenance mode, the agent resumes the replay
         kumkictl.exits(0, "pause --wait");
         third.query("SELECT pg_wal_replay_pause()");
-        awaitFinding("lag", "n3 has paused its replay");
-        awaitFinding("maintenance", "maintenance mode is on");
+        watched.awaitFinding("lag", "n3 has paused its replay");
+        watched.awaitFinding("maintenance", "maintenance mode is on");
         third.query("SELECT pg_wal_replay_resume()");
         kumkictl.exits(0, "resume --wait");
-        awaitNoProblem();
+        watched.awaitNoProblem();
     }
 
     @Test
@@ -225,15 +211,15 @@ class VerdictIT {
                 LIMIT,
                 () -> {
                     fill(sessions);
-                    return doctor().contains("all connections are in use");
+                    return watched.doctor().contains("all connections are in use");
                 },
-                this::doctor);
+                watched::doctor);
         sessions.add(first.connect());
-        awaitFinding("leader", "all connections are in use");
+        watched.awaitFinding("leader", "all connections are in use");
         for (Connection session : sessions) {
             session.close();
         }
-        awaitNoProblem();
+        watched.awaitNoProblem();
     }
 
     private void fill(List<Connection> sessions) {
@@ -254,7 +240,7 @@ class VerdictIT {
                 new Browser(Files.createDirectory(cluster.home().resolve("browser")))) {
             browser.open(first.url("/ui"));
             awaitText(browser, "answers", "n1 is the primary");
-            Files.createFile(hold);
+            Files.createFile(watched.hold);
             CompletableFuture<String> switched =
                     CompletableFuture.supplyAsync(
                             () -> kumkictl.prints("switchover --force --candidate n2"),
@@ -264,19 +250,19 @@ class VerdictIT {
             assertThat(browser.text("answers")).doesNotContain("\nNo\n");
             assertThat(browser.text("switchover")).isEqualTo("Switch over…");
             picture(browser, "changing");
-            Files.delete(hold);
+            Files.delete(watched.hold);
             switched.get();
-            awaitNoProblem();
+            watched.awaitNoProblem();
             awaitText(browser, "changes", "n1 → n2 switchover; nothing was lost");
             awaitText(browser, "answers", "would take over");
             assertThat(browser.text("members")).contains("→ n2: 0 connected");
-            assertThat(verdict().toString()).doesNotContain("admin");
+            assertThat(watched.verdict().toString()).doesNotContain("admin");
             picture(browser, "healthy");
 
             cluster.killAndExpire(third);
             cluster.etcd.kill(2);
-            awaitFinding("members", "n3 left the cluster");
-            awaitFinding("etcd", cluster.etcd.endpoint(2) + " doesn't answer");
+            watched.awaitFinding("members", "n3 left the cluster");
+            watched.awaitFinding("etcd", cluster.etcd.endpoint(2) + " doesn't answer");
             awaitText(browser, "members", "vanished");
             awaitText(browser, "findings", "an etcd member doesn't answer");
             picture(browser, "machine-down");
@@ -286,105 +272,7 @@ class VerdictIT {
         assertThat(kumkictl.exits(1, "forget n9")).contains("It expects [n1, n2, n3]");
         cluster.etcd.relaunch(2);
         kumkictl.exits(0, "forget n3");
-        awaitNoProblem();
-    }
-
-    private void configure(TestNode node) throws IOException {
-        Path config =
-                Files.writeString(
-                        node.dir.resolve("pgbackrest.conf"),
-                        """
-                        [global]
-                        repo1-path=%1$s/repo
-                        repo1-bundle=y
-                        log-path=%2$s
-                        lock-path=%2$s/lock
-                        spool-path=%2$s/spool
-                        compress-type=lz4
-                        job-retry=0
-                        """
-                                .formatted(cluster.home(), node.dir));
-        node.writeConfig(
-                cluster.yaml(node)
-                                .replace("fsync: \"off\"", "checkpoint_completion_target: 0")
-                                .replace(
-                                        "restapi:\n",
-                                        "restapi:\n  authentication: {username: admin, password: s3cret}\n")
-                                .replace(
-                                        "unix_socket_directories: ''",
-                                        "unix_socket_directories: " + cluster.home())
-                                .replace(
-                                        "  pg_hba:\n",
-                                        "  pre_promote: sh -c 'while [ -e "
-                                                + hold
-                                                + " ]; do sleep 0.1; done'\n  pg_hba:\n    - local all postgres trust\n    - local all all scram-sha-256\n")
-                        + "\nbackup: {enabled: true, stanza: it, config: "
-                        + config
-                        + "}\npgbouncer: {enabled: true, listen: '127.0.0.1:"
-                        + FreePort.next()
-                        + "'}\n");
-    }
-
-    private void archiveSomething() throws SQLException {
-        first.execute("CREATE TABLE public.t AS SELECT 1; DROP TABLE public.t");
-        first.query("SELECT pg_switch_wal()");
-    }
-
-    private static void alter(TestNode node, String change) throws SQLException {
-        node.execute("ALTER SYSTEM " + change);
-        node.query("SELECT pg_reload_conf()");
-    }
-
-    private static void reload(TestNode node, String yaml) {
-        node.writeConfig(yaml);
-        TestNode.signal("HUP", node.agentPid());
-    }
-
-    private static String metrics(TestNode node) {
-        return node.send("GET", "/metrics", "").orElseThrow().body();
-    }
-
-    private JsonNode verdict() {
-        return first.json("/verdict");
-    }
-
-    /** Without notes, and without what depends on the test's machine. */
-    private static List<String> problems(JsonNode verdict) {
-        return verdict.required("findings")
-                .valueStream()
-                .filter(one -> !one.path("severity").asText().equals("note"))
-                .map(one -> one.path("check").asText())
-                .filter(check -> !check.equals("disk"))
-                .toList();
-    }
-
-    private void awaitFinding(String check, String problem) {
-        await(check, verdict -> problems(verdict).contains(check));
-        Await.until(
-                problem,
-                LIMIT,
-                () ->
-                        doctor().lines()
-                                .anyMatch(line ->
-                                        line.contains(" " + check + ": ")
-                                                && line.contains(problem)),
-                this::doctor);
-    }
-
-    private String doctor() {
-        return kumkictl.prints("doctor");
-    }
-
-    private void awaitNoProblem() {
-        await("no problem", verdict -> problems(verdict).isEmpty());
-    }
-
-    private void await(String what, Predicate<JsonNode> condition) {
-        Await.until(
-                what,
-                LIMIT,
-                () -> condition.test(verdict()),
-                () -> verdict().path("findings") + "\n" + doctor() + cluster.describe());
+        watched.awaitNoProblem();
     }
 
     private static void awaitText(Browser browser, String id, String text) {

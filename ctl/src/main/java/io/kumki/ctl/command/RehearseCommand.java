@@ -1,5 +1,6 @@
 package io.kumki.ctl.command;
 
+import io.kumki.ctl.doctor.Candidates;
 import io.kumki.ctl.members.Reports;
 import io.kumki.ctl.members.ShownRole;
 import io.kumki.ctl.output.Column;
@@ -11,10 +12,15 @@ import io.kumki.dcs.cluster.Amounts;
 import io.kumki.dcs.cluster.ClusterSettings;
 import io.kumki.dcs.cluster.FastFailover;
 import io.kumki.dcs.cluster.MemberName;
+import io.kumki.health.Finding;
+import io.kumki.health.Proofs;
 import io.kumki.health.Rehearsal;
 import io.kumki.health.Report;
 import java.util.ArrayList;
+import java.util.Collection;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.SortedMap;
 import java.util.TreeMap;
@@ -56,13 +62,17 @@ final class RehearseCommand extends ClusterCommand {
                                     group,
                                     new Rehearsal(
                                             view, Reports.of(session(), view.members().values()))));
-            print(format.format("", table(cluster, groups), Missing.LEAVE_OUT));
+            Map<Report, List<Finding>> risks = risks(groups.values());
+            print(format.format("", table(cluster, groups, risks), Missing.LEAVE_OUT));
             if (format == OutputFormat.pretty) {
                 groups.forEach((group, rehearsal) -> {
                     if (cluster.allGroups()) {
                         print("Citus group: " + group);
                     }
                     summarize(rehearsal);
+                    rehearsal.standbys().stream()
+                            .flatMap(standby -> risks.getOrDefault(standby, List.of()).stream())
+                            .forEach(risk -> print(line(risk)));
                 });
             }
             return groups.values().stream().anyMatch(rehearsal -> rehearsal.winners().isEmpty())
@@ -71,7 +81,27 @@ final class RehearseCommand extends ClusterCommand {
         }
     }
 
-    private static Table table(ClusterAccess cluster, SortedMap<Integer, Rehearsal> groups) {
+    /** For each standby, why it may not be able to do the leader's job. */
+    private Map<Report, List<Finding>> risks(Collection<Rehearsal> groups) {
+        Map<Report, List<Finding>> risks = new HashMap<>();
+        for (Rehearsal rehearsal : groups) {
+            Proofs proofs = Candidates.proofs(session(), rehearsal);
+            rehearsal.standbys().forEach(standby -> risks.put(standby, proofs.against(standby)));
+        }
+        return risks;
+    }
+
+    private static String line(Finding risk) {
+        return (risk.severity() == Finding.Severity.WARNING ? "Warning: " : "Unknown: ")
+                + risk.problem()
+                + ". "
+                + risk.remedy();
+    }
+
+    private Table table(
+            ClusterAccess cluster,
+            SortedMap<Integer, Rehearsal> groups,
+            Map<Report, List<Finding>> risks) {
         List<List<Object>> rows = new ArrayList<>();
         groups.forEach((group, rehearsal) -> {
             for (Report standby : rehearsal.standbys()) {
@@ -81,7 +111,10 @@ final class RehearseCommand extends ClusterCommand {
                                 standby.name(),
                                 ShownRole.of(standby.member(), rehearsal.view()).text(),
                                 standby.running() ? rehearsal.behindBytes(standby) : "",
-                                rehearsal.verdict(standby)));
+                                rehearsal.verdict(standby),
+                                risks.getOrDefault(standby, List.of()).stream()
+                                        .map(Finding::problem)
+                                        .collect(Collectors.joining("; "))));
             }
         });
         Table table =
@@ -91,8 +124,12 @@ final class RehearseCommand extends ClusterCommand {
                                 Column.left("Member"),
                                 Column.left("Role"),
                                 Column.right("Bytes behind"),
-                                Column.left("Result")),
+                                Column.left("Result"),
+                                Column.left("Risks")),
                         rows);
+        if (format == OutputFormat.pretty) {
+            table = table.withoutLastColumn(); // the sentences are too long for it
+        }
         return cluster.citus() ? table : table.withoutFirstColumn();
     }
 

@@ -39,8 +39,8 @@ public record Doctor(Session session, ClusterAccess cluster, Set<Check> skipped)
 
     private static final Duration SQL_LIMIT = Duration.ofSeconds(5);
 
-    /** An agent may need the whole time-out of a login. */
-    private static final Duration FACTS_LIMIT = Duration.ofSeconds(10);
+    /** An agent may need the whole time-out of a login, and it waits for its self-tests. */
+    private static final Duration FACTS_LIMIT = Duration.ofSeconds(15);
 
     public Verdict examine(Groups groups) {
         session.api(); // reports unusable TLS files before other threads need them
@@ -96,13 +96,21 @@ public record Doctor(Session session, ClusterAccess cluster, Set<Check> skipped)
     @Override
     public MemberFacts facts(Report report) {
         try {
-            ApiAnswer answer =
-                    session.api().send(report.member(), "GET", "facts", null, FACTS_LIMIT);
-            MemberFacts facts = FactsJson.read(answer.status(), answer.body());
+            MemberFacts facts = ask(session, report.member());
             return skipped.contains(Check.sql) ? facts.with(ServerFacts.NONE) : facts;
         } catch (ApiUnreachableException | IllegalArgumentException e) {
             return fromOutside(report, String.valueOf(e.getMessage()));
         }
+    }
+
+    /**
+     * Lets a member's agent repeat its self-tests, and returns its facts.
+     *
+     * @throws IllegalArgumentException if the agent refuses, or has none
+     */
+    static MemberFacts ask(Session session, Member member) throws ApiUnreachableException {
+        ApiAnswer answer = session.api().send(member, "GET", "facts?fresh=true", null, FACTS_LIMIT);
+        return FactsJson.read(answer.status(), answer.body());
     }
 
     /** What can be seen of Patroni, an older agent, or one that refuses this client. */

@@ -32,8 +32,16 @@ public record Table(List<Column> columns, List<List<Object>> rows) {
     }
 
     public Table withoutFirstColumn() {
+        return part(1, columns.size());
+    }
+
+    public Table withoutLastColumn() {
+        return part(0, columns.size() - 1);
+    }
+
+    private Table part(int from, int to) {
         return new Table(
-                columns.subList(1, columns.size()),
-                rows.stream().map(row -> row.subList(1, row.size())).toList());
+                columns.subList(from, to),
+                rows.stream().map(row -> row.subList(from, to)).toList());
     }
 }

@@ -39,7 +39,7 @@ class CheckCommandsTest {
     void aHealthyCluster() {
         for (int i = 0; i < apis.size(); i++) {
             views.api("postgresql" + i, apis.get(i).url());
-            apis.get(i).answers("GET /facts", 200, "{\"sections\": {}}");
+            apis.get(i).answers("GET /facts", 200, "{\"sections\": {}, \"evidence\": {}}");
         }
         primary(
                 ", 'backup': {'last_success': '2026-11-21T01:00:00Z', 'age_seconds': 0, 'interval_seconds': 86400}");
@@ -100,6 +100,19 @@ class CheckCommandsTest {
                                 The consumer of logical slot orders could miss changes on postgresql2.
                                 """,
                                 ""));
+    }
+
+    @Test
+    void a_rehearsal_shows_the_evidence_against_a_candidate() {
+        apis.get(2)
+                .answers(
+                        "GET /facts",
+                        200,
+                        "{'sections': {}, 'evidence': {'tests': [{'test': 'repository', 'age_seconds': 0, 'error': 'denied'}]}}"
+                                .replace('\'', '"'));
+        String risk = "postgresql2 can't read the backups' repository";
+        assertThat(run("rehearse").out()).contains("Warning: " + risk, "denied");
+        assertThat(run("rehearse -f json").out()).contains("\"Risks\": \"" + risk);
     }
 
     @Test
@@ -232,9 +245,9 @@ class CheckCommandsTest {
                                 """
                                 No problems found.
 
-                                Can clients write?                             yes: postgresql0 is the primary
-                                Would we survive the loss of the primary now?  yes: postgresql1 would take over with every synchronous commit
-                                Could we restore, and to when?                 yes: up to about 2026-11-21 01:00:00 UTC; no test restore has run yet
+                                Can clients write?                             yes: postgresql0 is the primary; checked just now
+                                Would we survive the loss of the primary now?  yes: postgresql1 would take over with every synchronous commit; checked just now
+                                Could we restore, and to when?                 yes: up to about 2026-11-21 01:00:00 UTC; no test restore has run yet; checked just now
                                 """,
                                 ""));
     }
@@ -341,13 +354,15 @@ class CheckCommandsTest {
                                           Check its disk and network, or raise retry_timeout and ttl.
                                 UNKNOWN   security: postgresql0: its security, certificates and local settings weren't checked, because its agent doesn't report them
                                           This needs Kumki 0.4 or newer there. Its restapi.authentication and restapi.allowlist must admit the caller.
+                                NOTE      members: postgresql0 reports no self-tests
+                                          This needs a newer Kumki there, which must admit the caller.
                                 NOTE      sync: replication is asynchronous, so a failover can lose the last commits
                                           To prevent that: kumkictl edit-config -s synchronous_mode=true
-                                1 critical, 6 warnings, 1 note, 1 unknown
+                                1 critical, 6 warnings, 2 notes, 1 unknown
 
-                                Can clients write?                             yes: postgresql0 is the primary
-                                Would we survive the loss of the primary now?  at risk: postgresql0: it has neither a watchdog nor a lease guard, so a hung agent can leave two primaries
-                                Could we restore, and to when?                 at risk: the archiver of postgresql0 is stuck on 000000050000000000000003, so WAL piles up and backups are incomplete
+                                Can clients write?                             unknown: postgresql0 reports no self-tests
+                                Would we survive the loss of the primary now?  unknown: postgresql0 reports no self-tests
+                                Could we restore, and to when?                 unknown: postgresql0 reports no self-tests
                                 """,
                                 ""));
     }

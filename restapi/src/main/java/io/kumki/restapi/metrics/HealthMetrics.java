@@ -3,6 +3,7 @@ package io.kumki.restapi.metrics;
 import io.kumki.dcs.cluster.ClusterView;
 import io.kumki.health.Finding;
 import io.kumki.health.Question;
+import io.kumki.health.TransactionAges;
 import io.kumki.health.Verdict;
 import io.kumki.restapi.HealthControl;
 import io.kumki.restapi.NodeView;
@@ -70,11 +71,38 @@ final class HealthMetrics {
                     "level",
                     one.severity().label());
         }
+        for (Question question : Question.values()) {
+            verdict.reply(question)
+                    .evidenceAge()
+                    .ifPresent(age ->
+                            meters.gauge(
+                                    "kumki_health_evidence_age_seconds",
+                                    "The age of the oldest test behind a yes, when the cluster was checked",
+                                    age.toSeconds(),
+                                    "question",
+                                    question.name()));
+        }
+        verdict.transactions().ifPresent(this::export);
         verdict.restorableUntil()
                 .ifPresent(time ->
                         meters.gauge(
                                 "kumki_health_restorable_timestamp_seconds",
                                 "About the latest time that a restore could reach",
                                 time.getEpochSecond()));
+    }
+
+    private void export(TransactionAges ages) {
+        meters.gauge(
+                "kumki_health_transaction_id_age",
+                "The age of the oldest unfrozen transaction ID; writes stop before 2147483647",
+                ages.ids());
+        meters.gauge(
+                "kumki_health_multixact_id_age",
+                "The age of the oldest multixact ID; the same limit applies",
+                ages.multixactIds());
+        meters.gauge(
+                "kumki_health_prepared_transaction_seconds",
+                "The age of the oldest prepared transaction; 0 without one",
+                ages.prepared().toSeconds());
     }
 }

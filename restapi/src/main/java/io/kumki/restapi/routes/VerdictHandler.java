@@ -2,6 +2,7 @@ package io.kumki.restapi.routes;
 
 import io.kumki.health.FactsJson;
 import io.kumki.restapi.HealthControl;
+import io.kumki.restapi.HealthControl.Freshness;
 import io.kumki.restapi.NodeView;
 import io.kumki.restapi.http.Answer;
 import io.kumki.restapi.http.Endpoint;
@@ -16,7 +17,9 @@ record VerdictHandler(NodeView view) {
     }
 
     Future<Answer> facts(Endpoint.Call call) {
-        return health().facts().map(facts -> Answer.json(200, FactsJson.write(facts)));
+        Freshness freshness =
+                call.query().get("fresh").isPresent() ? Freshness.NEW : Freshness.RECENT;
+        return health().facts(freshness).map(facts -> Answer.json(200, FactsJson.write(facts)));
     }
 
     private HealthControl health() {

@@ -86,7 +86,7 @@ public final class RoleSql {
     /**
      * @throws SQLException also if the role doesn't exist
      */
-    static boolean mayRewind(Connection connection, String role) throws SQLException {
+    public static boolean mayRewind(Connection connection, String role) throws SQLException {
         for (String function : REWIND_FUNCTIONS) {
             String query =
                     "SELECT 1 WHERE pg_catalog.has_function_privilege(%s, 'pg_catalog.%s', 'EXECUTE')"

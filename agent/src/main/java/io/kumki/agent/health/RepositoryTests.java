@@ -1,0 +1,50 @@
+package io.kumki.agent.health;
+
+import com.fasterxml.jackson.databind.JsonNode;
+import io.kumki.agent.backup.PgBackRest;
+import io.kumki.agent.config.PostgresConfig;
+import io.kumki.agent.postgres.rejoin.HistoryFile;
+import io.kumki.agent.restore.BackupChoice;
+import io.kumki.agent.restore.BaseBackup;
+import io.kumki.health.SelfTest;
+import io.kumki.health.SelfTest.Kind;
+import java.io.IOException;
+import java.time.Instant;
+import java.time.ZoneOffset;
+import java.util.List;
+import java.util.Optional;
+
+/** Reads the backups' repository, and changes nothing there. Calls block. */
+record RepositoryTests(PgBackRest tool) {
+
+    List<SelfTest> read() throws IOException {
+        PgBackRest.list(tool.info());
+        return List.of(SelfTest.passed(Kind.repository, ""));
+    }
+
+    /** On the primary. It chooses a backup as a restore to the present would. */
+    List<SelfTest> newestBackup(String systemIdentifier, int timeline) throws IOException {
+        PostgresConfig postgres = tool.postgres();
+        JsonNode stanza = tool.info();
+        List<BaseBackup> usable =
+                BaseBackup.usable(
+                        stanza,
+                        systemIdentifier,
+                        timeline,
+                        HistoryFile.read(
+                                postgres.files().dataDir(),
+                                timeline,
+                                postgres.memberName(),
+                                ZoneOffset.UTC));
+        BackupChoice choice = BackupChoice.before(Instant.MAX, usable, tool, stanza);
+        Optional<String> failure =
+                usable.isEmpty()
+                        ? Optional.of("the repository has none that leads to the present data")
+                        : choice.incomplete().stream().findFirst();
+        return List.of(
+                SelfTest.ended(
+                        Kind.backup_files,
+                        choice.backup().map(BaseBackup::label).orElse(""),
+                        failure));
+    }
+}

@@ -1,0 +1,272 @@
+package io.kumki.agent.cluster;
+
+import static io.kumki.agent.cluster.WatchedCluster.alter;
+import static io.kumki.agent.cluster.WatchedCluster.metrics;
+import static io.kumki.agent.cluster.WatchedCluster.reload;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import io.kumki.agent.postgres.InstalledPostgres;
+import io.kumki.dcs.etcd.EtcdProcess;
+import java.nio.file.DirectoryStream;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.sql.Connection;
+import java.sql.DriverManager;
+import java.sql.SQLException;
+import java.sql.Statement;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.List;
+import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.MethodOrderer;
+import org.junit.jupiter.api.Order;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.TestInstance;
+import org.junit.jupiter.api.TestMethodOrder;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+
+/** Breaks what a "yes" of the verdict rests on, while all members keep answering. */
+@TestInstance(TestInstance.Lifecycle.PER_CLASS)
+@TestMethodOrder(MethodOrderer.OrderAnnotation.class)
+class EvidenceIT {
+
+    private static final Duration LIMIT = Duration.ofSeconds(90);
+    private static final String RULE = "- host all all 127.0.0.1/32 scram-sha-256";
+
+    private final WatchedCluster watched = new WatchedCluster(2, EtcdProcess.single());
+    private final TestCluster cluster = watched.cluster;
+    private final TestNode first = watched.first;
+    private final TestNode second = cluster.nodes.getLast();
+    private final InProcessCtl kumkictl = watched.kumkictl;
+
+    @BeforeAll
+    void start() throws Exception {
+        watched.start();
+        first.execute("CREATE ROLE app LOGIN PASSWORD 'app'");
+        first.execute("CREATE DATABASE shop OWNER app");
+    }
+
+    @AfterAll
+    void stop() {
+        cluster.close();
+    }
+
+    @Test
+    @Order(1)
+    void aYesHasAnAgeAndItsTestsUseNoTransaction() throws Exception {
+        String next = "SELECT txid_snapshot_xmax(txid_current_snapshot())";
+        watched.awaitNoProblem();
+        String before = first.query(next);
+
+        watched.doctor();
+        watched.await(
+                "a yes for the restore",
+                verdict -> verdict.at("/answers/restore").has("evidence_age_seconds"));
+
+        assertThat(watched.verdict().at("/answers/restore/reason").asText()).contains("; checked ");
+        assertThat(first.query(next)).isEqualTo(before);
+    }
+
+    @ParameterizedTest
+    @Order(2)
+    @CsvSource(
+            delimiter = '|',
+            quoteCharacter = '"',
+            textBlock =
+                    """
+                    ALTER DATABASE shop SET default_transaction_read_only = on | ALTER DATABASE shop RESET ALL | are read-only by default
+                    ALTER ROLE app SET default_transaction_read_only = true | ALTER ROLE app RESET ALL | are read-only by default
+                    ALTER ROLE app VALID UNTIL '2020-01-01' | ALTER ROLE app VALID UNTIL 'infinity' | password has expired
+                    ALTER ROLE app NOLOGIN | ALTER ROLE app LOGIN | may not log in
+                    ALTER DATABASE shop ALLOW_CONNECTIONS false | ALTER DATABASE shop ALLOW_CONNECTIONS true | accepts no connections
+                    REVOKE CONNECT ON DATABASE shop FROM PUBLIC, app | GRANT CONNECT ON DATABASE shop TO PUBLIC | lacks the privilege CONNECT
+                    """)
+    void aClientThatCouldWrite(String change, String repair, String problem) throws Exception {
+        letTheApplicationBeSeen();
+        first.execute(change);
+        watched.awaitEvidence(problem, "write", "at_risk");
+        assertThat(watched.doctor())
+                .contains("WARNING   clients: n1: the role app in the database shop");
+        assertThat(watched.verdict().toString()).doesNotContain("shop");
+        first.execute(repair);
+        watched.awaitNoProblem();
+    }
+
+    @Test
+    @Order(3)
+    void aReadOnlyDatabaseAndAnOldRoleRaiseNoAlarm() throws Exception {
+        first.execute("CREATE ROLE former LOGIN PASSWORD 'former' VALID UNTIL '2020-01-01'");
+        first.execute("CREATE DATABASE history OWNER former");
+        first.execute("ALTER DATABASE history SET default_transaction_read_only = on");
+
+        assertThat(watched.doctor())
+                .contains("NOTE      clients: n1: the role former in the database history")
+                .doesNotContain("WARNING   clients", "at risk: n1: the role");
+    }
+
+    @Test
+    @Order(4)
+    void anAccessRuleThatTheStandbyOrBothLack() throws Exception {
+        letTheApplicationBeSeen();
+        String narrow = "- host all postgres,rewinder,kumki_pooler 127.0.0.1/32 scram-sha-256";
+        String ofSecond = Files.readString(second.config());
+        reload(second, ofSecond.replace(RULE, narrow));
+        watched.awaitEvidence("pg_hba.conf on n2 lacks the leader's rule", "failover", "at_risk");
+        assertThat(kumkictl.exits(0, "rehearse")).contains("Warning: pg_hba.conf on n2 lacks");
+
+        String ofFirst = Files.readString(first.config());
+        reload(first, ofFirst.replace(RULE, narrow));
+        watched.awaitEvidence("pg_hba.conf refuses its address", "write", "at_risk");
+        reload(first, ofFirst);
+        reload(second, ofSecond);
+        watched.awaitNoProblem();
+    }
+
+    @Test
+    @Order(5)
+    void aStandbyWithoutTheRepository() throws Exception {
+        Path config = second.dir.resolve("pgbackrest.conf");
+        String good = Files.readString(config);
+        Files.writeString(config, good.replace("/repo\n", "/elsewhere\n"));
+        watched.awaitEvidence("n2 can't read the backups' repository", "failover", "at_risk");
+        Files.writeString(config, good);
+        watched.awaitNoProblem();
+    }
+
+    @Test
+    @Order(6)
+    void aStandbyWithoutALibrary() throws Exception {
+        Path own = Path.of(first.query("SELECT setting FROM pg_config WHERE name = 'PKGLIBDIR'"));
+        Files.copy(own.resolve("lo.so"), first.dir.resolve("extra.so"));
+        alter(first, "SET dynamic_library_path = '" + first.dir + ":$libdir'");
+        Await.until(
+                "the new path",
+                LIMIT,
+                () -> first.query("SHOW dynamic_library_path").startsWith("/"),
+                first::logTail);
+        first.execute(
+                "CREATE FUNCTION public.extra() RETURNS trigger LANGUAGE c AS 'extra', 'lo_manage'");
+        watched.awaitEvidence(
+                "n2 lacks a library that the leader has: the database postgres uses extra",
+                "failover",
+                "at_risk");
+        first.execute("DROP FUNCTION public.extra()");
+        alter(first, "RESET dynamic_library_path");
+        second.awaitReplayOf(first);
+        watched.awaitNoProblem();
+    }
+
+    @Test
+    @Order(7)
+    void aRewindRoleThatCannotLogIn() throws Exception {
+        String good = Files.readString(first.config());
+        reload(
+                first,
+                good.replace("rewinder, password: test-Passw0rd", "rewinder, password: outdated"));
+        watched.awaitEvidence("n1 couldn't rewind from n2", "failover", "at_risk");
+        reload(first, good);
+        watched.awaitNoProblem();
+    }
+
+    @Test
+    @Order(8)
+    void deletedFilesOfABackup() throws Exception {
+        Path backups = cluster.home().resolve("repo/backup/it");
+        Path full = backups.resolve("latest").toRealPath();
+        kumkictl.exits(0, "backup run --type diff");
+        Path own = backups.resolve("latest").toRealPath().resolve("bundle/1");
+        Files.delete(own);
+        watched.awaitEvidence("so a restore would use " + full.getFileName(), "restore", "at_risk");
+        assertThat(kumkictl.prints("restore --dry-run --to-time " + Instant.now()))
+                .contains("restores backup " + full.getFileName() + " ", "lacks the file");
+
+        try (DirectoryStream<Path> bundles = Files.newDirectoryStream(full.resolve("bundle"))) {
+            for (Path bundle : bundles) {
+                Files.delete(bundle);
+            }
+        }
+        watched.awaitEvidence("no backup can be restored", "restore", "no");
+        assertThat(kumkictl.exits(1, "backup check")).contains("lacks the file");
+
+        kumkictl.exits(0, "backup run --type diff");
+        assertThat(backups.resolve("latest").toRealPath().toString()).endsWith("F");
+        watched.awaitNoProblem();
+    }
+
+    @Test
+    @Order(9)
+    void aSynchronousStandbyThatConfirmsNothing() throws Exception {
+        long receiver = Long.parseLong(second.query("SELECT pid FROM pg_stat_wal_receiver"));
+        TestNode.signal("STOP", receiver);
+        try (Connection session = first.connectWithFixedTimeouts();
+                Statement statement = session.createStatement()) {
+            // the client gives up, but its commit keeps waiting
+            assertThatThrownBy(() -> statement.execute("CREATE TABLE public.waits ()"))
+                    .isInstanceOf(SQLException.class);
+            watched.awaitEvidence("is connected, but confirms nothing", "write", "no");
+        } finally {
+            TestNode.signal("CONT", receiver);
+        }
+        watched.awaitNoProblem();
+    }
+
+    @Test
+    @Order(10)
+    void aPrimaryThatAvoidsAWraparound() throws Exception {
+        first.execute("CREATE TABLE public.damaged AS SELECT 1");
+        Path table =
+                first.data().resolve(first.query("SELECT pg_relation_filepath('public.damaged')"));
+        second.stop();
+        first.stop();
+        Files.delete(table); // so that vacuum can't help
+        long next = (1L << 31) - 1_500_000;
+        run(InstalledPostgres.BIN + "/pg_resetwal", "-x", "" + next, first.data().toString());
+        run(
+                "truncate",
+                "-s",
+                "256K",
+                first.data().resolve("pg_xact/%04X".formatted(next >> 20)).toString());
+        // pg_resetwal records wal_level=minimal, and a start as a primary corrects that
+        Files.deleteIfExists(first.data().resolve("standby.signal"));
+        first.pgCtl("start");
+        first.pgCtl("stop");
+        first.start();
+        cluster.awaitLeader(LIMIT);
+        assertThatThrownBy(() -> first.query("SELECT txid_current()"))
+                .hasMessageContaining("wraparound");
+
+        watched.awaitEvidence("no transaction IDs are left", "write", "no");
+
+        Await.until(
+                "the metric",
+                LIMIT,
+                () ->
+                        metrics(first)
+                                .lines()
+                                .anyMatch(line ->
+                                        line.matches(
+                                                "kumki_health_transaction_id_age.* 2\\.?14.*")),
+                () -> metrics(first));
+    }
+
+    private void letTheApplicationBeSeen() throws SQLException {
+        try (Connection _ =
+                DriverManager.getConnection(
+                        "jdbc:postgresql://127.0.0.1:"
+                                + first.pgPort
+                                + "/shop?"
+                                + TestNode.jdbcTimeouts(),
+                        "app",
+                        "app")) {
+            watched.doctor();
+        }
+    }
+
+    private static void run(String... command) {
+        Programs.Result result = Programs.run(Duration.ofSeconds(60), List.of(command));
+        assertThat(result.exitCode()).as(result.output()).isZero();
+    }
+}

@@ -1,0 +1,101 @@
+package io.kumki.health;
+
+import io.kumki.health.Finding.Check;
+import io.kumki.health.Question.Answer;
+
+/** The words for a {@link SelfTest} that gave no proof. */
+final class FailedTests {
+
+    private FailedTests() {}
+
+    static Check check(SelfTest.Kind kind) {
+        return switch (kind) {
+            case network_login -> Check.leader;
+            case pooled_login -> Check.pooler;
+            case rewind, libraries, repository -> Check.standbys;
+            case backup_files -> Check.backups;
+        };
+    }
+
+    /** What a pass would have shown. */
+    static String claim(String member, SelfTest test) {
+        return switch (test.kind()) {
+            case network_login -> "a connection from " + member + " to " + test.subject();
+            case pooled_login -> "a login through the pooler of " + member;
+            case rewind -> "whether " + member + " could rewind from " + test.subject();
+            case libraries -> "whether " + member + " has the databases' libraries";
+            case repository -> "whether " + member + " reaches the backups' repository";
+            case backup_files -> "whether the newest backup has its files";
+        };
+    }
+
+    static Finding finding(String member, SelfTest test, String why) {
+        String subject = test.subject();
+        return switch (test.kind()) {
+            case network_login ->
+                    warning(
+                            test,
+                            member + " can't open a new connection to the primary " + subject,
+                            why,
+                            "Clients may fail too. Check the firewall, the certificate and listen of "
+                                    + subject
+                                    + ".");
+            case pooled_login ->
+                    warning(
+                            test,
+                            "new clients can't log in through the pooler of " + member,
+                            why,
+                            "Read the pooler's log. See docs/tasks/pooler.md.");
+            case rewind ->
+                    warning(
+                            test,
+                            member + " couldn't rewind from " + subject + " after a failover",
+                            why,
+                            "Correct that, or set use_pg_rewind to false. See docs/trouble/rejoin.md.");
+            case libraries ->
+                    subject.isEmpty()
+                            ? Check.standbys
+                                    .unknown(
+                                            "the libraries of "
+                                                    + member
+                                                    + " weren't checked: "
+                                                    + why,
+                                            "Read its log.")
+                                    .openly("the libraries of " + member + " weren't checked")
+                            : warning(
+                                    test,
+                                    member + " lacks a library that the leader has",
+                                    why,
+                                    "Install the same extensions on all members.");
+            case repository ->
+                    warning(
+                            test,
+                            member
+                                    + " can't read the backups' repository, so it couldn't archive as the leader",
+                            why,
+                            "Give it the leader's settings for pgBackRest, and check its mount or its network.");
+            case backup_files -> backup(test, why);
+        };
+    }
+
+    private static Finding backup(SelfTest test, String why) {
+        String remedy =
+                "Run kumkictl backup run --type full, and find out what has changed the repository.";
+        return test.subject().isEmpty()
+                ? warning(test, "no backup can be restored", why, remedy)
+                        .criticalIf(true)
+                        .answers(Answer.no, Question.restore)
+                : warning(
+                        test,
+                        "the newest backup is incomplete, so a restore would use " + test.subject(),
+                        why,
+                        remedy);
+    }
+
+    private static Finding warning(SelfTest test, String problem, String why, String remedy) {
+        return check(test.kind())
+                .warning(problem + ": " + why, remedy)
+                .answers(Answer.at_risk, test.kind().question())
+                .openly(problem);
+    }
+}

@@ -1,0 +1,182 @@
+package io.kumki.health;
+
+import io.kumki.dcs.cluster.Amounts;
+import io.kumki.dcs.cluster.ClusterView;
+import io.kumki.dcs.cluster.Member;
+import io.kumki.health.Finding.Check;
+import io.kumki.health.Question.Answer;
+import io.kumki.health.SelfTest.Kind;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.stream.Stream;
+
+/**
+ * Judges the members' {@link SelfTest}s. A "yes" needs a recent pass of each test that matters for
+ * its question. A failed test gives a warning, and a missing or old one gives "unknown". Pure.
+ *
+ * @param reports of all members of one group
+ * @param facts of the members whose agents answered
+ */
+public record Proofs(ClusterView view, List<Report> reports, Map<Member, MemberFacts> facts) {
+
+    /** A healthy but large repository may take this long, so a test that runs is no alarm yet. */
+    private static final Duration PATIENCE = Duration.ofMinutes(1);
+
+    private record Shown(Report member, SelfTest test) {}
+
+    List<Finding> findings() {
+        List<Finding> findings = new ArrayList<>();
+        leader().ifPresent(leader -> findings.addAll(ofLeader(leader)));
+        reports.stream()
+                .filter(report -> !report.leads(view))
+                .forEach(standby -> findings.addAll(ofStandby(standby)));
+        return findings;
+    }
+
+    /** Why this standby may not be able to do the leader's job. */
+    public List<Finding> against(Report standby) {
+        return ofStandby(standby).stream()
+                .filter(finding -> finding.effects().containsKey(Question.failover))
+                .toList();
+    }
+
+    /** Of the oldest test behind a "yes". All other evidence was gathered just now. */
+    Duration age(Question question) {
+        return reports.stream()
+                .flatMap(this::tests)
+                .map(Shown::test)
+                .filter(test -> test.proves() && test.kind().question() == question)
+                .flatMap(test -> test.age().stream())
+                .max(Comparator.naturalOrder())
+                .orElse(Duration.ZERO);
+    }
+
+    private List<Finding> ofLeader(Report leader) {
+        if (own(leader).isEmpty()) {
+            return List.of(withoutTests(leader, Question.values()));
+        }
+        return tests(leader).flatMap(shown -> judge(shown).stream()).toList();
+    }
+
+    private List<Finding> ofStandby(Report standby) {
+        if (own(standby).isEmpty()) {
+            return isCandidate(standby)
+                    ? List.of(withoutTests(standby, Question.failover))
+                    : List.of();
+        }
+        Optional<Finding> rules =
+                own(standby)
+                        .filter(_ -> isCandidate(standby))
+                        .flatMap(OwnEvidence::accessRules)
+                        .flatMap(its ->
+                                leader().flatMap(this::own)
+                                        .flatMap(OwnEvidence::accessRules)
+                                        .flatMap(leaders ->
+                                                new AccessRuleCheck(view)
+                                                        .of(standby.name(), its, leaders)));
+        return Stream.concat(tests(standby).flatMap(shown -> judge(shown).stream()), rules.stream())
+                .toList();
+    }
+
+    /** A note, so that a healthy cluster raises no alarm while its agents are upgraded. */
+    private static Finding withoutTests(Report member, Question... questions) {
+        return Check.members
+                .note(
+                        member.name() + " reports no self-tests",
+                        "This needs a newer Kumki there, which must admit the caller.")
+                .answers(Answer.unknown, questions);
+    }
+
+    private Stream<Shown> tests(Report member) {
+        return own(member).stream()
+                .flatMap(own -> own.tests().stream())
+                .filter(test -> member.running() && matters(member, test))
+                .map(test -> new Shown(member, test));
+    }
+
+    /** Other checks report a member that is down, or a cluster without a backup. */
+    private boolean matters(Report member, SelfTest test) {
+        boolean leads = member.leads(view);
+        boolean writable = leader().filter(Report::primary).isPresent();
+        return switch (test.kind()) {
+            case pooled_login ->
+                    writable
+                            && !member.status().at("/pooler/primary/state").asText().equals("down");
+            case network_login ->
+                    writable
+                            && isLeader(test.subject())
+                            && member.streams(reports)
+                            && (test.proves() || !anyProves(Kind.network_login));
+            case rewind ->
+                    leads
+                            ? reports.stream()
+                                    .anyMatch(other ->
+                                            other.name().equals(test.subject())
+                                                    && isCandidate(other))
+                            : isCandidate(member) && isLeader(test.subject());
+            case libraries -> isCandidate(member) && !leaderLacks(test);
+            case repository -> isCandidate(member);
+            case backup_files -> leads && BackupChecks.lastBackup(reports).isPresent();
+        };
+    }
+
+    private boolean anyProves(Kind kind) {
+        return reports.stream()
+                .flatMap(report -> own(report).stream())
+                .flatMap(own -> own.tests().stream())
+                .anyMatch(test -> test.kind() == kind && test.proves());
+    }
+
+    /** A failover changes nothing about a library that no member has. */
+    private boolean leaderLacks(SelfTest library) {
+        return !library.subject().isEmpty()
+                && leader().flatMap(this::own).stream()
+                        .flatMap(own -> own.tests().stream())
+                        .anyMatch(test ->
+                                test.kind() == Kind.libraries
+                                        && test.subject().equals(library.subject()));
+    }
+
+    private static Optional<Finding> judge(Shown shown) {
+        SelfTest test = shown.test();
+        String member = shown.member().name();
+        if (test.recent()) {
+            return test.failure().map(why -> FailedTests.finding(member, test, why));
+        }
+        String problem =
+                FailedTests.claim(member, test)
+                        + test.age()
+                                .map(age -> " was last tested " + Amounts.time(age) + " ago")
+                                .orElse(" hasn't been tested yet");
+        Check check = FailedTests.check(test.kind());
+        boolean begun = test.running().isPositive() && test.running().compareTo(PATIENCE) < 0;
+        return Optional.of(
+                begun
+                        ? check.note(problem, "The test is running. Look again in a moment.")
+                                .answers(Answer.unknown, test.kind().question())
+                        : check.unknown(
+                                        problem,
+                                        "The test doesn't end. Read the log of " + member + ".")
+                                .answers(Answer.unknown, test.kind().question()));
+    }
+
+    private boolean isCandidate(Report member) {
+        return !member.leads(view) && member.running() && !member.member().tags().nofailover();
+    }
+
+    private boolean isLeader(String name) {
+        return leader().filter(leader -> leader.name().equals(name)).isPresent();
+    }
+
+    private Optional<Report> leader() {
+        return Report.ofLeader(view, reports).filter(Report::running);
+    }
+
+    private Optional<OwnEvidence> own(Report member) {
+        return facts.getOrDefault(member.member(), MemberFacts.NONE).own();
+    }
+}

@@ -1,0 +1,191 @@
+package io.kumki.health;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import com.fasterxml.jackson.databind.node.ObjectNode;
+import io.kumki.dcs.json.JsonText;
+import java.time.Duration;
+import java.util.List;
+import java.util.Optional;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+
+/** What the members' self-tests and access rules do to the three answers. */
+class ProofsTest {
+
+    private final Scene scene = new Scene();
+
+    @ParameterizedTest
+    @CsvSource(
+            delimiter = '|',
+            quoteCharacter = '"',
+            textBlock =
+                    """
+                    2 | 'test': 'repository', 'age_seconds': 1800 | healthy yes yes yes
+                    2 | 'test': 'repository', 'age_seconds': 1801 | unknown yes unknown yes
+                    2 | 'test': 'repository', 'running_seconds': 59 | healthy yes unknown yes
+                    2 | 'test': 'repository', 'running_seconds': 60 | unknown yes unknown yes
+                    2 | 'test': 'repository', 'age_seconds': 0, 'error': 'secret' | warning yes at_risk yes
+                    2 | 'test': 'libraries', 'subject': 'secret', 'age_seconds': 0, 'error': 'secret' | warning yes at_risk yes
+                    2 | 'test': 'libraries', 'age_seconds': 0, 'error': 'secret' | unknown yes unknown yes
+                    2 | 'test': 'rewind', 'subject': 'postgresql0', 'age_seconds': 0, 'error': 'secret' | warning yes at_risk yes
+                    0 | 'test': 'rewind', 'subject': 'postgresql2', 'age_seconds': 0, 'error': 'secret' | warning yes at_risk yes
+                    0 | 'test': 'rewind', 'subject': 'gone', 'age_seconds': 0, 'error': 'secret' | healthy yes yes yes
+                    2 | 'test': 'network_login', 'subject': 'postgresql0', 'age_seconds': 0, 'error': 'secret' | warning at_risk yes yes
+                    2 | 'test': 'pooled_login', 'age_seconds': 0, 'error': 'secret' | warning at_risk yes yes
+                    2 | 'test': 'pooled_login', 'age_seconds': 121 | unknown unknown yes yes
+                    0 | 'test': 'backup_files', 'age_seconds': 0, 'error': 'secret' | critical yes yes no
+                    0 | 'test': 'backup_files', 'subject': 'older', 'age_seconds': 0, 'error': 'secret' | warning yes yes at_risk
+                    0 | 'test': 'backup_files', 'age_seconds': 3601 | unknown yes yes unknown
+                    0 | 'test': 'of a newer agent', 'age_seconds': 0, 'error': 'secret' | healthy yes yes yes
+                    """)
+    void oneTest(int member, String test, String summary) {
+        tests(member, test);
+
+        assertThat(scene.summary()).as("%s", scene.verdict().findings()).isEqualTo(summary);
+        assertThat(open()).doesNotContain("secret");
+    }
+
+    @Test
+    void aYesShowsTheAgeOfItsOldestTest() {
+        tests(1, "'test': 'repository', 'age_seconds': 600");
+        tests(2, "'test': 'libraries', 'age_seconds': 30");
+
+        Verdict.Reply reply = scene.verdict().reply(Question.failover);
+
+        assertThat(reply.reason()).endsWith("; checked 10 minutes ago");
+        assertThat(reply.evidenceAge()).contains(Duration.ofMinutes(10));
+        assertThat(FactsJson.parse(open()).at("/answers/failover/evidence_age_seconds").asInt())
+                .isEqualTo(600);
+    }
+
+    @Test
+    void anOlderAgentGivesNoYesAndNoAlarm() {
+        scene.facts(2, "'evidence': null");
+        assertThat(scene.summary()).isEqualTo("healthy yes unknown yes");
+        scene.facts(0, "'evidence': null");
+        assertThat(scene.summary()).isEqualTo("healthy unknown unknown unknown");
+    }
+
+    @Test
+    void oneStandbyThatConnectsShowsThatThePrimarysPortWorks() {
+        tests(1, "'test': 'network_login', 'subject': 'postgresql0', 'age_seconds': 0");
+        tests(
+                2,
+                "'test': 'network_login', 'subject': 'postgresql0', 'age_seconds': 0, 'error': 'x'");
+
+        assertThat(scene.summary()).isEqualTo("healthy yes yes yes");
+    }
+
+    @Test
+    void aLibraryThatTheLeaderLacksTooIsNoRiskOfAFailover() {
+        String test = "'test': 'libraries', 'subject': 'gone', 'age_seconds': 0, 'error': 'x'";
+        tests(0, test);
+        tests(1, test);
+
+        assertThat(scene.summary()).isEqualTo("healthy yes yes yes");
+    }
+
+    @Test
+    void aMemberThatIsDownIsReportedOnlyAsThat() {
+        tests(0, "'test': 'rewind', 'subject': 'postgresql2'");
+        tests(2, "'test': 'repository'");
+        scene.status(2, "'state': 'stopped'");
+
+        assertThat(scene.verdict().findings()).hasSize(1);
+    }
+
+    @Test
+    void aFailedPooledLoginIsOneFinding() {
+        tests(2, "'test': 'pooled_login', 'age_seconds': 0, 'error': 'refused'");
+        ((ObjectNode) scene.reports.get(2).status())
+                .putObject("pooler")
+                .putArray("problems")
+                .add("new clients can't log in through the pooler; see the agent's log");
+
+        assertThat(scene.verdict().findings()).hasSize(1);
+    }
+
+    /** Each rule is a role and a method. */
+    @ParameterizedTest
+    @CsvSource({
+        "a=md5 b=md5, a=md5 b=md5, ''",
+        "a=md5 b=md5, b=md5 a=md5, ''",
+        "a=md5, a=md5 reports=md5, ''",
+        "a=md5 b=md5, a=md5, lacks the leader's rule 'host all b all md5'",
+        "a=md5, a=cert, lacks the leader's rule 'host all a all md5'",
+        "all=md5, a=reject all=md5, has the additional rule 'host all a all reject'",
+        "a=md5 all=reject, all=reject a=md5, in another place"
+    })
+    void aStandbysAccessRules(String leaders, String standbys, String difference) {
+        rules(0, leaders);
+        rules(2, standbys);
+
+        assertThat(scene.summary())
+                .isEqualTo(
+                        difference.isEmpty() ? "healthy yes yes yes" : "warning yes at_risk yes");
+        assertThat(scene.evidence().proofs().against(scene.reports.get(2)).toString())
+                .contains(difference);
+        assertThat(open()).doesNotContain("host all");
+    }
+
+    @ParameterizedTest
+    @CsvSource({
+        "host, all, app, 10.0.0.0, 255.255.255.0, false",
+        "host, all, app, 10.0.1.0, 255.255.255.0, true",
+        "host, all, app, ::, ::, true",
+        "hostssl, shop, all, all, '', false",
+        "host, other, all, all, '', true",
+        "host, all, other, all, '', true",
+        "host, all, +group, all, '', false",
+        "host, all, all, example.org, '', false",
+        "local, all, all, '', '', true"
+    })
+    void whetherOneRuleLeavesAClientOut(
+            String type,
+            String database,
+            String role,
+            String address,
+            String mask,
+            boolean refused) {
+        AccessRule rule =
+                new AccessRule(type, List.of(database), List.of(role), address, mask, "md5");
+
+        assertThat(AccessRule.refuse(List.of(rule), "shop", "app", Optional.of("10.0.0.7")))
+                .isEqualTo(refused);
+    }
+
+    @ParameterizedTest
+    @CsvSource({"host, app, true", "hostnossl, app, false", "host, +group, false"})
+    void anEarlierRejectionCountsOnlyIfItIsCertain(String type, String role, boolean refused) {
+        List<String> all = List.of("all");
+        List<AccessRule> rules =
+                List.of(
+                        new AccessRule(type, all, List.of(role), "all", "", "reject"),
+                        new AccessRule("host", all, all, "all", "", "md5"));
+
+        assertThat(AccessRule.refuse(rules, "shop", "app", Optional.of("10.0.0.7")))
+                .isEqualTo(refused);
+    }
+
+    private void tests(int member, String test) {
+        scene.facts(member, "'evidence': {'tests': [{" + test + "}]}");
+    }
+
+    private void rules(int member, String rules) {
+        scene.facts(
+                member,
+                Stream.of(rules.split(" ", -1))
+                        .map(rule ->
+                                "{'type': 'host', 'databases': ['all'], 'address': 'all', 'roles': ['%s'], 'method': '%s'}"
+                                        .formatted((Object[]) rule.split("=", -1)))
+                        .collect(Collectors.joining(", ", "'evidence': {'access_rules': [", "]}")));
+    }
+
+    private String open() {
+        return JsonText.write(VerdictJson.write(scene.verdict(), Optional.of(scene.evidence())));
+    }
+}
