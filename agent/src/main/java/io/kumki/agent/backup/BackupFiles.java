@@ -8,8 +8,10 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.function.Predicate;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
+import java.util.stream.LongStream;
 import java.util.stream.Stream;
 import java.util.zip.CRC32;
 
@@ -31,8 +33,15 @@ public record BackupFiles(PgBackRest tool, JsonNode stanza, String label, int re
     private static final Pattern REFERENCE = Pattern.compile("\"reference\":\"([^\"]+)\"");
     private static final Pattern EMPTY = Pattern.compile("\"size\":0[,}]");
 
-    /** Where a file of the data directory is stored, without the ending of its compression. */
-    record Place(String label, String name) {}
+    /**
+     * A file of the data directory.
+     *
+     * @param inBlocks whether it is stored block by block, so that earlier backups may have parts
+     *     of it
+     * @param label the backup that stores it
+     * @param stored its place there, without the ending of its compression
+     */
+    private record Entry(String name, boolean inBlocks, String label, String stored) {}
 
     /** The first thing that a restore would miss, including the WAL from the backup's time. */
     public Optional<String> missing() throws IOException {
@@ -43,49 +52,80 @@ public record BackupFiles(PgBackRest tool, JsonNode stanza, String label, int re
                         .map(segment -> "the WAL segment " + segment);
     }
 
-    Optional<String> missingFile() throws IOException {
-        long[] own = listing(label);
-        Optional<String> manifest =
-                Stream.of(MANIFEST, MANIFEST + ".copy").filter(name -> has(own, name)).findFirst();
-        if (manifest.isEmpty()) {
-            return Optional.of("the file " + path(label) + "/" + MANIFEST);
+    /** Like {@link #missing}, without the WAL. It needs no local data directory. */
+    public Optional<String> missingFile() throws IOException {
+        Map<String, long[]> listings = new LinkedHashMap<>(Map.of(label, listing(label)));
+        List<String> earlier =
+                entry().path("reference").valueStream().map(JsonNode::asText).toList();
+        for (String backup : earlier) {
+            listings.put(backup, listing(backup));
         }
-        Map<String, long[]> listings = new LinkedHashMap<>(Map.of(label, own));
-        for (JsonNode earlier : entry().path("reference")) {
-            long[] names = listing(earlier.asText());
-            if (names.length == 0) {
-                return Optional.of("the directory " + path(earlier.asText()));
+        LongStream.Builder inBlocks = LongStream.builder();
+        Optional<String> missing =
+                firstMissing(
+                        label,
+                        listings,
+                        file -> {
+                            if (file.inBlocks()) {
+                                inBlocks.add(hash(file.name()));
+                            }
+                            return true;
+                        });
+        long[] spread = inBlocks.build().sorted().toArray();
+        for (String backup : earlier) {
+            if (missing.isEmpty() && spread.length > 0) {
+                missing =
+                        firstMissing(
+                                backup,
+                                listings,
+                                file ->
+                                        file.inBlocks()
+                                                && file.label().equals(backup)
+                                                && has(spread, file.name()));
             }
-            listings.put(earlier.asText(), names);
+        }
+        return missing;
+    }
+
+    /** Among the needed files of one backup's manifest. */
+    private Optional<String> firstMissing(
+            String backup, Map<String, long[]> listings, Predicate<Entry> needed)
+            throws IOException {
+        Predicate<Entry> exists =
+                file -> has(listings.getOrDefault(file.label(), new long[0]), file.stored());
+        Optional<String> manifest =
+                Stream.of(MANIFEST, MANIFEST + ".copy")
+                        .filter(name -> exists.test(new Entry(name, false, backup, name)))
+                        .findFirst();
+        if (manifest.isEmpty()) {
+            return Optional.of("the file " + path(backup) + "/" + MANIFEST);
         }
         return tool.lines(
-                List.of("repo-get", "--repo=" + repository, path(label) + "/" + manifest.get()),
+                List.of("repo-get", "--repo=" + repository, path(backup) + "/" + manifest.get()),
                 lines ->
-                        places(lines, label)
-                                .filter(place ->
-                                        !has(
-                                                listings.getOrDefault(place.label(), new long[0]),
-                                                place.name()))
+                        entries(lines, backup)
+                                .filter(needed.and(exists.negate()))
                                 .findFirst()
-                                .map(place ->
-                                        "the file " + path(place.label()) + "/" + place.name()));
+                                .map(file ->
+                                        "the file " + path(file.label()) + "/" + file.stored()));
     }
 
     /** A restore creates an empty file without reading it. */
-    static Stream<Place> places(Stream<String> manifest, String label) {
+    private static Stream<Entry> entries(Stream<String> manifest, String label) {
         return manifest.dropWhile(line -> !line.equals("[target:file]"))
                 .skip(1)
                 .takeWhile(line -> !line.startsWith("["))
                 .filter(line -> line.contains("={") && !EMPTY.matcher(line).find())
                 .map(line -> {
                     int end = line.lastIndexOf("={");
+                    String name = line.substring(0, end);
                     Matcher reference = REFERENCE.matcher(line);
                     Matcher bundle = BUNDLE.matcher(line);
-                    return new Place(
+                    return new Entry(
+                            name,
+                            line.indexOf("\"bi\":", end) > 0,
                             reference.find(end) ? reference.group(1) : label,
-                            bundle.find(end)
-                                    ? "bundle/" + bundle.group(1)
-                                    : line.substring(0, end));
+                            bundle.find(end) ? "bundle/" + bundle.group(1) : name);
                 });
     }
 

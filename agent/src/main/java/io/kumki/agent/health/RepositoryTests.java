@@ -1,6 +1,7 @@
 package io.kumki.agent.health;
 
 import com.fasterxml.jackson.databind.JsonNode;
+import io.kumki.agent.backup.BackupFiles;
 import io.kumki.agent.backup.PgBackRest;
 import io.kumki.agent.config.PostgresConfig;
 import io.kumki.agent.postgres.rejoin.HistoryFile;
@@ -36,7 +37,8 @@ record RepositoryTests(PgBackRest tool) {
                                 timeline,
                                 postgres.memberName(),
                                 ZoneOffset.UTC));
-        BackupChoice choice = BackupChoice.before(Instant.MAX, usable, tool, stanza);
+        BackupChoice choice =
+                BackupChoice.before(Instant.MAX, usable, tool, stanza, BackupFiles::missing);
         Optional<String> failure =
                 usable.isEmpty()
                         ? Optional.of("the repository has none that leads to the present data")

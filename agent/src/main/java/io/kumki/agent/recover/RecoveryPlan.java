@@ -1,10 +1,12 @@
 package io.kumki.agent.recover;
 
 import com.fasterxml.jackson.databind.JsonNode;
+import io.kumki.agent.backup.BackupFiles;
 import io.kumki.agent.backup.PgBackRest;
 import io.kumki.agent.config.FromBackup;
 import io.kumki.agent.postgres.programs.PgPrograms;
 import io.kumki.agent.postgres.rejoin.HistoryFile;
+import io.kumki.agent.restore.BackupChoice;
 import io.kumki.agent.restore.BaseBackup;
 import io.kumki.dcs.cluster.TimelineHistory;
 import java.io.IOException;
@@ -48,8 +50,12 @@ record RecoveryPlan(BaseBackup backup, int major, String timeline, String lastSe
 
         // a backup on that timeline needs no history file, which the archive may lack
         Optional<BaseBackup> direct =
-                BaseBackup.before(
-                        target, BaseBackup.usable(stanza, system, timeline, TimelineHistory.EMPTY));
+                choose(
+                                target,
+                                BaseBackup.usable(stanza, system, timeline, TimelineHistory.EMPTY),
+                                tool,
+                                stanza)
+                        .backup();
         if (direct.isPresent()) {
             return new RecoveryPlan(direct.get(), major, "current", last);
         }
@@ -60,7 +66,8 @@ record RecoveryPlan(BaseBackup backup, int major, String timeline, String lastSe
                                 true, HistoryFile.parse(tool.history(archive, timeline)));
         List<BaseBackup> usable = BaseBackup.usable(stanza, system, timeline, history);
         BaseBackup backup =
-                BaseBackup.before(target, usable)
+                choose(target, usable, tool, stanza)
+                        .whole()
                         .orElseThrow(() ->
                                 new IOException(
                                         usable.isEmpty()
@@ -75,6 +82,12 @@ record RecoveryPlan(BaseBackup backup, int major, String timeline, String lastSe
                                                         + usable.getFirst().usableFrom()
                                                         + " on"));
         return new RecoveryPlan(backup, major, Integer.toString(timeline), last);
+    }
+
+    private static BackupChoice choose(
+            Instant target, List<BaseBackup> usable, PgBackRest tool, JsonNode stanza)
+            throws IOException {
+        return BackupChoice.before(target, usable, tool, stanza, BackupFiles::missingFile);
     }
 
     int newestTimeline() {

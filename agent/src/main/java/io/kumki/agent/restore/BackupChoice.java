@@ -17,12 +17,19 @@ import java.util.Optional;
  */
 public record BackupChoice(Optional<BaseBackup> backup, List<String> incomplete) {
 
-    /**
-     * Like {@link BaseBackup#before}, among the backups whose files exist. It blocks, and runs on
-     * the primary.
-     */
+    /** Names the first thing that a backup lacks. It blocks. */
+    @FunctionalInterface
+    public interface Inspection {
+        Optional<String> missing(BackupFiles files) throws IOException;
+    }
+
+    /** Like {@link BaseBackup#before}, among the backups that pass the inspection. */
     public static BackupChoice before(
-            Instant target, List<BaseBackup> usable, PgBackRest tool, JsonNode stanza)
+            Instant target,
+            List<BaseBackup> usable,
+            PgBackRest tool,
+            JsonNode stanza,
+            Inspection inspection)
             throws IOException {
         List<BaseBackup> left = new ArrayList<>(usable);
         List<String> incomplete = new ArrayList<>();
@@ -30,8 +37,9 @@ public record BackupChoice(Optional<BaseBackup> backup, List<String> incomplete)
                 best.isPresent();
                 best = BaseBackup.before(target, left)) {
             Optional<String> missing =
-                    new BackupFiles(tool, stanza, best.get().label(), best.get().repository())
-                            .missing();
+                    inspection.missing(
+                            new BackupFiles(
+                                    tool, stanza, best.get().label(), best.get().repository()));
             if (missing.isEmpty()) {
                 return new BackupChoice(best, incomplete);
             }
@@ -39,5 +47,14 @@ public record BackupChoice(Optional<BaseBackup> backup, List<String> incomplete)
             left.remove(best.get());
         }
         return new BackupChoice(Optional.empty(), incomplete);
+    }
+
+    /** Empty if no backup ended before the target. Fails if all that did are incomplete. */
+    public Optional<BaseBackup> whole() throws IOException {
+        if (backup.isEmpty() && !incomplete.isEmpty()) {
+            throw new IOException(
+                    "no backup before that time is complete: " + incomplete.getFirst());
+        }
+        return backup;
     }
 }

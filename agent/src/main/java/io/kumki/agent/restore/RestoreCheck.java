@@ -1,6 +1,7 @@
 package io.kumki.agent.restore;
 
 import com.fasterxml.jackson.databind.JsonNode;
+import io.kumki.agent.backup.BackupFiles;
 import io.kumki.agent.backup.PgBackRest;
 import io.kumki.agent.config.PostgresConfig;
 import io.kumki.agent.ha.model.Situation;
@@ -63,9 +64,10 @@ record RestoreCheck(Situation s, PostgresConfig postgres, DataShelf shelf, PgBac
                         + TIME.format(usable.getFirst().usableFrom())
                         + "\nnewest possible time: "
                         + TIME.format(newest);
-        BackupChoice choice = BackupChoice.before(target, usable, repository, stanza);
+        BackupChoice choice =
+                BackupChoice.before(target, usable, repository, stanza, BackupFiles::missing);
         BaseBackup backup =
-                whole(choice)
+                choice.whole()
                         .filter(_ -> !target.isAfter(newest))
                         .orElseThrow(() ->
                                 new IOException(
@@ -118,15 +120,9 @@ record RestoreCheck(Situation s, PostgresConfig postgres, DataShelf shelf, PgBac
     /** Empty if no backup ended before this time. */
     Optional<BaseBackup> backupBefore(Instant target) throws IOException {
         JsonNode stanza = stanza();
-        return whole(BackupChoice.before(target, usableBackups(stanza), repository, stanza));
-    }
-
-    private static Optional<BaseBackup> whole(BackupChoice choice) throws IOException {
-        if (choice.backup().isEmpty() && !choice.incomplete().isEmpty()) {
-            throw new IOException(
-                    "no backup before that time is complete: " + choice.incomplete().getFirst());
-        }
-        return choice.backup();
+        return BackupChoice.before(
+                        target, usableBackups(stanza), repository, stanza, BackupFiles::missing)
+                .whole();
     }
 
     private JsonNode stanza() throws IOException {
