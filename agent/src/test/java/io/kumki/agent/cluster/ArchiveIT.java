@@ -188,6 +188,17 @@ class ArchiveIT {
         awaitRows(cluster, leader, "3");
         assertThat(standby.json("/patroni").path("timeline").asInt()).isEqualTo(3);
         assertThat(leader.logText()).doesNotContain("rule=rejoin.clones");
+        // the archive may have another copy of it by the time that this member leads again
+        Path wal = leader.data().resolve("pg_wal");
+        String end = Files.readString(wal.resolve("00000003.history")).split("\t", -1)[1];
+        String last =
+                "00000001" + standby.query("SELECT pg_walfile_name('" + end + "')").substring(8);
+        Await.until(
+                "the end of timeline 1 to be withdrawn",
+                LIMIT,
+                () -> leader.logText().contains("repeats its WAL (segment=" + last),
+                cluster::describe);
+        assertThat(wal.resolve("archive_status/" + last + ".ready")).doesNotExist();
     }
 
     private static void awaitRows(TestCluster cluster, TestNode node, String count) {

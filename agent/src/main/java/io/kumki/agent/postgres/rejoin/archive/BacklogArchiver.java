@@ -25,7 +25,10 @@ import java.util.function.Supplier;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Archives a former primary's {@link ArchiveBacklog} beside its running standby. Thread-safe. */
+/**
+ * Archives a former primary's {@link ArchiveBacklog} beside its running standby, and runs the
+ * {@link LeftoverSweep}. Thread-safe.
+ */
 public final class BacklogArchiver {
 
     private static final Logger LOG = LoggerFactory.getLogger(BacklogArchiver.class);
@@ -38,6 +41,7 @@ public final class BacklogArchiver {
 
     private final Supplier<PostgresConfig> config;
     private final PgPrograms programs;
+    private final LeftoverSweep leftovers;
     private final PeriodicWork tries =
             new PeriodicWork(
                     Background.virtual("archive-backlog"),
@@ -51,10 +55,17 @@ public final class BacklogArchiver {
     public BacklogArchiver(Supplier<PostgresConfig> config, PgPrograms programs) {
         this.config = config;
         this.programs = programs;
+        this.leftovers =
+                new LeftoverSweep(
+                        this::dataDir,
+                        () ->
+                                ServerSettings.standbyRestoreCommand(config.get())
+                                        .or(() -> setting("restore_command")));
     }
 
     /** Starts a try on a thread of its own, if one is due. */
     public void look(LocalServer server) {
+        server.answer().ifPresent(leftovers::look);
         if (server.answer().isEmpty() || !nextTry.passed() || !backlog().exists()) {
             return;
         }

@@ -11,6 +11,7 @@ import io.kumki.agent.postgres.rejoin.WalCommand;
 import io.kumki.agent.postgres.rejoin.data.ClusterLinks;
 import io.kumki.agent.time.Deadline;
 import java.io.IOException;
+import java.nio.file.DirectoryStream;
 import java.nio.file.Files;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
@@ -97,9 +98,24 @@ public final class ReadySegments {
     /** Whether the archive has this file with the same content. */
     static boolean isThere(Path dataDir, String restoreCommand, Path own, Cancellation cancellation)
             throws IOException {
+        return fetches(
+                dataDir,
+                restoreCommand,
+                ClusterLinks.name(own),
+                fetched -> Files.exists(own) && Files.mismatch(fetched, own) < 0,
+                cancellation);
+    }
+
+    /** Whether the archive has a file of this name that passes the test. */
+    static boolean fetches(
+            Path dataDir,
+            String restoreCommand,
+            String name,
+            DirectoryStream.Filter<Path> test,
+            Cancellation cancellation)
+            throws IOException {
         Path fetched = dataDir.resolve("pg_wal").resolve(FETCHED);
-        String command =
-                WalCommand.fill(restoreCommand, ClusterLinks.name(own), "pg_wal/" + FETCHED);
+        String command = WalCommand.fill(restoreCommand, name, "pg_wal/" + FETCHED);
         try {
             ProgramRun run =
                     Programs.run(
@@ -108,10 +124,7 @@ public final class ReadySegments {
                                     .within(ONE)
                                     .cancelledBy(cancellation));
 
-            return run.succeeded()
-                    && Files.exists(fetched)
-                    && Files.exists(own)
-                    && Files.mismatch(fetched, own) < 0;
+            return run.succeeded() && Files.exists(fetched) && test.accept(fetched);
         } finally {
             Files.deleteIfExists(fetched);
         }
@@ -119,13 +132,20 @@ public final class ReadySegments {
 
     /**
      * Forgets what was archived, so that crash recovery keeps every segment. Pending segments stay
-     * marked, because the rewind must wait for them ({@link ArchiveWait}).
+     * marked, because the rewind must wait for them ({@link ArchiveWait}). So do {@link
+     * AbandonedSegments}, which the rewind doesn't read and the archive would refuse.
      */
     public static void forgetArchived(Path dataDir) throws IOException {
         Path status = status(dataDir);
         try (Stream<Path> files = Files.list(status)) {
+            AbandonedSegments abandoned = new AbandonedSegments(dataDir);
+            List<String> withdrawn =
+                    abandoned.of(abandoned.newestTimeline()).stream()
+                            .map(name -> name + ".done")
+                            .toList();
             for (Path file : files.toList()) {
-                if (!ClusterLinks.name(file).endsWith(READY)) {
+                String name = ClusterLinks.name(file);
+                if (!name.endsWith(READY) && !withdrawn.contains(name)) {
                     Files.deleteIfExists(file);
                 }
             }

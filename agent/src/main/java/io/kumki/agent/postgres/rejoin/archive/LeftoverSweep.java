@@ -1,0 +1,113 @@
+package io.kumki.agent.postgres.rejoin.archive;
+
+import io.kumki.agent.ha.model.LocalServer;
+import io.kumki.agent.postgres.programs.Cancellation;
+import io.kumki.common.background.Background;
+import io.kumki.common.background.PeriodicWork;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.Optional;
+import java.util.function.Supplier;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Keeps a running server's {@link AbandonedSegments} from blocking its archiver. It looks after
+ * each start, promotion and change of timeline, until nothing is left to do. Thread-safe.
+ *
+ * <ul>
+ *   <li>A standby withdraws those without a status, which its next restartpoint would recycle too.
+ *       It leaves those that it had to archive as a primary.
+ *   <li>A primary also withdraws those that are ready, so a stuck archiver continues.
+ *   <li>A promotion leaves a {@code .partial} file for the archive. It is withdrawn only if the
+ *       archive has one of that name, from another promotion in the same segment.
+ * </ul>
+ */
+final class LeftoverSweep {
+
+    private static final Logger LOG = LoggerFactory.getLogger(LeftoverSweep.class);
+
+    private static final Duration AGAIN = Duration.ofSeconds(15);
+
+    enum Role {
+        PRIMARY,
+        STANDBY
+    }
+
+    private record Run(String started, Role role, int timeline) {}
+
+    private final Supplier<Path> dataDir;
+    private final Supplier<Optional<String>> restoreCommand;
+    private final PeriodicWork sweeps =
+            new PeriodicWork(
+                    Background.platform("wal-leftovers"),
+                    LOG,
+                    "can't check pg_wal for leftovers of earlier timelines, which could block the archiver; trying again");
+    private volatile Optional<Run> begun = Optional.empty();
+    private volatile Optional<Run> finished = Optional.empty();
+
+    /**
+     * @param restoreCommand may block
+     */
+    LeftoverSweep(Supplier<Path> dataDir, Supplier<Optional<String>> restoreCommand) {
+        this.dataDir = dataDir;
+        this.restoreCommand = restoreCommand;
+    }
+
+    /** Starts a sweep on a thread of its own, if one is due. */
+    void look(LocalServer.Answer answer) {
+        String started = answer.info().postmasterStartTime();
+        Run run =
+                switch (answer) {
+                    case LocalServer.Answer.Primary primary ->
+                            new Run(started, Role.PRIMARY, primary.timeline());
+                    case LocalServer.Answer.Standby standby ->
+                            new Run(started, Role.STANDBY, standby.timeline());
+                };
+        Optional<Run> now = Optional.of(run);
+        if (run.timeline() <= 1 || finished.equals(now)) {
+            return;
+        }
+        boolean first = !begun.equals(now);
+        sweeps.startIfDue(
+                first ? Duration.ZERO : AGAIN,
+                () -> {
+                    begun = now;
+                    // the archiver gets time for a new .partial file before the archive is asked
+                    if (sweep(
+                            run.role(), run.timeline(), first ? Optional::empty : restoreCommand)) {
+                        finished = now;
+                    }
+                });
+    }
+
+    /** Returns whether it found nothing. A checkpoint may mark a file while it is withdrawn. */
+    boolean sweep(Role role, int timeline, Supplier<Optional<String>> restore) throws IOException {
+        AbandonedSegments abandoned = new AbandonedSegments(dataDir.get());
+        boolean clean = true;
+        for (String name : abandoned.of(timeline)) {
+            boolean partial = name.endsWith(AbandonedSegments.PARTIAL);
+            if (!abandoned.willBeOffered(name)
+                    || role == Role.STANDBY && (partial || abandoned.isReady(name))) {
+                continue;
+            }
+            clean = false;
+            if (!partial || archiveHas(name, restore.get())) {
+                abandoned.withdraw(name);
+                LOG.atInfo()
+                        .addKeyValue("segment", name)
+                        .addKeyValue("timeline", timeline)
+                        .log(
+                                "a leftover of an earlier timeline won't be archived, because the next timeline repeats its WAL");
+            }
+        }
+        return clean;
+    }
+
+    private boolean archiveHas(String name, Optional<String> command) throws IOException {
+        return command.isPresent()
+                && ReadySegments.fetches(
+                        dataDir.get(), command.get(), name, _ -> true, new Cancellation());
+    }
+}
