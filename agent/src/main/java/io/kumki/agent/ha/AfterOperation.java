@@ -12,6 +12,7 @@ import io.kumki.agent.ha.model.Rejoin;
 import io.kumki.agent.ha.model.Situation;
 import io.kumki.agent.ha.model.StandbyTarget;
 import io.kumki.agent.ha.standby.RejoinRules;
+import io.kumki.agent.ha.standby.Repair;
 import java.time.Duration;
 import java.util.Optional;
 import java.util.OptionalLong;
@@ -233,7 +234,10 @@ public final class AfterOperation {
         }
         // one that "succeeded" counts until the server streams: it may have changed nothing
         int failures = rejoin.rewindFailures() + (done ? 1 : RejoinRules.REWIND_TRIES);
-        return rejoin.withRewind(failures, done, retry(done ? 0 : 1, nowNanos));
+        Rejoin known = rejoin.withRewind(failures, done, retry(done ? 0 : 1, nowNanos));
+        return done
+                ? known
+                : known.repeatingRewindAt(nowNanos + Repair.pauseAfter(failures).toNanos());
     }
 
     /** A recovery that failed is tried a few times before it counts as impossible. */

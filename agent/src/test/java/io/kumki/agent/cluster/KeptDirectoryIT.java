@@ -2,6 +2,7 @@ package io.kumki.agent.cluster;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.kumki.agent.postgres.InstalledPostgres;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.attribute.PosixFilePermissions;
@@ -54,6 +55,33 @@ class KeptDirectoryIT {
     void aDivergedDirectoryStaysUntilTheSettingAllowsACopy() throws Exception {
         staysUntilAllowed(
                 false, "remove_data_directory_on_diverged_timelines", "rejoin.compares-logs");
+    }
+
+    @Test
+    void aRewindThatChangedNothingIsRepeatedUntilItWorks() throws Exception {
+        try (TestCluster cluster = cluster(true)) {
+            TestNode old = cluster.leader();
+            old.execute(
+                    "CREATE TABLE t AS SELECT 1 AS n; REVOKE CONNECT ON DATABASE postgres FROM PUBLIC");
+            cluster.others(old).getFirst().awaitReplayOf(old);
+            cluster.killAndExpire(old);
+            cluster.awaitLeaderOtherThan(old, LIMIT);
+            divergedBy(old, "INSERT INTO t VALUES (2)");
+            old.start();
+            Await.until(
+                    "a failed rewind",
+                    LIMIT,
+                    () -> old.logText().contains("pg_rewind failed, and is tried again"),
+                    cluster::describe);
+
+            Files.writeString(
+                    cluster.home().resolve("rewind"),
+                    "#!/bin/sh\nexec " + InstalledPostgres.BIN + "/pg_rewind \"$@\"\n");
+
+            cluster.awaitHealthy();
+            assertThat(old.logText()).doesNotContain("rule=rejoin.clones", "no repair is allowed");
+            assertThat(old.query("SELECT count(*) FROM t")).isEqualTo("1");
+        }
     }
 
     private static void staysUntilAllowed(boolean rewind, String setting, String firstRule)

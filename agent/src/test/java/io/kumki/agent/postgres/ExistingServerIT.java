@@ -57,6 +57,13 @@ class ExistingServerIT {
             pg.sql("REVOKE EXECUTE ON FUNCTION pg_read_binary_file(text) FROM rewinder");
             assertThat(ConfiguredRoles.completeRewindGrants(pg.config, "rewinder")).isTrue();
             assertThat(ConfiguredRoles.completeRewindGrants(pg.config, "rewinder")).isFalse();
+
+            String mayConnect = "SELECT has_database_privilege('rewinder', 'postgres', 'CONNECT')";
+            pg.sql("REVOKE CONNECT ON DATABASE postgres FROM PUBLIC");
+            assertThat(pg.query(mayConnect)).isEqualTo("t");
+            pg.sql("REVOKE CONNECT ON DATABASE postgres FROM rewinder");
+            assertThat(ConfiguredRoles.completeRewindGrants(pg.config, "rewinder")).isTrue();
+            assertThat(pg.query(mayConnect)).isEqualTo("t");
         }
     }
 

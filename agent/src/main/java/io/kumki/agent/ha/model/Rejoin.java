@@ -13,6 +13,7 @@ import java.util.OptionalLong;
  * @param verdictLeader the leader and timeline of that comparison
  * @param rewindFailures rewinds after which nothing streamed; a failed one counts as {@code
  *     RejoinRules.REWIND_TRIES}
+ * @param rewindAgainAtNanos when a rewind that failed may be repeated
  * @param rewound a rewind succeeded and the server wasn't started since
  * @param singleUserTried crash recovery in single-user mode was tried since the last start
  * @param cloneFailures failed clones in a row
@@ -30,6 +31,7 @@ public record Rejoin(
         Optional<Divergence> verdict,
         Optional<VerdictLeader> verdictLeader,
         int rewindFailures,
+        OptionalLong rewindAgainAtNanos,
         boolean rewound,
         boolean singleUserTried,
         int cloneFailures,
@@ -48,6 +50,7 @@ public record Rejoin(
                     Optional.empty(),
                     Optional.empty(),
                     0,
+                    OptionalLong.empty(),
                     false,
                     false,
                     0,
@@ -83,9 +86,17 @@ public record Rejoin(
         return withVerdict(succeeded ? Optional.empty() : verdict)
                 .withVerdictLeader(succeeded ? Optional.empty() : verdictLeader)
                 .withRewindFailures(failures)
+                .withRewindAgainAtNanos(OptionalLong.empty())
                 .withRewound(succeeded)
                 .withFailedStarts(succeeded ? 0 : failedStarts)
                 .withRetryAtNanos(retryAt);
+    }
+
+    /** The server gets a new start meanwhile, and may need another crash recovery after that. */
+    public Rejoin repeatingRewindAt(long atNanos) {
+        return withRewindAgainAtNanos(OptionalLong.of(atNanos))
+                .withFailedStarts(0)
+                .withSingleUserTried(false);
     }
 
     public Rejoin withSingleUserTried() {
@@ -96,6 +107,7 @@ public record Rejoin(
         return withVerdict(Optional.empty())
                 .withVerdictLeader(Optional.empty())
                 .withRewindFailures(0)
+                .withRewindAgainAtNanos(OptionalLong.empty())
                 .withRewound(failures == 0)
                 .withFailedStarts(failures == 0 ? 0 : failedStarts)
                 .withSingleUserTried(false)

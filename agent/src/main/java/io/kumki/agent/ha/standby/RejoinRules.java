@@ -28,7 +28,10 @@ import java.util.OptionalLong;
  */
 public final class RejoinRules {
 
-    /** Rewinds without a stream afterwards; one that fails counts for all. */
+    /**
+     * Rewinds without a stream afterwards; one that fails counts for all, but see {@link
+     * Repair#repeatsRewind}.
+     */
     public static final int REWIND_TRIES = 2;
 
     private static final Duration SOON = Duration.ofMillis(200);
@@ -141,9 +144,17 @@ public final class RejoinRules {
                             + "; neither pg_rewind nor a clone is allowed or possible (see the log): the server"
                             + " serves the data that it has. \"kumkictl promote-cluster\" lets it take writes");
         }
-        return unnoticed
+        boolean repeats = Repair.repeatsRewind(s);
+        return unnoticed || repeats && s.memory().rejoin().failedStarts() > 0
                 ? needsOperator(s, why)
-                : start(s, target, "no repair is allowed, although " + why);
+                : start(
+                        s,
+                        target,
+                        (repeats
+                                        ? "it can serve reads until pg_rewind is tried again"
+                                        : "no repair is allowed")
+                                + ", although "
+                                + why);
     }
 
     /**
@@ -217,7 +228,9 @@ public final class RejoinRules {
         return Decision.of(
                 "rejoin.needs-hand",
                 why
-                        + "; neither pg_rewind nor a clone is allowed or possible: "
+                        + (Repair.repeatsRewind(s)
+                                ? "; pg_rewind failed, and is tried again within 5 min. Fix the cause that the log names, or "
+                                : "; neither pg_rewind nor a clone is allowed or possible: ")
                         + s.self().command("reinit")
                         + " makes a new base backup",
                 s.memory());

@@ -8,6 +8,7 @@ import io.kumki.agent.ha.model.Action;
 import io.kumki.agent.ha.model.ClonePurpose;
 import io.kumki.agent.ha.model.Decision;
 import io.kumki.agent.ha.model.Divergence;
+import io.kumki.agent.ha.model.Durations;
 import io.kumki.agent.ha.model.Operation;
 import io.kumki.agent.ha.model.Self;
 import io.kumki.agent.ha.model.Situation;
@@ -26,7 +27,37 @@ public final class Repair {
 
     private static final Duration SOON = Duration.ofMillis(200);
 
+    private static final Duration FIRST_REWIND_PAUSE = Duration.ofSeconds(10);
+
+    /** Each rewind stops a server that may be serving reads. */
+    private static final Duration LONGEST_REWIND_PAUSE = Duration.ofMinutes(5);
+
     private Repair() {}
+
+    /** The time from a failed rewind to the next. It doubles with each failure. */
+    public static Duration pauseAfter(int rewindFailures) {
+        int doublings = Math.clamp(rewindFailures / RejoinRules.REWIND_TRIES - 1, 0, 10);
+        return Durations.shorter(
+                FIRST_REWIND_PAUSE.multipliedBy(1L << doublings), LONGEST_REWIND_PAUSE);
+    }
+
+    /**
+     * Whether a failed rewind will be repeated, because no copy may replace it. It has changed
+     * nothing, or else its marker would keep the data from these rules. The leader of a standby
+     * cluster isn't stopped again.
+     */
+    static boolean repeatsRewind(Situation s) {
+        return s.memory().rejoin().rewindAgainAtNanos().isPresent()
+                && s.self().rejoin().canRewind()
+                && !settingsAllowClone(s)
+                && !s.followsRemote();
+    }
+
+    private static boolean settingsAllowClone(Situation s) {
+        Self.RejoinPolicy policy = s.self().rejoin();
+        return policy.cloneWhenDiverged() && !s.followsRemote()
+                || policy.cloneAfterFailedRewind() && s.memory().rejoin().rewindFailures() > 0;
+    }
 
     /** Rewind, else clone; empty if neither is possible and allowed. */
     static Optional<Decision> rewindOrClone(Situation s, Upstream leader, String why) {
@@ -143,11 +174,15 @@ public final class Repair {
                 Comparison.localTimeline(s)
                         == Comparison.leaderTimeline(s); // a remote's isn't known here
         return s.self().rejoin().canRewind()
-                && s.memory().rejoin().rewindFailures() < RejoinRules.REWIND_TRIES
+                && (s.memory().rejoin().rewindFailures() < RejoinRules.REWIND_TRIES
+                        || repeatsRewind(s) && s.reached(s.memory().rejoin().rewindAgainAtNanos()))
                 && !sameNumber;
     }
 
     private static String tried(int failures) {
+        if (failures >= RejoinRules.REWIND_TRIES) {
+            return "; the last try failed";
+        }
         return failures > 0
                 ? "; nothing streamed after the last try, this is number "
                         + (failures + 1)
@@ -162,13 +197,7 @@ public final class Repair {
         if (kept.isPresent()) {
             return kept;
         }
-        Self.RejoinPolicy policy = s.self().rejoin();
-        boolean mayClone =
-                !s.paused()
-                        && !s.iHoldKey()
-                        && (policy.cloneWhenDiverged() && !s.followsRemote()
-                                || policy.cloneAfterFailedRewind()
-                                        && s.memory().rejoin().rewindFailures() > 0);
+        boolean mayClone = !s.paused() && !s.iHoldKey() && settingsAllowClone(s);
         if (mayClone && SyncLeaveRules.named(s)) {
             return Optional.of(
                     Decision.of(

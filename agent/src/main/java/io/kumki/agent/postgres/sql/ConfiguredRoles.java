@@ -87,7 +87,7 @@ public final class ConfiguredRoles {
     }
 
     /**
-     * On a primary: grants a role the functions that pg_rewind calls.
+     * On a primary: grants a role the database and the functions that pg_rewind uses.
      *
      * @return whether any was missing
      */

@@ -75,7 +75,21 @@ public final class RoleSql {
                 verb + " ROLE " + identifier(name) + " WITH " + login + options + password);
     }
 
+    /**
+     * Also admits the role to this database by name, so that a revocation from PUBLIC spares it.
+     */
     public static void grantRewind(Connection connection, String role) throws SQLException {
+        String database =
+                PgConnections.rows(connection, "SELECT pg_catalog.current_database()")
+                        .getFirst()
+                        .getFirst()
+                        .orElseThrow();
+        // each Citus group has roles of its own
+        execute(connection, "SET citus.enable_ddl_propagation = off");
+        execute(
+                connection,
+                "GRANT CONNECT ON DATABASE " + identifier(database) + " TO " + identifier(role));
+        execute(connection, "RESET citus.enable_ddl_propagation");
         for (String function : REWIND_FUNCTIONS) {
             execute(
                     connection,
@@ -95,7 +109,14 @@ public final class RoleSql {
                 return false;
             }
         }
-        return true;
+        return !PgConnections.rows(
+                        connection,
+                        """
+                        SELECT 1 FROM pg_database d, aclexplode(d.datacl) a JOIN pg_roles r ON r.oid = a.grantee
+                        WHERE d.datname = current_database() AND a.privilege_type = 'CONNECT' AND r.rolname = %s
+                        """
+                                .formatted(literal(role)))
+                .isEmpty();
     }
 
     private static boolean exists(Connection connection, String name) throws SQLException {

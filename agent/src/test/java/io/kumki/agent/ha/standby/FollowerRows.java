@@ -355,6 +355,35 @@ public final class FollowerRows {
                                 .copying("n2"),
                         "rejoin.clones"),
                 row(
+                        "rewind failed, no clone allowed, its pause is over",
+                        formerPrimary()
+                                .verdict(DIVERGED)
+                                .rejoin(true, false, false)
+                                .rejoining(r -> failedRewind(r, 0)),
+                        "rejoin.rewinds"),
+                row(
+                        "rewind failed, serves reads during the pause",
+                        formerPrimary()
+                                .verdict(DIVERGED)
+                                .rejoin(true, false, false)
+                                .rejoining(r -> failedRewind(r, 1)),
+                        "rejoin.starts-standby"),
+                row(
+                        "rewind failed, and so did the start during the pause",
+                        formerPrimary()
+                                .verdict(DIVERGED)
+                                .rejoin(true, false, false)
+                                .rejoining(r -> failedRewind(r, 1).withFailedStarts(1)),
+                        "rejoin.needs-hand"),
+                row(
+                        "rewind failed, an allowed clone goes before the next try",
+                        formerPrimary()
+                                .verdict(DIVERGED)
+                                .rejoin(true, true, false)
+                                .rejoining(r -> failedRewind(r, 0))
+                                .copying("n2"),
+                        "rejoin.clones"),
+                row(
                         "nothing is removed in pause",
                         stalled(DIVERGED).rejoin(false, false, true).paused(),
                         "rejoin.needs-hand"),
@@ -516,5 +545,10 @@ public final class FollowerRows {
                 old.wal(),
                 old.tags(),
                 old.leaseId());
+    }
+
+    private static Rejoin failedRewind(Rejoin rejoin, long pauseLeftNanos) {
+        return rejoin.withRewind(RejoinRules.REWIND_TRIES, false, OptionalLong.empty())
+                .repeatingRewindAt(Situations.NOW + pauseLeftNanos);
     }
 }

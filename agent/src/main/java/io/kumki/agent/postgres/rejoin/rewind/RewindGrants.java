@@ -57,7 +57,8 @@ public final class RewindGrants {
         if (ConfiguredRoles.completeRewindGrants(config, role)) {
             LOG.atInfo()
                     .addKeyValue("role", role)
-                    .log("granted the rewind role the functions that pg_rewind calls");
+                    .log(
+                            "granted the rewind role the database and the functions that pg_rewind uses");
         }
     }
 }
