@@ -90,7 +90,10 @@ final class EtcdChecks {
         if (server.latency().isEmpty()) {
             return Optional.of(
                     Check.etcd
-                            .warning(subject + " doesn't answer: " + problems, CHECK)
+                            .warning(
+                                    subject + " doesn't answer: " + problems,
+                                    CHECK
+                                            + " If it has left for good, remove it from etcd3.hosts and reload.")
                             .openly("an etcd member doesn't answer"));
         }
         if (!problems.isEmpty()) {

@@ -32,6 +32,7 @@ final class Endpoints {
     private final Hosts hosts;
     private final Map<Place, Endpoint> known = new LinkedHashMap<>();
     private List<URI> configured;
+    private List<String> advertised = List.of();
     private List<URI> wanted = List.of();
     private List<Endpoint> order = new ArrayList<>();
 
@@ -55,8 +56,19 @@ final class Endpoints {
         List<URI> changed = inOneSpelling(uris);
         if (!changed.equals(configured)) {
             configured = changed;
+            advertised = List.of();
             use(configured);
         }
+    }
+
+    List<URI> configured() {
+        return configured;
+    }
+
+    /** Replaces the configured URLs with others of the same etcd, so what it advertised stays. */
+    void replace(List<URI> uris) {
+        configured = inOneSpelling(uris);
+        discovered(advertised);
     }
 
     /** All endpoints, the best first; empty while no host has an address. */
@@ -94,7 +106,8 @@ final class Endpoints {
      * Adds the client URLs that etcd's members advertise. The configured ones stay, because an
      * advertised one, such as localhost, may be unreachable.
      */
-    void discovered(Collection<String> advertised) {
+    void discovered(Collection<String> urls) {
+        advertised = List.copyOf(urls);
         boolean local = configured.stream().allMatch(MemberUrls::isLoopback);
         Stream<URI> usable =
                 advertised.stream()
@@ -163,7 +176,7 @@ final class Endpoints {
         order.forEach(Endpoint::close);
     }
 
-    private static List<URI> inOneSpelling(List<URI> uris) {
+    static List<URI> inOneSpelling(List<URI> uris) {
         return uris.stream()
                 .map(uri -> MemberUrls.parse(uri.toString()).orElse(uri))
                 .distinct()

@@ -58,6 +58,7 @@ public final class EtcdClusterStore extends KeyValueStore {
     private final ClusterWatch watch;
     private final Discovery discovery;
     private final Inspection inspection;
+    private final HostChange hostChange;
     private long readRevision;
     private volatile String endpointInUse;
     private EtcdConfig config;
@@ -92,6 +93,13 @@ public final class EtcdClusterStore extends KeyValueStore {
                         vertx, context, calls, endpoints, tokens, path.prefix(), nanoClock);
         watch.onChange(reads::expectChange);
         this.discovery = new Discovery(vertx, calls, endpoints, nanoClock);
+        this.hostChange =
+                new HostChange(
+                        vertx,
+                        calls,
+                        endpoints,
+                        path.key("leader"),
+                        server -> trial(server, names.apply(context), nanoClock));
         Optional<ServiceDiscovery> services =
                 config.srv().map(srv -> new ServiceDiscovery(srv, context, endpoints, nanoClock));
         calls.onRoundLost(() -> {
@@ -150,6 +158,12 @@ public final class EtcdClusterStore extends KeyValueStore {
         context.runOnContext(_ -> reader.limitMembers(self));
     }
 
+    private HostChange.Trial trial(URI server, Hosts.Resolver names, LongSupplier nanoClock) {
+        Endpoints one = new Endpoints(List.of(server), names, channels::connect, nanoClock);
+        return new HostChange.Trial(
+                one, new EtcdCalls(vertx, context, one, tokens.separate(), nanoClock, _ -> {}));
+    }
+
     /** Reports unusable TLS files at once, if TLS is used. */
     private static TlsFiles usable(EtcdConfig config) {
         TlsFiles files = new TlsFiles(config.tls());
@@ -161,8 +175,7 @@ public final class EtcdClusterStore extends KeyValueStore {
 
     /**
      * Applies a changed configuration: user and password at once, TLS files with the next
-     * connection. Endpoints don't change until a restart, because members that moved to another
-     * etcd one by one could elect two leaders.
+     * connection. Endpoints change after the checks of {@link HostChange}.
      *
      * @throws IllegalArgumentException if a TLS file can't be used; then nothing changes
      */
@@ -173,14 +186,14 @@ public final class EtcdClusterStore extends KeyValueStore {
                 channels.use(files);
             }
             tokens.use(changed.credentials());
-            if (!changed.endpoints().equals(config.endpoints())
-                    || !changed.srv().equals(config.srv())
+            if (!changed.srv().equals(config.srv())
                     || changed.discoverMembers() != config.discoverMembers()) {
                 LOG.atWarn()
                         .addKeyValue("endpoints", endpoints)
                         .log(
-                                "etcd's new addresses take effect when the agent"
-                                        + " restarts; until then it uses the old ones");
+                                "a change of etcd3.srv or etcd3.use_proxies takes effect when the agent restarts; until then it uses the old addresses");
+            } else if (changed.srv().isEmpty()) {
+                hostChange.to(changed.endpoints());
             }
             config =
                     new EtcdConfig(
@@ -270,6 +283,7 @@ public final class EtcdClusterStore extends KeyValueStore {
         return onContext(() -> {
             calls.close();
             discovery.close();
+            hostChange.close();
             watch.close();
             endpoints.close();
             return Future.succeededFuture();

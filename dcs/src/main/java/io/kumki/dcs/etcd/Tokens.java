@@ -43,6 +43,13 @@ final class Tokens {
         this.context = context;
     }
 
+    /** With the same user and passwords, for a server that may belong to another etcd. */
+    Tokens separate() {
+        Tokens other = new Tokens(credentials, context);
+        other.former = former;
+        return other;
+    }
+
     /** Applies a changed user or password. */
     void use(Optional<Credentials> changed) {
         if (!changed.equals(credentials)) {
