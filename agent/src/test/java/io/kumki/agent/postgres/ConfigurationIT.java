@@ -16,13 +16,17 @@ import io.kumki.agent.ha.model.StandbyTarget;
 import io.kumki.agent.postgres.process.ShutdownListener;
 import io.kumki.agent.postgres.process.StopMode;
 import io.kumki.agent.postgres.programs.Cancellation;
+import io.kumki.agent.postgres.settings.OverriddenParameters;
 import io.kumki.agent.postgres.sql.PgConnections;
 import io.kumki.dcs.cluster.Lsn;
 import io.kumki.dcs.cluster.ParameterChange;
 import java.nio.file.Path;
+import java.sql.Connection;
+import java.sql.SQLException;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.TreeMap;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
@@ -124,6 +128,32 @@ class ConfigurationIT {
                 .containsOnly(Map.entry("shared_buffers", new ParameterChange("16MB", "64MB")));
         expectDone(pg.server.restart(LIMIT, new Cancellation()));
         assertThat(pg.query("SHOW shared_buffers")).isEqualTo("64MB");
+    }
+
+    @Test
+    void aConfiguredValueThatAlterSystemDefeatsIsFound() throws SQLException {
+        pg.sql(
+                "ALTER SYSTEM SET archive_mode = off",
+                "ALTER SYSTEM SET work_mem = '8192kB'",
+                "ALTER SYSTEM SET synchronous_commit = 'true'",
+                "ALTER SYSTEM SET max_connections = 50",
+                "ALTER SYSTEM SET lock_timeout = '9s'");
+        Map<String, String> configured =
+                Map.of(
+                        "archive_mode",
+                        "on",
+                        "work_mem",
+                        "8MB",
+                        "synchronous_commit",
+                        "on",
+                        "max_connections",
+                        "100");
+
+        try (Connection connection =
+                PgConnections.open(PgConnections.Target.local(pg.config, "test"), LIMIT)) {
+            assertThat(OverriddenParameters.find(connection, new TreeMap<>(configured)))
+                    .containsExactly(new OverriddenParameters.Overridden("archive_mode", "off"));
+        }
     }
 
     @Test

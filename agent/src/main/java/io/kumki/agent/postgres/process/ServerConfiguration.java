@@ -13,6 +13,7 @@ import io.kumki.agent.postgres.rejoin.data.UnfinishedMarker;
 import io.kumki.agent.postgres.settings.ConfigFiles;
 import io.kumki.agent.postgres.settings.ConfigFiles.Role;
 import io.kumki.agent.postgres.settings.Installation;
+import io.kumki.agent.postgres.settings.OverriddenParameters;
 import io.kumki.agent.postgres.settings.PendingRestart;
 import io.kumki.agent.postgres.sql.PgConnections;
 import io.kumki.agent.time.Deadline;
@@ -61,6 +62,7 @@ public final class ServerConfiguration {
     private final Runnable onReload;
     private final AtomicReference<SortedMap<String, ParameterChange>> pending =
             new AtomicReference<>(Collections.emptySortedMap());
+    private final OverriddenParameters overridden = new OverriddenParameters();
     private final ReentrantLock looks = new ReentrantLock();
 
     /** When the files were read that {@link #pending} is about. */
@@ -101,6 +103,7 @@ public final class ServerConfiguration {
             String loaded = loadTime(server.get());
             if (!loaded.isEmpty() && !loaded.equals(lookedAt) && computePending(server.get())) {
                 lookAtAccessRules(server.get());
+                lookAtOverrides(server.get());
                 lookedAt = loaded;
             }
         } finally {
@@ -280,6 +283,22 @@ public final class ServerConfiguration {
             }
             computePending(server.get());
             lookAtAccessRules(server.get());
+            lookAtOverrides(server.get());
+        }
+    }
+
+    private void lookAtOverrides(ProcessIdentity server) {
+        SortedMap<String, String> wanted = installation.parameters();
+        try {
+            overridden.report(
+                    heartbeat.ask(
+                            server,
+                            WAIT,
+                            connection -> OverriddenParameters.find(connection, wanted)));
+        } catch (SQLException e) {
+            LOG.atDebug()
+                    .addKeyValue("error", e.getMessage())
+                    .log("can't read the server's view of postgresql.auto.conf");
         }
     }
 
