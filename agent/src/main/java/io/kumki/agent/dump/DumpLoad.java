@@ -64,11 +64,12 @@ record DumpLoad(
                 throw new IOException("another member is loading a dump; try again later");
             }
             dropUnfinished(connection);
-            Optional<String> old = oid(connection, database);
+            Optional<ReplacedDatabase> old =
+                    oid(connection, database).map(oid -> new ReplacedDatabase(database, oid));
+            if (old.isPresent()) {
+                old.get().requireReplaceable(connection);
+            }
             try (CronEntries cron = CronEntries.of(this)) {
-                if (old.isPresent()) {
-                    refusePreparedTransactions(connection);
-                }
                 DumpContent content = new DumpContent(this, cron.listOthers());
                 if (onError == DumpControl.OnError.STOP) {
                     create(old.isPresent());
@@ -83,10 +84,10 @@ record DumpLoad(
                     commit(rename(UNFINISHED, database));
                     return loaded + cron.restore(connection) + skipped;
                 }
-                String slots = slotsIn(connection, old.get());
+                String slots = old.get().slots(connection);
                 return loaded
                         + " The previous database is now "
-                        + exchange(connection, old.get(), now)
+                        + exchange(connection, old.get().oid(), now)
                         + ". Drop it when you no longer need it."
                         + slots
                         + cron.restore(connection)
@@ -95,36 +96,6 @@ record DumpLoad(
                 cleanUp(connection);
             }
         }
-    }
-
-    private void refusePreparedTransactions(Connection connection)
-            throws SQLException, IOException {
-        List<String> prepared =
-                DumpServer.column(
-                        connection,
-                        "SELECT quote_literal(gid) FROM pg_prepared_xacts WHERE database = "
-                                + RoleSql.literal(database));
-        if (!prepared.isEmpty()) {
-            throw new IOException(
-                    database
-                            + " can't be replaced while it has prepared transactions: "
-                            + String.join(", ", prepared)
-                            + ". End them with COMMIT PREPARED or ROLLBACK PREPARED, or load under another name");
-        }
-    }
-
-    private static String slotsIn(Connection connection, String oid) throws SQLException {
-        List<String> slots =
-                DumpServer.column(
-                        connection,
-                        "SELECT slot_name FROM pg_replication_slots WHERE NOT temporary AND datoid = "
-                                + oid
-                                + " ORDER BY 1");
-        return slots.isEmpty()
-                ? ""
-                : " These logical slots stay with it, and keep WAL: "
-                        + String.join(", ", slots)
-                        + ". Their consumers need a new slot and a new copy of the data.";
     }
 
     /**
@@ -136,14 +107,7 @@ record DumpLoad(
         Path script = work.resolve("create.sql");
         try {
             if (replaces) {
-                run(
-                        "pg_dump",
-                        database,
-                        "--format=custom",
-                        "--schema-only",
-                        "--exclude-schema=*",
-                        "--no-sync",
-                        "--file=" + model);
+                dumpModel(model);
             }
             // no schema has this name, so only the statements about the database itself remain
             DumpServer.require(
@@ -172,6 +136,29 @@ record DumpLoad(
             for (Path path : List.of(model, script, work)) {
                 Files.deleteIfExists(path);
             }
+        }
+    }
+
+    private void dumpModel(Path model) throws IOException {
+        try {
+            run(
+                    "pg_dump",
+                    database,
+                    "--format=custom",
+                    "--schema-only",
+                    "--exclude-schema=*",
+                    "--no-sync",
+                    "--file=" + model);
+        } catch (IOException e) {
+            throw cancellation.cancelled()
+                    ? e
+                    : new IOException(
+                            "can't copy the owner, grants and settings of %s: %s. %s"
+                                    .formatted(
+                                            database,
+                                            e.getMessage(),
+                                            ReplacedDatabase.withoutIt(database)),
+                            e);
         }
     }
 

@@ -112,6 +112,10 @@ class DumpIT {
         assertThat(ctl.exits(1, load, "cut.dump", SHOP)).contains("pg_restore failed");
         assertThat(ctl.exits(1, load, "../cut.dump", SHOP)).contains("without a path");
         assertThat(ctl.exits(1, load, "cut.dump", "postgres")).contains("another name");
+        String connections = "ALTER DATABASE \"" + SHOP + "\" ALLOW_CONNECTIONS ";
+        leader.execute(connections + false);
+        assertThat(ctl.exits(1, load, "cut.dump", SHOP)).contains(connections + true, "RENAME TO");
+        leader.execute(connections + true);
         assertThat(order(SHOP)).isEqualTo(2);
         assertThat(leader.query("SELECT count(*) FROM pg_database WHERE datname LIKE 'kumki%'"))
                 .isEqualTo("0");
