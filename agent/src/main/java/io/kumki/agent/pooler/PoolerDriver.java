@@ -38,6 +38,9 @@ final class PoolerDriver {
     private static final Duration RESTART_PAUSE = Duration.ofSeconds(1);
     private static final Duration DRAIN_STEP = Duration.ofMillis(3);
 
+    /** Between passes after a change, so that a refused login soon gets its pause. */
+    private static final Duration CLOSE_WATCH = Duration.ofSeconds(1);
+
     /** No signal lifts the pause that KILL leaves, so the timer ends a pooler that stays in it. */
     private static final Duration KILL_LIMIT = Duration.ofSeconds(5);
 
@@ -88,6 +91,7 @@ final class PoolerDriver {
     private Seen seen = Seen.DOWN;
     private boolean looked;
     private boolean passing;
+    private boolean watchDue;
     private @Nullable Promise<Seen> next;
 
     // on the thread
@@ -192,6 +196,15 @@ final class PoolerDriver {
     private Seen passed(Seen result) {
         seen = result;
         passing = false;
+        if (limits.unsettled() && !watchDue) {
+            watchDue = true;
+            clock.schedule(
+                    CLOSE_WATCH,
+                    () -> {
+                        watchDue = false;
+                        pass();
+                    });
+        }
         Promise<Seen> waiting = next;
         next = null;
         if (waiting != null) {

@@ -22,18 +22,25 @@ final class WaitLimits {
      */
     static final Map<String, String> AROUND_A_CHANGE = Map.of(WAIT, "300", RETRY, "0.05");
 
-    private static final Map<String, String> USUAL = Map.of(WAIT, "300", RETRY, "1");
-    private static final Map<String, String> WHILE_REFUSED = Map.of(WAIT, "10", RETRY, "1");
+    static final Map<String, String> USUAL = Map.of(WAIT, "300", RETRY, "1");
+    static final Map<String, String> WHILE_REFUSED = Map.of(WAIT, "10", RETRY, "1");
 
     /** For the pools to fill again. */
     private static final Duration AFTER_A_CHANGE = Duration.ofSeconds(10);
 
     private final Map<String, String> applied = new HashMap<>();
-    private Deadline settled = Deadline.in(Duration.ZERO);
+    private volatile Deadline settled = Deadline.in(Duration.ZERO);
+    private boolean underWay;
 
-    /** Clients are held, or the server may be down. */
+    /** Clients are held, or the server may be down. It counts for the next {@link #apply}. */
     void changeUnderWay() {
         settled = Deadline.in(AFTER_A_CHANGE);
+        underWay = true;
+    }
+
+    /** Whether logins may be repeated quickly, which needs a close watch. On any thread. */
+    boolean unsettled() {
+        return !settled.passed();
     }
 
     void reloaded() {
@@ -45,9 +52,10 @@ final class WaitLimits {
      */
     void apply(AdminConsole admin, Set<String> configured) throws IOException {
         Map<String, String> limits =
-                !settled.passed()
+                underWay
                         ? AROUND_A_CHANGE
-                        : onlyRefusedClientsWait(admin) ? WHILE_REFUSED : USUAL;
+                        : limits(admin.run("SHOW POOLS"), unsettled() ? AROUND_A_CHANGE : USUAL);
+        underWay = false;
         for (Map.Entry<String, String> limit : limits.entrySet()) {
             if (!configured.contains(limit.getKey())
                     && !limit.getValue().equals(applied.get(limit.getKey()))) {
@@ -57,13 +65,34 @@ final class WaitLimits {
         }
     }
 
-    /** The limit counts for all pools, and must not end the queue of one that is only busy. */
-    private static boolean onlyRefusedClientsWait(AdminConsole admin) throws IOException {
+    /**
+     * The limits count for all pools.
+     *
+     * @param pools the rows of {@code SHOW POOLS}
+     * @param base the limits while no client waits
+     */
+    static Map<String, String> limits(List<Map<String, String>> pools, Map<String, String> base) {
         List<Map<String, String>> waiting =
-                admin.run("SHOW POOLS").stream()
-                        .filter(pool -> !"0".equals(pool.get("cl_waiting")))
-                        .toList();
-        return !waiting.isEmpty()
-                && waiting.stream().allMatch(pool -> AdminConsole.servers(pool) == 0);
+                pools.stream().filter(pool -> !"0".equals(pool.get("cl_waiting"))).toList();
+        if (waiting.isEmpty()) {
+            return base;
+        }
+        if (base.equals(USUAL)) {
+            // the short wait must not end the queue of a pool that is only busy
+            return waiting.stream().allMatch(WaitLimits::isEmpty) ? WHILE_REFUSED : USUAL;
+        }
+        // only an empty pool refuses clients. Another one may be at its role's connection limit
+        return pools.stream().filter(WaitLimits::hasClients).anyMatch(WaitLimits::isEmpty)
+                ? base
+                : USUAL;
+    }
+
+    private static boolean hasClients(Map<String, String> pool) {
+        return !"pgbouncer".equals(pool.get("database"))
+                && !("0".equals(pool.get("cl_waiting")) && "0".equals(pool.get("cl_active")));
+    }
+
+    private static boolean isEmpty(Map<String, String> pool) {
+        return AdminConsole.servers(pool) == 0;
     }
 }
