@@ -78,6 +78,7 @@ public final class Pooler implements Companion, RoleListener, ClientHold, Pooler
     private final Promise<Void> firstTurn = Promise.promise();
     private final Problems problems = new Problems();
     private Optional<LocalPooler> local = Optional.empty();
+    private List<PoolerLog> logs = List.of();
     private boolean holdsForFailure;
     private volatile boolean enabled;
     private volatile Optional<Snapshot> snapshot = Optional.empty();
@@ -111,6 +112,9 @@ public final class Pooler implements Companion, RoleListener, ClientHold, Pooler
             open(s);
         }
         local.ifPresent(pooler -> pooler.afterTurn(s));
+        Optional<Path> logDirectory =
+                PoolerLog.directory(parts.node().get(), parts.postgres().get().files().dataDir());
+        logs.forEach(log -> log.saveSoon(logDirectory));
         firstTurn.tryComplete();
         if (failing && (served || !holdsForFailure && Stalls.endLeadershipSoon(s))) {
             holdAll();
@@ -142,6 +146,10 @@ public final class Pooler implements Companion, RoleListener, ClientHold, Pooler
                             .resolve("pooler");
             if (enabled || Files.exists(directory)) {
                 local = Optional.of(new LocalPooler(parts, directory, serving, s));
+                logs =
+                        List.of(
+                                new PoolerLog(directory.resolve("primary")),
+                                new PoolerLog(directory.resolve("standby")));
             }
         } catch (IOException e) {
             problems.list(

@@ -188,6 +188,6 @@ final class PoolerProcess {
     }
 
     private Path log() {
-        return directory.resolve("pgbouncer.log");
+        return directory.resolve(PoolerLog.NAME);
     }
 }

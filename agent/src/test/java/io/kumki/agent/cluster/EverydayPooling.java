@@ -242,6 +242,15 @@ abstract class EverydayPooling extends PooledCluster {
     }
 
     @Test
+    void itsLogIsSavedBesideTheData() {
+        Path log = Path.of(newer.data() + ".kumki-pooler", "pgbouncer-primary.log");
+        assertThat(refusal(poolers.port(newer), "app", "stranger", "")).isNotEmpty();
+        until(
+                "the refusal in " + log,
+                () -> Files.exists(log) && Files.readString(log).contains("no such user"));
+    }
+
+    @Test
     void followsOnlyTheRulesInForce() throws Exception {
         Path file = newer.data().resolve("pg_hba.conf");
         String rules = Files.readString(file);

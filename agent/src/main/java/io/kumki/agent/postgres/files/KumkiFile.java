@@ -160,6 +160,7 @@ public enum KumkiFile {
             Place.BESIDE,
             "The result of this member's last verification of a backup.",
             "yes"),
+    POOLER_LOG(".kumki-pooler", Place.BESIDE, "The pooler's logs, unless `log.dir` is set.", "yes"),
     FAILED(
             ".failed*",
             Place.BESIDE,
