@@ -34,6 +34,7 @@ class ArchiveIT {
             startsInSpiteOfIt(cluster, leader, standby);
             isPromotedAroundIt(cluster, leader, standby);
             goesRoundInTheHistory(cluster, standby);
+            archivesPastARefusedLeftover(cluster, standby, archive);
             readsOnlyArchive(cluster, leader, archive);
             TestRestore.promoted(cluster, standby, archive, () -> {});
             isNotLedByIt(cluster, standby, leader, archive);
@@ -199,6 +200,33 @@ class ArchiveIT {
                 () -> leader.logText().contains("repeats its WAL (segment=" + last),
                 cluster::describe);
         assertThat(wal.resolve("archive_status/" + last + ".ready")).doesNotExist();
+    }
+
+    /** Of timeline 1, and another member has archived a different copy. */
+    private static void archivesPastARefusedLeftover(
+            TestCluster cluster, TestNode leader, Path archive) throws Exception {
+        String leftover = "00000001000000FF00000000";
+        Path wal = leader.data().resolve("pg_wal");
+        Files.writeString(archive.resolve(leftover), "of another member");
+        Files.write(wal.resolve(leftover), new byte[16 << 20]);
+        Files.createFile(wal.resolve("archive_status/" + leftover + ".ready"));
+
+        // a new agent would look too
+        assertThat(leader.send("POST", "/restart", "{}").orElseThrow().statusCode()).isEqualTo(200);
+
+        Await.until(
+                "the leftover to be withdrawn",
+                LIMIT,
+                () -> leader.logText().contains("repeats its WAL (segment=" + leftover),
+                cluster::describe);
+        leader.execute("SELECT txid_current()");
+        String next = leader.query("SELECT pg_walfile_name(pg_switch_wal())");
+        Await.until(
+                next + " in the archive",
+                LIMIT,
+                () -> Files.exists(archive.resolve(next)),
+                cluster::describe);
+        assertThat(archive.resolve(leftover)).hasContent("of another member");
     }
 
     private static void awaitRows(TestCluster cluster, TestNode node, String count) {

@@ -16,13 +16,10 @@ import org.slf4j.LoggerFactory;
  * Keeps a running server's {@link AbandonedSegments} from blocking its archiver. It looks after
  * each start, promotion and change of timeline, until nothing is left to do. Thread-safe.
  *
- * <ul>
- *   <li>A standby withdraws those without a status, which its next restartpoint would recycle too.
- *       It leaves those that it had to archive as a primary.
- *   <li>A primary also withdraws those that are ready, so a stuck archiver continues.
- *   <li>A promotion leaves a {@code .partial} file for the archive. It is withdrawn only if the
- *       archive has one of that name, from another promotion in the same segment.
- * </ul>
+ * <p>Those without a status are withdrawn, because a standby's next restartpoint would recycle them
+ * too. One that is due may be the last copy of its timeline's end, as is the {@code .partial} file
+ * of a promotion. A primary withdraws it only if the archive has one of that name, and so a stuck
+ * archiver continues.
  */
 final class LeftoverSweep {
 
@@ -74,7 +71,7 @@ final class LeftoverSweep {
                 first ? Duration.ZERO : AGAIN,
                 () -> {
                     begun = now;
-                    // the archiver gets time for a new .partial file before the archive is asked
+                    // the archiver gets time for what is due before the archive is asked
                     if (sweep(
                             run.role(), run.timeline(), first ? Optional::empty : restoreCommand)) {
                         finished = now;
@@ -86,14 +83,18 @@ final class LeftoverSweep {
     boolean sweep(Role role, int timeline, Supplier<Optional<String>> restore) throws IOException {
         AbandonedSegments abandoned = new AbandonedSegments(dataDir.get());
         boolean clean = true;
+        // the archiver takes the oldest first, so it can't be stuck behind one that the archive
+        // lacks
+        boolean missed = false;
         for (String name : abandoned.of(timeline)) {
-            boolean partial = name.endsWith(AbandonedSegments.PARTIAL);
-            if (!abandoned.willBeOffered(name)
-                    || role == Role.STANDBY && (partial || abandoned.isReady(name))) {
+            boolean due = name.endsWith(AbandonedSegments.PARTIAL) || abandoned.isReady(name);
+            if (!abandoned.willBeOffered(name) || due && role == Role.STANDBY) {
                 continue;
             }
             clean = false;
-            if (!partial || archiveHas(name, restore.get())) {
+            if (due && (missed || !archiveHas(name, restore.get()))) {
+                missed = true;
+            } else {
                 abandoned.withdraw(name);
                 LOG.atInfo()
                         .addKeyValue("segment", name)

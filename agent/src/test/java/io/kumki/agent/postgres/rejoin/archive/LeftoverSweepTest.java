@@ -14,6 +14,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** Timeline 1 ends within segment 6, and timeline 2 exactly where segment 9 begins. */
 class LeftoverSweepTest {
@@ -52,6 +53,7 @@ class LeftoverSweepTest {
     void withdrawsOnlyWhatNoRecoveryReads(
             LeftoverSweep.Role role, String name, String before, String after) throws IOException {
         segment(name, before);
+        Files.writeString(archive.resolve(name), "of another member");
 
         assertThat(sweep(role, 4)).isEqualTo(before.equals(after));
 
@@ -60,14 +62,14 @@ class LeftoverSweepTest {
         assertThat(sweep(role, 4)).isTrue();
     }
 
-    @Test
-    void aPartialFileStaysDueUntilTheArchiveHasOneOfItsName() throws IOException {
-        String name = LAST_OF_FIRST + ".partial";
+    @ParameterizedTest
+    @ValueSource(strings = {LAST_OF_FIRST, LAST_OF_FIRST + ".partial", "000000010000000000000007"})
+    void aFileStaysDueUntilTheArchiveHasOneOfItsName(String name) throws IOException {
         segment(name, ".ready");
         assertThat(sweep(PRIMARY, 4)).isFalse();
         assertThat(markers()).isEqualTo(name + ".ready");
 
-        Files.writeString(archive.resolve(name), "of another promotion");
+        Files.writeString(archive.resolve(name), "of another member");
         sweep(PRIMARY, 4);
 
         assertThat(markers()).isEqualTo(name + ".done");
@@ -76,6 +78,7 @@ class LeftoverSweepTest {
     @Test
     void aMissingHistoryProvesNothing() throws IOException {
         segment(LAST_OF_FIRST, ".ready");
+        Files.writeString(archive.resolve(LAST_OF_FIRST), "of another member");
 
         sweep(PRIMARY, 5);
 
