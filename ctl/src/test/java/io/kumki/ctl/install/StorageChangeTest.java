@@ -20,11 +20,13 @@ import java.nio.file.Path;
 import java.nio.file.attribute.PosixFilePermissions;
 import java.time.Duration;
 import java.util.Map;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** New storage options, tried by the real pgBackRest at a real S3 server on loopback. */
-class StorageChangeIT {
+@Tag("extra")
+class StorageChangeTest {
 
     private static final String SECRET = "test-secret";
 
@@ -32,7 +34,7 @@ class StorageChangeIT {
     private final Path home;
     private final String working;
 
-    StorageChangeIT(@TempDir Path home) throws IOException {
+    StorageChangeTest(@TempDir Path home) throws IOException {
         this.home = home;
         Files.setPosixFilePermissions(home, PosixFilePermissions.fromString("rwxr-xr-x"));
         working =
