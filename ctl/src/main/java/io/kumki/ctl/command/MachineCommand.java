@@ -149,6 +149,7 @@ final class MachineCommand extends CtlCommand {
                             List.of(
                                     "Make sure that the old machines never start again.",
                                     "On each new machine, run: kumkictl install NAME.kumki --recover",
+                                    "When the cluster runs, run this on each machine: kumkictl install NAME.kumki",
                                     UPDATE_CLIENTS)));
         }
 

@@ -101,14 +101,18 @@ public final class MemberUpdate {
             return;
         }
         console.print("The new passwords are in force.");
-        if (rotation.isReplayedEverywhere()) {
-            NodeFile node = NodeFile.of(files);
-            for (Passwords.Use use : Passwords.RENEWED) {
-                node = new RolePasswords(node, use).withOnly(bundle.passwords().of(use));
-            }
-            node.write(files);
-            reload.run();
+        Optional<String> need = rotation.needForOldPasswords();
+        if (need.isPresent()) {
+            console.print(
+                    "This machine keeps the old ones until its next installation: " + need.get());
+            return;
         }
+        NodeFile node = NodeFile.of(files);
+        for (Passwords.Use use : Passwords.RENEWED) {
+            node = new RolePasswords(node, use).withOnly(bundle.passwords().of(use));
+        }
+        node.write(files);
+        reload.run();
     }
 
     /** During a rotation, the leader's answer could be outdated at once. */

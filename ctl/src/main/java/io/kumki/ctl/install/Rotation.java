@@ -17,7 +17,6 @@ import io.kumki.dcs.cluster.ProcedureRun;
 import io.kumki.dcs.cluster.ProcedureRun.Phase;
 import io.kumki.dcs.cluster.ProcedureState;
 import java.time.Duration;
-import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.function.Function;
@@ -64,11 +63,19 @@ record Rotation(Session session, ClusterAccess cluster, Bundle bundle, NodeFile 
         return obstacle;
     }
 
-    /** Whether no server can bring back the old passwords, or still needs them. */
-    boolean isReplayedEverywhere() {
+    /** Says why a server may still need the old passwords, or bring them back in a failover. */
+    Optional<String> needForOldPasswords() {
         ClusterView view = cluster.read();
-        return absentMachines(view).isEmpty()
-                && view.members().values().stream().allMatch(this::hasNewPasswords);
+        try {
+            return absence(view)
+                    .or(() ->
+                            view.members().values().stream()
+                                    .filter(member -> !hasNewPasswords(member))
+                                    .findFirst()
+                                    .map(member -> member.name() + " hasn't replayed the change"));
+        } catch (CtlException e) {
+            return Optional.of(String.valueOf(e.getMessage()));
+        }
     }
 
     private Optional<String> attempt() {
@@ -81,10 +88,7 @@ record Rotation(Session session, ClusterAccess cluster, Bundle bundle, NodeFile 
         if (hasNewPasswords(leader.get())) {
             return Optional.empty();
         }
-        if (!absentMachines(view).isEmpty()) {
-            return Optional.of("no agent runs on " + String.join(", ", absentMachines(view)));
-        }
-        Optional<String> refusal = request();
+        Optional<String> refusal = absence(view).or(this::request);
         if (refusal.isPresent()) {
             return refusal;
         }
@@ -171,11 +175,12 @@ record Rotation(Session session, ClusterAccess cluster, Bundle bundle, NodeFile 
                 next -> cluster.write(cluster.store().putProcedure(next)));
     }
 
-    private List<String> absentMachines(ClusterView view) {
+    private Optional<String> absence(ClusterView view) {
         return bundle.cluster().layout().machines().stream()
                 .map(Machine::name)
                 .filter(name -> view.member(new MemberName(name)).isEmpty())
-                .toList();
+                .findFirst()
+                .map(name -> "no agent runs on " + name);
     }
 
     private boolean hasNewPasswords(Member server) {
