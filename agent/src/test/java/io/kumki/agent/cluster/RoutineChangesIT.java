@@ -168,6 +168,7 @@ class RoutineChangesIT {
         assertThat(install(first)).contains("aren't in force yet, because pg-5 lacks them");
         operator("passwords renew");
         assertThat(install(first)).contains("aren't in force yet");
+        awaitAgreement();
 
         assertThat(install(second)).contains(IN_FORCE).doesNotContain("Warning");
 
@@ -177,6 +178,35 @@ class RoutineChangesIT {
                 LIMIT,
                 () -> !poolersHash().equals(pooler),
                 first.node::logTail);
+        awaitAgreement();
+    }
+
+    /** Their only warnings are about this cluster's single etcd server. */
+    private void awaitAgreement() {
+        for (GeneratedMachine machine : machines) {
+            Await.untilAsserted(
+                    "the same answers from doctor and /verdict",
+                    LIMIT,
+                    () -> {
+                        String doctor = new InProcessCtl(machine.node).prints("doctor");
+                        String verdict = verdict(machine);
+                        assertThat(doctor)
+                                .containsPattern("Can clients write\\? +yes")
+                                .doesNotContainPattern("(WARNING|UNKNOWN|CRITICAL) ++(?!etcd)");
+                        assertThat(verdict)
+                                .contains("\"write\": {\"answer\": \"yes\"")
+                                .doesNotContainPattern(
+                                        "(warning|unknown|critical)\", \"check\": \"(?!etcd)");
+                    },
+                    machine.node::logTail);
+        }
+    }
+
+    private static String verdict(GeneratedMachine machine) {
+        String url = GeneratedMachine.withTestPorts("https://" + machine.address + ":8008/verdict");
+        return Programs.run(
+                        LIMIT, List.of("curl", "-sS", "--cacert", machine.tls("ca.crt") + "", url))
+                .output();
     }
 
     /** One machine still has both passwords of the last renewal. */
