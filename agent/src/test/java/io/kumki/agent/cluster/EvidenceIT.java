@@ -108,6 +108,16 @@ class EvidenceIT {
     }
 
     @Test
+    @Order(3)
+    void machinesOfDifferentSizesRaiseNoAlarm() throws Exception {
+        String good = Files.readString(second.config());
+        reload(second, good.replace("  pg_hba:\n", "  default_parameters: {work_mem: 9MB}\n  pg_hba:\n"));
+        Await.until("its value", LIMIT, () -> second.query("SHOW work_mem").equals("9MB"), second::logTail);
+
+        assertThat(watched.doctor()).doesNotContain("differs");
+    }
+
+    @Test
     @Order(4)
     void anAccessRuleThatTheStandbyOrBothLack() throws Exception {
         letTheApplicationBeSeen();
