@@ -3,13 +3,15 @@ package io.kumki.agent.health;
 import io.kumki.agent.config.BackupSettings;
 import io.kumki.agent.config.NodeConfig;
 import io.kumki.agent.config.PoolerSettings;
+import io.kumki.config.Section;
 import io.kumki.config.schema.BackupKey;
 import java.util.Map;
 import java.util.TreeMap;
 
 /**
  * The local settings that should be the same on all members. Paths and addresses may differ, so
- * they are left out.
+ * they are left out. Of the section {@code postgresql}, it has only the keys, which override those
+ * of the dynamic configuration.
  */
 final class SharedSettings {
 
@@ -23,7 +25,17 @@ final class SharedSettings {
                         .map(SharedSettings::backup)
                         .orElse(node.declinesBackups() ? off : Map.of()),
                 "pgbouncer",
-                node.pooler().map(SharedSettings::pooler).orElse(off));
+                node.pooler().map(SharedSettings::pooler).orElse(off),
+                "postgresql",
+                keys(Section.of(node.postgresql())),
+                "postgresql.parameters",
+                keys(Section.of(node.postgresql()).section("parameters")));
+    }
+
+    private static Map<String, String> keys(Section section) {
+        Map<String, String> keys = new TreeMap<>();
+        section.values().keySet().forEach(key -> keys.put(key, "(set)"));
+        return keys;
     }
 
     private static Map<String, String> backup(BackupSettings settings) {

@@ -111,10 +111,24 @@ class EvidenceIT {
     @Order(3)
     void machinesOfDifferentSizesRaiseNoAlarm() throws Exception {
         String good = Files.readString(second.config());
-        reload(second, good.replace("  pg_hba:\n", "  default_parameters: {work_mem: 9MB}\n  pg_hba:\n"));
-        Await.until("its value", LIMIT, () -> second.query("SHOW work_mem").equals("9MB"), second::logTail);
+        reload(
+                second,
+                good.replace("  pg_hba:\n", "  default_parameters: {work_mem: 9MB}\n  pg_hba:\n"));
+        Await.until(
+                "its value",
+                LIMIT,
+                () -> second.query("SHOW work_mem").equals("9MB"),
+                second::logTail);
 
         assertThat(watched.doctor()).doesNotContain("differs");
+    }
+
+    @Test
+    @Order(3)
+    void aChangeThatAnotherMembersFileOverridesSaysSo() {
+        assertThat(kumkictl.prints("edit-config --force -p shared_buffers=32MB -p jit=off"))
+                .contains("the file of n2 overrides postgresql.parameters.shared_buffers,")
+                .doesNotContain("parameters.jit");
     }
 
     @Test

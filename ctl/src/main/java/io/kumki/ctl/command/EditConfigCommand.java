@@ -112,10 +112,8 @@ final class EditConfigCommand extends ClusterCommand {
         DynamicKeys.unknown(changed).stream()
                 .filter(finding -> !unknownBefore.contains(finding))
                 .forEach(finding -> console().printError("Warning: " + finding));
-        if (session().config().scope().equals(Optional.of(cluster.name()))) {
-            LocalOverrides.of(session().config(), config.values(), changed)
-                    .forEach(finding -> console().printError("Warning: " + finding));
-        }
+        LocalOverrides.of(session(), cluster, config.values(), changed)
+                .forEach(finding -> console().printError("Warning: " + finding));
         refuseMistakenRemote(config.values(), changed);
         boolean inputUsedUp = STANDARD_INPUT.equals(apply) || STANDARD_INPUT.equals(replace);
         if (inputUsedUp && !force) {

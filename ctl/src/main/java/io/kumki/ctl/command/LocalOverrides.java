@@ -3,16 +3,29 @@ package io.kumki.ctl.command;
 import io.kumki.config.Section;
 import io.kumki.ctl.config.ConfigTree;
 import io.kumki.ctl.config.CtlConfig;
+import io.kumki.ctl.console.CtlException;
+import io.kumki.ctl.rest.ApiAnswer;
+import io.kumki.ctl.rest.ApiUnreachableException;
+import io.kumki.ctl.rest.MemberApi;
+import io.kumki.ctl.session.ClusterAccess;
+import io.kumki.ctl.session.Session;
 import io.kumki.dcs.cluster.ControlledParameters;
 import io.kumki.dcs.cluster.DynamicKeys;
+import io.kumki.dcs.cluster.Member;
+import io.kumki.health.FactsJson;
+import io.kumki.health.Parallel;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
+import java.util.Optional;
 import java.util.SortedSet;
 import java.util.TreeMap;
 import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /**
  * Finds the changes of the dynamic configuration that a member's own file overrides. As in the
@@ -21,17 +34,76 @@ import org.jspecify.annotations.Nullable;
  */
 final class LocalOverrides {
 
+    private static final Logger LOG = LoggerFactory.getLogger(LocalOverrides.class);
+
+    /** An agent waits up to 3 s for its self-tests. */
+    private static final Duration LIMIT = Duration.ofSeconds(5);
+
     private static final String SECTION = "postgresql";
     private static final String PARAMETERS = "parameters";
 
     private LocalOverrides() {}
 
-    /** One warning for each key. There are none unless {@code local} is a member's file. */
+    /** One warning for each member and key. It leaves out a member that doesn't answer. */
     static List<String> of(
-            CtlConfig local,
+            Session session,
+            ClusterAccess cluster,
             Map<String, ? extends @Nullable Object> before,
             Map<String, ? extends @Nullable Object> after) {
-        Section own = Section.of(local.root()).section(SECTION);
+        if (ConfigTree.same(before.get(SECTION), after.get(SECTION))) {
+            return List.of();
+        }
+        Map<String, Section> files = ofMembers(session, cluster);
+        CtlConfig local = session.config();
+        if (local.scope().equals(Optional.of(cluster.name()))) {
+            files.put(
+                    local.value("name").orElse("this member"),
+                    Section.of(local.root()).section(SECTION));
+        }
+        return files.entrySet().stream()
+                .flatMap(file -> of(file.getKey(), file.getValue(), before, after).stream())
+                .toList();
+    }
+
+    private static Map<String, Section> ofMembers(Session session, ClusterAccess cluster) {
+        Map<String, Section> files = new TreeMap<>();
+        try {
+            MemberApi api = session.api();
+            Parallel.ask(
+                            List.copyOf(cluster.read().members().values()),
+                            member -> keysOf(api, member))
+                    .forEach((member, keys) -> files.put(member.name().value(), keys));
+        } catch (CtlException e) {
+            // the change itself needs no REST API, so unusable TLS files mustn't prevent it
+            session.console()
+                    .printError("Warning: the members' files weren't checked: " + e.getMessage());
+        }
+        return files;
+    }
+
+    /** An agent reports no values, because they may be secret. */
+    private static Section keysOf(MemberApi api, Member member) {
+        try {
+            ApiAnswer answer = api.send(member, "GET", "facts", null, LIMIT);
+            Map<String, Map<String, String>> sections =
+                    FactsJson.read(answer.status(), answer.body()).sections();
+            Map<String, Object> keys = new TreeMap<>(sections.getOrDefault(SECTION, Map.of()));
+            keys.put(PARAMETERS, sections.getOrDefault(SECTION + "." + PARAMETERS, Map.of()));
+            return Section.of(keys);
+        } catch (ApiUnreachableException | IllegalArgumentException e) {
+            LOG.atDebug()
+                    .addKeyValue("member", member.name())
+                    .addKeyValue("error", e.getMessage())
+                    .log("can't check whether this member's file overrides the change");
+            return Section.of(Map.of());
+        }
+    }
+
+    private static List<String> of(
+            String member,
+            Section own,
+            Map<String, ? extends @Nullable Object> before,
+            Map<String, ? extends @Nullable Object> after) {
         Section old = Section.of(before).section(SECTION);
         Section wanted = Section.of(after).section(SECTION);
         List<String> keys = new ArrayList<>();
@@ -47,7 +119,6 @@ final class LocalOverrides {
                 keys.add(PARAMETERS + "." + name);
             }
         }
-        String member = local.value("name").orElse("this member");
         return keys.stream()
                 .map(key ->
                         "the file of %s overrides %s.%s, so this change has no effect there. Remove the key from each member's file that has it, and run kumkictl reload"
