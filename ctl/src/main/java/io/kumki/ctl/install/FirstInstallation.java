@@ -4,11 +4,13 @@ import io.kumki.ctl.console.AbortedException;
 import io.kumki.ctl.console.Console;
 import io.kumki.ctl.console.CtlException;
 import io.kumki.ctl.session.Session;
+import io.kumki.ctl.session.Waiting;
 import io.kumki.ctl.setup.Adoption;
 import io.kumki.ctl.setup.Bundle;
 import io.kumki.ctl.setup.Machine;
 import java.io.IOException;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -21,6 +23,9 @@ import java.util.stream.Collectors;
 record FirstInstallation(Session session, Bundle bundle, InstallRequest request) {
 
     private static final InstalledFiles HERE = InstalledFiles.HERE;
+
+    /** A pooler outlives its agent by one {@code ttl}, which is 30 s by default. */
+    private static final Duration POOLER_END = Duration.ofSeconds(60);
 
     /**
      * What the checks have found.
@@ -76,6 +81,7 @@ record FirstInstallation(Session session, Bundle bundle, InstallRequest request)
                         ? files(inPlace(adopted.get().dataDir()), major)
                                 .inheriting(adopted.get().inheritance())
                         : files(request, major);
+        awaitEarlierPooler(files);
         MachineChecks.requirePorts(files, debian.ports());
         HERE.requireUnused(files);
 
@@ -139,6 +145,21 @@ record FirstInstallation(Session session, Bundle bundle, InstallRequest request)
                                 .map(Object::toString)
                                 .collect(Collectors.joining(", ")));
         console.print("PostgreSQL's log is in " + ServerLog.DIRECTORY + ".");
+    }
+
+    /** The check of the ports reports one that stays. */
+    private void awaitEarlierPooler(MachineFiles files) {
+        if (files.software().pooler() && HERE.hasRecord()) {
+            Waiting.until(
+                    session,
+                    POOLER_END,
+                    () ->
+                            Optional.of("the pooler of the earlier installation is ending")
+                                    .filter(_ ->
+                                            Ports.answers(
+                                                    bundle.machine().address(),
+                                                    Machine.POOLER_PORT)));
+        }
     }
 
     private InstallRequest inPlace(Path dataDir) {

@@ -84,6 +84,11 @@ record InstalledFiles(Path root) {
         return Optional.of(before);
     }
 
+    /** Whether an installation has begun here, now or earlier. */
+    boolean hasRecord() {
+        return Files.exists(at(DESCRIPTION));
+    }
+
     /** Refuses a machine with data or settings of its own. */
     void requireUnused(MachineFiles files) throws IOException {
         if (files.inherited().isEmpty()) {
