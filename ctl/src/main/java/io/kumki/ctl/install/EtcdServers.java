@@ -9,8 +9,10 @@ import io.kumki.ctl.setup.Credentials;
 import io.kumki.ctl.setup.Machine;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.function.BooleanSupplier;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
@@ -25,15 +27,19 @@ record EtcdServers(Bundle bundle, Path tls) {
     private static final Duration SETTLING = Duration.ofSeconds(30);
 
     EtcdStart plan() {
+        return EtcdStart.beside(
+                listed(),
+                bundle.cluster().layout(),
+                bundle.machine(),
+                server -> server.clientUrl().filter(this::isHealthy).isPresent());
+    }
+
+    private List<EtcdStart.Server> listed() {
         LocalProgram list = onOthers("member", "list", "--write-out=json");
         if (!list.succeeded()) {
             throw new CtlException("can't read the list of etcd's servers: " + list.lastError());
         }
-        return EtcdStart.beside(
-                list.json().path("members").valueStream().map(EtcdServers::server).toList(),
-                bundle.cluster().layout(),
-                bundle.machine(),
-                server -> server.clientUrl().filter(this::isHealthy).isPresent());
+        return list.json().path("members").valueStream().map(EtcdServers::server).toList();
     }
 
     private static EtcdStart.Server server(JsonNode member) {
@@ -49,10 +55,23 @@ record EtcdServers(Bundle bundle, Path tls) {
     }
 
     void prepare(EtcdStart start, Session session) {
-        start.removes().ifPresent(old -> change(session, "member", "remove", old.id()));
+        start.removes()
+                .ifPresent(old ->
+                        change(
+                                session,
+                                () ->
+                                        listed().stream()
+                                                .noneMatch(server -> server.id().equals(old.id())),
+                                "member",
+                                "remove",
+                                old.id()));
         if (start.adds()) {
             change(
                     session,
+                    () ->
+                            listed().stream()
+                                    .anyMatch(server ->
+                                            server.peerUrl().equals(bundle.machine().peerUrl())),
                     "member",
                     "add",
                     bundle.machine().name(),
@@ -60,7 +79,8 @@ record EtcdServers(Bundle bundle, Path tls) {
         }
     }
 
-    private void change(Session session, String... words) {
+    /** A try whose answer was lost may have made the change. etcd then refuses all later ones. */
+    private void change(Session session, BooleanSupplier isMade, String... words) {
         Optional<String> failure =
                 Waiting.until(
                         session,
@@ -69,7 +89,7 @@ record EtcdServers(Bundle bundle, Path tls) {
                                 Optional.of(onOthers(words))
                                         .filter(result -> !result.succeeded())
                                         .map(LocalProgram::lastError));
-        if (failure.isPresent()) {
+        if (failure.isPresent() && !isMade.getAsBoolean()) {
             throw new CtlException(
                     "etcdctl "
                             + String.join(" ", words)
