@@ -27,8 +27,6 @@ import java.util.Locale;
 import java.util.Map;
 import java.util.Optional;
 import java.util.OptionalInt;
-import java.util.SortedMap;
-import java.util.TreeMap;
 import java.util.function.Function;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
@@ -41,8 +39,6 @@ public record PgBackRest(
 
     private static final Duration QUERY_LIMIT = Duration.ofMinutes(5);
     private static final Duration BACKUP_LIMIT = Duration.ofDays(3);
-    private static final Pattern CURRENT =
-            Pattern.compile("(?m)^current:(.*(?:\\n +repo\\d+:.*)*)");
     private static final Pattern JSON_START = Pattern.compile("(?m)^\\[\\s*[{\\]]");
     private static final Pattern PERCENT = Pattern.compile("running - (\\d{1,3})\\.\\d+% complete");
 
@@ -313,8 +309,9 @@ public record PgBackRest(
     /** Expires nothing. */
     void backup(BackupType type, Source source) throws IOException {
 
-        Retention own = retention("backup");
-        boolean defaults = !own.isSet() && !retention("expire").isSet();
+        ConfiguredRetention configured = new ConfiguredRetention(this);
+        Retention own = configured.of("backup");
+        boolean defaults = !own.isSet() && !configured.of("expire").isSet();
         run(
                 "backup",
                 on(source)
@@ -334,42 +331,16 @@ public record PgBackRest(
         if (help("backup", "expire-auto")
                 .lines()
                 .noneMatch(line -> line.matches("current: (false|n)"))) {
-            run("expire", call(expiryOptions()).plus(List.of("expire")).within(BACKUP_LIMIT));
+            run(
+                    "expire",
+                    call(new ConfiguredRetention(this).expiryOptions())
+                            .plus(List.of("expire"))
+                            .within(BACKUP_LIMIT));
         }
     }
 
-    /** For the first repository only. Older versions don't show the retention of the others. */
-    List<String> expiryOptions() throws IOException {
-
-        Retention own = retention("backup").and(retention("expire"));
-        return own.with(settings, !own.isSet()).raisedFor(CountedBackups.of(info())).options();
-    }
-
-    /** pgBackRest resolves its options for each command separately. */
-    private Retention retention(String command) throws IOException {
-        SortedMap<String, String> values = new TreeMap<>();
-        for (String name : Retention.NAMES) {
-            currentIn(help(command, "repo-retention-" + name))
-                    .ifPresent(value -> values.put(name, value));
-        }
-        return new Retention(values);
-    }
-
-    private String help(String command, String option) throws IOException {
+    String help(String command, String option) throws IOException {
         return run("help", call(List.of("help", command, option)));
-    }
-
-    /** Older versions print the value of the first repository, newer ones a line for each. */
-    static Optional<String> currentIn(String help) {
-        Matcher found = CURRENT.matcher(help);
-        if (!found.find()) {
-            return Optional.empty();
-        }
-        return found.group(1)
-                .lines()
-                .map(line -> line.replace("repo1:", "").strip())
-                .filter(value -> !value.isEmpty() && !value.startsWith("repo"))
-                .findFirst();
     }
 
     private List<String> server() {

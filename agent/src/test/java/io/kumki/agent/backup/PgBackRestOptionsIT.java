@@ -65,7 +65,7 @@ class PgBackRestOptionsIT {
                     """)
     void theRetentionOfAnySectionReplacesTheDefaults(String lines, String expected)
             throws IOException {
-        assertThat(configured(lines).expiryOptions())
+        assertThat(new ConfiguredRetention(configured(lines)).expiryOptions())
                 .containsExactly(
                         expected.replaceAll("(\\d):", "--repo$1-retention-").split(" ", -1));
     }
@@ -101,8 +101,8 @@ class PgBackRestOptionsIT {
     void readsTheValuesThatNewerVersionsListForEachRepository() {
         String help = "Text.\n\ncurrent:\n  repo1: 4\n  repo3: 7\n\ndefault:\n  repo2: 1\n";
 
-        assertThat(PgBackRest.currentIn(help)).contains("4");
-        assertThat(PgBackRest.currentIn(help.replace("repo1", "repo2"))).isEmpty();
+        assertThat(ConfiguredRetention.currentIn(help)).contains("4");
+        assertThat(ConfiguredRetention.currentIn(help.replace("repo1", "repo2"))).isEmpty();
     }
 
     /**
