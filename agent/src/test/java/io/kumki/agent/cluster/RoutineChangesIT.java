@@ -167,6 +167,8 @@ class RoutineChangesIT {
         operator("passwords renew");
         assertThat(install(first)).contains("aren't in force yet, because pg-5 lacks them");
         operator("passwords renew");
+        // its bundle lacks the passwords in force, so it can only join afterwards
+        operator("machine add pg-6=" + second.address.replaceFirst("\\d+$", "6"));
         assertThat(install(first)).contains("aren't in force yet");
         awaitAgreement();
 

@@ -19,6 +19,7 @@ import io.kumki.dcs.cluster.ProcedureState;
 import java.time.Duration;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import java.util.function.Function;
 import java.util.stream.Collectors;
 
@@ -175,8 +176,14 @@ record Rotation(Session session, ClusterAccess cluster, Bundle bundle, NodeFile 
                 next -> cluster.write(cluster.store().putProcedure(next)));
     }
 
+    /** A machine that has never joined may itself be waiting for the new passwords. */
     private Optional<String> absence(ClusterView view) {
+        Set<MemberName> joined = cluster.await(cluster.store().readRoster()).members().keySet();
         return bundle.cluster().layout().machines().stream()
+                .filter(machine ->
+                        !machine.added()
+                                || joined.isEmpty()
+                                || joined.contains(new MemberName(machine.name())))
                 .map(Machine::name)
                 .filter(name -> view.member(new MemberName(name)).isEmpty())
                 .findFirst()
