@@ -13,7 +13,7 @@ final class FailedTests {
             case network_login -> Check.leader;
             case pooled_login -> Check.pooler;
             case rewind, libraries, repository -> Check.standbys;
-            case backup_files -> Check.backups;
+            case backup_files, archive -> Check.backups;
         };
     }
 
@@ -26,6 +26,7 @@ final class FailedTests {
             case libraries -> "whether " + member + " has the databases' libraries";
             case repository -> "whether " + member + " reaches the backups' repository";
             case backup_files -> "whether the newest backup has its files";
+            case archive -> "whether the archived WAL has a gap";
         };
     }
 
@@ -75,6 +76,12 @@ final class FailedTests {
                             why,
                             "Give it the leader's settings for pgBackRest, and check its mount or its network.");
             case backup_files -> backup(test, why);
+            case archive ->
+                    warning(
+                            test,
+                            "the archived WAL has a gap, so later commits can't be restored",
+                            why,
+                            "Run kumkictl backup run. The leader also does that within 15 minutes.");
         };
     }
 

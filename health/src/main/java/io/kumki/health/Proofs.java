@@ -120,7 +120,7 @@ public record Proofs(ClusterView view, List<Report> reports, Map<Member, MemberF
                             : isCandidate(member) && isLeader(test.subject());
             case libraries -> isCandidate(member) && !leaderLacks(test);
             case repository -> isCandidate(member);
-            case backup_files -> leads && BackupChecks.lastBackup(reports).isPresent();
+            case backup_files, archive -> leads && BackupChecks.lastBackup(reports).isPresent();
         };
     }
 

@@ -31,7 +31,9 @@ public record SelfTest(
         /** The backups' repository can be read. */
         repository(Question.failover, Duration.ofMinutes(30)),
         /** The newest backup has its files. The subject is the newest one that does. */
-        backup_files(Question.restore, Duration.ofHours(1));
+        backup_files(Question.restore, Duration.ofHours(1)),
+        /** The archived WAL after that backup has no gap. */
+        archive(Question.restore, Duration.ofHours(1));
 
         private final Question question;
         private final Duration longestAge;

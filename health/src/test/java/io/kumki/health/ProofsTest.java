@@ -40,6 +40,7 @@ class ProofsTest {
                     0 | 'test': 'backup_files', 'age_seconds': 0, 'error': 'secret' | critical yes yes no
                     0 | 'test': 'backup_files', 'subject': 'older', 'age_seconds': 0, 'error': 'secret' | warning yes yes at_risk
                     0 | 'test': 'backup_files', 'age_seconds': 3601 | unknown yes yes unknown
+                    0 | 'test': 'archive', 'age_seconds': 0, 'error': 'secret' | warning yes yes at_risk
                     0 | 'test': 'of a newer agent', 'age_seconds': 0, 'error': 'secret' | healthy yes yes yes
                     """)
     void oneTest(int member, String test, String summary) {

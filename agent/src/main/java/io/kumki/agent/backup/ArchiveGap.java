@@ -31,6 +31,12 @@ final class ArchiveGap {
                         .filter(one -> one.path("label").asText().equals(label))
                         .findFirst()
                         .orElseThrow();
+        return after(tool, stanza, backup);
+    }
+
+    /** The same after this entry of the stanza's backups. */
+    static Optional<String> after(PgBackRest tool, JsonNode stanza, JsonNode backup)
+            throws IOException {
         JsonNode archive = archiveOf(stanza, backup);
         String first = backup.at("/archive/stop").asText();
         String last = archive.path("max").asText();

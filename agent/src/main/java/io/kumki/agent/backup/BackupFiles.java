@@ -52,6 +52,13 @@ public record BackupFiles(PgBackRest tool, JsonNode stanza, String label, int re
                         .map(segment -> "the WAL segment " + segment);
     }
 
+    /**
+     * The first WAL segment after the backup that the archive lacks, although it has later ones.
+     */
+    public Optional<String> laterGap() throws IOException {
+        return ArchiveGap.after(tool, stanza, entry());
+    }
+
     /** Like {@link #missing}, without the WAL. It needs no local data directory. */
     public Optional<String> missingFile() throws IOException {
         Map<String, long[]> listings = new LinkedHashMap<>(Map.of(label, listing(label)));

@@ -5,8 +5,6 @@ import io.kumki.health.AccessRule;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.time.Duration;
-import java.util.ArrayList;
-import java.util.Collection;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
@@ -27,12 +25,19 @@ record ClientAccess(Client client, Optional<Obstacle> obstacle, Optional<Duratio
         /** It had one at an earlier check. */
         EARLIER,
         /** The role owns the database, so it is probably the application's. */
-        OWNER
+        OWNER,
+        /** The role may connect to a database whose owner is a superuser or only a group. */
+        POSSIBLE;
+
+        /** Whether a real session showed the client, and so its address. */
+        boolean wasSeen() {
+            return this == SESSION || this == EARLIER;
+        }
     }
 
     /**
-     * @param role empty for an owner that is only a group
-     * @param address empty for a unix socket, and for an owner
+     * @param role empty if only the database is known
+     * @param address empty for a unix socket, and unless the client was seen
      */
     record Client(Source source, String database, String role, String address) {
         Client as(Source other) {
@@ -60,15 +65,22 @@ record ClientAccess(Client client, Optional<Obstacle> obstacle, Optional<Duratio
         }
     }
 
-    /** The database {@code postgres} is the application's only if there is no other. */
+    /**
+     * A superuser's session may be the application's, unless it is a tool's. The database {@code
+     * postgres} is the application's only if there is no other.
+     */
     private static final String CLIENTS =
             """
-            SELECT DISTINCT 'SESSION', datname, usename, coalesce(host(client_addr), '') FROM pg_stat_activity
-             WHERE backend_type = 'client backend' AND datname IS NOT NULL AND usename IS NOT NULL
-               AND application_name !~ '^(Kumki|pgBackRest)'
+            WITH users AS (SELECT oid, rolname, rolsuper, rolname <> ALL (?::text[]) AND NOT rolsuper AS ordinary
+                             FROM pg_authid WHERE rolcanlogin OR rolpassword IS NOT NULL)
+            SELECT DISTINCT 'SESSION', datname, usename, coalesce(host(client_addr), '') FROM pg_stat_activity JOIN users u ON u.oid = usesysid
+             WHERE backend_type = 'client backend' AND datname IS NOT NULL
+               AND (ordinary OR rolsuper AND application_name !~* '^(kumki|patroni|pgbackrest|psql|pg_)')
             UNION ALL
-            SELECT 'OWNER', datname, CASE WHEN rolcanlogin OR rolpassword IS NOT NULL THEN rolname ELSE '' END, ''
-              FROM pg_database JOIN pg_authid r ON r.oid = datdba
+            SELECT CASE WHEN other.rolname IS NULL THEN 'OWNER' ELSE 'POSSIBLE' END, datname, coalesce(other.rolname, owner.rolname, ''), ''
+              FROM pg_database d LEFT JOIN users owner ON owner.oid = datdba
+              LEFT JOIN LATERAL (SELECT rolname FROM users WHERE ordinary AND owner.ordinary IS NOT TRUE AND has_database_privilege(oid, d.oid, 'CONNECT')
+                                  ORDER BY oid DESC LIMIT 100) other ON true
              WHERE NOT datistemplate
                AND (datname <> 'postgres' OR NOT EXISTS (SELECT FROM pg_database WHERE NOT datistemplate AND datname <> 'postgres'))
             """;
@@ -93,29 +105,23 @@ record ClientAccess(Client client, Optional<Obstacle> obstacle, Optional<Duratio
              ORDER BY 1
             """;
 
-    /**
-     * For the present sessions, the databases' owners and these earlier clients.
-     *
-     * @param ownRoles their sessions don't count
-     */
+    /** The present sessions, and the roles that each database's application probably uses. */
+    static List<Client> ofPrimary(Connection connection, Set<String> ownRoles) throws SQLException {
+        return Sql.rows(
+                connection,
+                row ->
+                        new Client(
+                                Source.valueOf(row.getString(1)),
+                                row.getString(2),
+                                row.getString(3),
+                                row.getString(4)),
+                CLIENTS,
+                (Object) ownRoles.toArray(String[]::new));
+    }
+
     static List<ClientAccess> read(
-            Connection connection,
-            Collection<Client> earlier,
-            Set<String> ownRoles,
-            List<AccessRule> rules)
+            Connection connection, List<Client> clients, List<AccessRule> rules)
             throws SQLException {
-        List<Client> clients = new ArrayList<>(earlier);
-        clients.addAll(
-                Sql.rows(
-                        connection,
-                        row ->
-                                new Client(
-                                        Source.valueOf(row.getString(1)),
-                                        row.getString(2),
-                                        row.getString(3),
-                                        row.getString(4)),
-                        CLIENTS));
-        clients.removeIf(one -> one.source() != Source.OWNER && ownRoles.contains(one.role()));
         return Sql.rows(
                 connection,
                 row -> {
@@ -140,7 +146,7 @@ record ClientAccess(Client client, Optional<Obstacle> obstacle, Optional<Duratio
     private static Optional<Obstacle> refusal(Client client, List<AccessRule> rules) {
         return Optional.of(Obstacle.no_rule)
                 .filter(_ ->
-                        client.source() != Source.OWNER
+                        client.source().wasSeen()
                                 && AccessRule.refuse(
                                         rules,
                                         client.database(),

@@ -48,14 +48,15 @@ final class ClientChecks {
         List<String> owned =
                 all.stream()
                         .map(ClientAccess::client)
-                        .filter(client -> client.source() == Source.OWNER)
+                        .filter(client -> !client.source().wasSeen())
                         .map(Client::database)
                         .toList();
         boolean anyWrites =
-                all.stream()
-                        .anyMatch(one ->
-                                one.obstacle().isEmpty()
-                                        && owned.contains(one.client().database()));
+                owned.isEmpty()
+                        || all.stream()
+                                .anyMatch(one ->
+                                        one.obstacle().isEmpty()
+                                                && owned.contains(one.client().database()));
         Map<String, Finding> worst = new LinkedHashMap<>();
         for (ClientAccess one : all) {
             finding(one, anyWrites)
@@ -78,6 +79,9 @@ final class ClientChecks {
             return access.expiresIn()
                     .filter(left -> source == Source.OWNER && left.compareTo(EXPIRY_WARNING) < 0)
                     .map(left -> expiresSoon(access.client(), left));
+        }
+        if (source == Source.POSSIBLE && anyWrites) {
+            return Optional.empty();
         }
         Obstacle obstacle = access.obstacle().get();
         String problem = subject(access.client()) + " can't write, because " + obstacle.text();

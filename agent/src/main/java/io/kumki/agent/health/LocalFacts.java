@@ -3,6 +3,8 @@ package io.kumki.agent.health;
 import io.kumki.agent.citus.CitusNode;
 import io.kumki.agent.config.NodeConfig;
 import io.kumki.agent.config.PostgresConfig;
+import io.kumki.agent.health.ClientAccess.Client;
+import io.kumki.agent.health.ClientAccess.Source;
 import io.kumki.agent.postgres.sql.PgConnections;
 import io.kumki.common.sql.Sql;
 import io.kumki.health.AccessRule;
@@ -137,8 +139,13 @@ public final class LocalFacts {
         Set<String> neverClients = new TreeSet<>(ownRoles());
         postgres.get().superuser().username().ifPresent(neverClients::remove);
         answers.rules = LocalAccessRules.read(connection, neverClients);
-        if (Sql.value(connection, "SELECT 1 WHERE NOT pg_is_in_recovery()").isPresent()) {
+        boolean primary =
+                Sql.value(connection, "SELECT 1 WHERE NOT pg_is_in_recovery()").isPresent();
+        if (primary) {
             askPrimary(connection, answers);
+        }
+        if (answers.rules.isPresent()) {
+            answers.findings.addAll(ofClients(connection, primary, answers.rules.get()));
         }
         if (view.backup().isPresent()) {
             Optional<Finding> diverted = Archiving.diverted(connection);
@@ -163,14 +170,32 @@ public final class LocalFacts {
         answers.findings.addAll(transactions.findings());
         if (answers.rules.isEmpty()) {
             answers.findings.add(WriteChecks.CLIENTS_BLOCKED);
-            return;
         }
+    }
+
+    /** The pooler's clients write, also on a standby. A standby's own clients don't. */
+    private List<Finding> ofClients(Connection connection, boolean primary, List<AccessRule> rules)
+            throws SQLException {
         long now = view.nowNanos();
-        answers.findings.addAll(
-                clients.of(
-                        ClientAccess.read(
-                                connection, clients.earlier(now), ownRoles(), answers.rules.get()),
-                        now));
+        List<Client> known = new ArrayList<>(clients.earlier(now));
+        if (node.get().pooler().isPresent()) {
+            plans.pooled().stream()
+                    .flatMap(login -> login.clients().stream())
+                    .filter(one -> !ownRoles().contains(one.role()))
+                    .forEach(one ->
+                            known.add(
+                                    new Client(
+                                            Source.SESSION,
+                                            one.database(),
+                                            one.role(),
+                                            one.address())));
+        }
+        if (primary) {
+            known.addAll(ClientAccess.ofPrimary(connection, ownRoles()));
+        }
+        return known.isEmpty()
+                ? List.of()
+                : clients.of(ClientAccess.read(connection, known, rules), now);
     }
 
     private Set<String> ownRoles() {

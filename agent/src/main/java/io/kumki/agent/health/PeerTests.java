@@ -69,7 +69,7 @@ record PeerTests(PostgresConfig config, String member, UrlPlace place, String da
                 return Optional.of("it has neither wal_log_hints nor data checksums");
             }
             String name = there.getMetaData().getUserName();
-            return RoleSql.mayRewind(there, name)
+            return RoleSql.mayCallRewindFunctions(there, name)
                     ? Optional.empty()
                     : Optional.of("the role " + name + " lacks privileges that pg_rewind needs");
         } catch (SQLException e) {

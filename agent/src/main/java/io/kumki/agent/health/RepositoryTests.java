@@ -43,10 +43,20 @@ record RepositoryTests(PgBackRest tool) {
                 usable.isEmpty()
                         ? Optional.of("the repository has none that leads to the present data")
                         : choice.incomplete().stream().findFirst();
-        return List.of(
+        SelfTest files =
                 SelfTest.ended(
                         Kind.backup_files,
                         choice.backup().map(BaseBackup::label).orElse(""),
-                        failure));
+                        failure);
+        if (choice.backup().isEmpty()) {
+            return List.of(files);
+        }
+        BaseBackup backup = choice.backup().get();
+        Optional<String> gap =
+                new BackupFiles(tool, stanza, backup.label(), backup.repository()).laterGap();
+        return List.of(
+                files,
+                SelfTest.ended(
+                        Kind.archive, "", gap.map(segment -> "it lacks the segment " + segment)));
     }
 }

@@ -20,9 +20,7 @@ import java.time.InstantSource;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
-import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
-import java.util.concurrent.TimeoutException;
 import java.util.function.Supplier;
 
 /**
@@ -49,6 +47,8 @@ public record SelfTestPlans(
 
     /** A pooler that holds its clients logs in nowhere. */
     private static final Duration POOLED_LIMIT = Duration.ofMinutes(1);
+
+    private static final Duration POOLERS_ANSWER = Duration.ofMillis(2500);
 
     List<Plan> of(NodeConfig node, PostgresConfig postgres, NodeSnapshot now) {
         Optional<ClusterView> cluster = now.cluster().map(NodeSnapshot.CachedCluster::view);
@@ -155,16 +155,21 @@ public record SelfTestPlans(
                                 () -> tests.newestBackup(system, timeline)));
     }
 
-    private List<SelfTest> throughPooler()
-            throws ExecutionException, InterruptedException, TimeoutException {
+    /** Blocks briefly. Empty without a pooler, or if the agent's loop doesn't answer. */
+    Optional<PooledLogin> pooled() {
+        return pooledLogin
+                .get()
+                .toCompletionStage()
+                .toCompletableFuture()
+                .completeOnTimeout(
+                        Optional.empty(), POOLERS_ANSWER.toMillis(), TimeUnit.MILLISECONDS)
+                .join();
+    }
+
+    private List<SelfTest> throughPooler() throws InterruptedException {
         Deadline deadline = Deadline.in(POOLED_LIMIT);
         while (!deadline.passed()) {
-            Optional<PooledLogin> login =
-                    pooledLogin
-                            .get()
-                            .toCompletionStage()
-                            .toCompletableFuture()
-                            .get(POOLED_LIMIT.toSeconds(), TimeUnit.SECONDS);
+            Optional<PooledLogin> login = pooled();
             Optional<String> failure = login.flatMap(PooledLogin::failure);
             if (failure.isPresent()) {
                 return List.of(SelfTest.ended(Kind.pooled_login, "", failure));

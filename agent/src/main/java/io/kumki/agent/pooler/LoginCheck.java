@@ -1,9 +1,11 @@
 package io.kumki.agent.pooler;
 
+import io.kumki.agent.pooler.PooledLogin.Client;
 import io.kumki.agent.postgres.sql.RoleSql;
 import io.kumki.agent.time.LoopClock;
 import io.kumki.common.background.Background;
 import io.kumki.config.HostPort;
+import io.vertx.core.AsyncResult;
 import io.vertx.core.Future;
 import java.io.IOException;
 import java.net.InetAddress;
@@ -14,7 +16,9 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import java.util.function.Supplier;
+import java.util.stream.Collectors;
 
 /**
  * Tests what every new client needs: PgBouncer's port is open, PgBouncer admits one more client, it
@@ -69,7 +73,7 @@ final class LoginCheck {
         Optional<Way> now = way.get();
         if (!now.equals(checked)) {
             // a failure on another way says nothing about this one
-            record(new PooledLogin(last.lastWorked(), Optional.empty()));
+            record(new PooledLogin(last.lastWorked(), Optional.empty(), Set.of()));
             nextNanos = clock.nanos();
             checked = now;
         }
@@ -77,18 +81,20 @@ final class LoginCheck {
             run =
                     attempt(now.get())
                             .recover(_ -> pause().compose(_ -> attempt(now.get())))
-                            .transform(result -> ended(now, Optional.ofNullable(result.cause())));
+                            .transform(result -> ended(now, result));
         }
         return run;
     }
 
-    private Future<Void> ended(Optional<Way> taken, Optional<Throwable> failure) {
+    private Future<Void> ended(Optional<Way> taken, AsyncResult<Set<Client>> result) {
+        Optional<Throwable> failure = Optional.ofNullable(result.cause());
         // a change of the primary meanwhile explains any failure
         if (taken.equals(way.get())) {
             record(
                     new PooledLogin(
                             failure.isEmpty() ? Optional.of(clock.wall()) : last.lastWorked(),
-                            failure.map(cause -> String.valueOf(cause.getMessage()))));
+                            failure.map(cause -> String.valueOf(cause.getMessage())),
+                            result.succeeded() ? result.result() : Set.of()));
             nextNanos =
                     clock.nanos() + (failure.isEmpty() ? AFTER_SUCCESS : AFTER_FAILURE).toNanos();
         }
@@ -104,17 +110,36 @@ final class LoginCheck {
         return Future.future(over -> clock.schedule(SECOND_TRY, over::complete));
     }
 
-    private Future<Void> attempt(Way taken) {
-        return Background.platform("pooler-login").run(() -> logIn(taken), clock::execute);
+    private Future<Set<Client>> attempt(Way taken) {
+        return Background.platform("pooler-login")
+                .call(
+                        () -> {
+                            logIn(taken);
+                            return clients(taken);
+                        },
+                        clock::execute);
+    }
+
+    private Set<Client> clients(Way taken) throws IOException {
+        try (AdminConsole admin = new AdminConsole(socket(taken))) {
+            return admin.run("SHOW CLIENTS").stream()
+                    .map(row ->
+                            new Client(
+                                    row.getOrDefault("database", ""),
+                                    row.getOrDefault("user", ""),
+                                    row.getOrDefault("addr", "").replaceFirst("^unix.*", "")))
+                    .collect(Collectors.toSet());
+        }
+    }
+
+    private Path socket(Way taken) {
+        return directory.resolve(".s.PGSQL." + taken.listen().port());
     }
 
     private void logIn(Way taken) throws IOException {
         requireOpen(taken.listen());
         try (AdminConsole session =
-                new AdminConsole(
-                        directory.resolve(".s.PGSQL." + taken.listen().port()),
-                        LoginRole.NAME,
-                        taken.database())) {
+                new AdminConsole(socket(taken), LoginRole.NAME, taken.database())) {
             String lookUp = taken.authQuery().replace("$1", RoleSql.literal(LoginRole.NAME));
             List<Map<String, String>> rows =
                     session.run("the look-up of a role", "SELECT 1 FROM (" + lookUp + ") found");

@@ -6,6 +6,7 @@ import static io.kumki.agent.cluster.WatchedCluster.reload;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import com.fasterxml.jackson.databind.JsonNode;
 import io.kumki.agent.postgres.InstalledPostgres;
 import io.kumki.dcs.etcd.EtcdProcess;
 import java.nio.file.DirectoryStream;
@@ -52,6 +53,18 @@ class EvidenceIT {
     @AfterAll
     void stop() {
         cluster.close();
+    }
+
+    @Test
+    @Order(0)
+    void theOnlyApplicationInADatabaseOfTheSuperuser() throws Exception {
+        first.execute("ALTER DATABASE shop OWNER TO postgres");
+        first.execute("ALTER ROLE app SET default_transaction_read_only = on");
+        watched.awaitEvidence(
+                "NOTE      clients: n1: the role app in the database shop", "write", "at_risk");
+        first.execute("ALTER ROLE app RESET ALL");
+        assertThat(watched.doctor()).doesNotContain("clients:");
+        first.execute("ALTER DATABASE shop OWNER TO app");
     }
 
     @Test
@@ -135,15 +148,21 @@ class EvidenceIT {
     @Order(4)
     void anAccessRuleThatTheStandbyOrBothLack() throws Exception {
         letTheApplicationBeSeen();
+        letThePoolersClientBeSeen();
         String narrow = "- host all postgres,rewinder,kumki_pooler 127.0.0.1/32 scram-sha-256";
         String ofSecond = Files.readString(second.config());
         reload(second, ofSecond.replace(RULE, narrow));
         watched.awaitEvidence("pg_hba.conf on n2 lacks the leader's rule", "failover", "at_risk");
         assertThat(kumkictl.exits(0, "rehearse")).contains("Warning: pg_hba.conf on n2 lacks");
 
+        watched.awaitEvidence(
+                "n2: the role app in the database shop can't write, because pg_hba.conf refuses",
+                "write",
+                "at_risk");
+
         String ofFirst = Files.readString(first.config());
         reload(first, ofFirst.replace(RULE, narrow));
-        watched.awaitEvidence("pg_hba.conf refuses its address", "write", "at_risk");
+        watched.awaitEvidence("clients: n1", "write", "at_risk");
         reload(first, ofFirst);
         reload(second, ofSecond);
         watched.awaitNoProblem();
@@ -191,8 +210,10 @@ class EvidenceIT {
                 first,
                 good.replace("rewinder, password: test-Passw0rd", "rewinder, password: outdated"));
         watched.awaitEvidence("n1 couldn't rewind from n2", "failover", "at_risk");
-        reload(first, good);
+        // without a role of its own, it rewinds as the superuser
+        reload(first, good.replaceFirst(" +rewind: .*\n", ""));
         watched.awaitNoProblem();
+        reload(first, good);
     }
 
     @Test
@@ -277,16 +298,40 @@ class EvidenceIT {
     }
 
     private void letTheApplicationBeSeen() throws SQLException {
-        try (Connection _ =
-                DriverManager.getConnection(
-                        "jdbc:postgresql://127.0.0.1:"
-                                + first.pgPort
-                                + "/shop?"
-                                + TestNode.jdbcTimeouts(),
-                        "app",
-                        "app")) {
+        try (Connection _ = application(first.pgPort)) {
             watched.doctor();
         }
+    }
+
+    /** The pooler lists its clients when it repeats its login. */
+    private void letThePoolersClientBeSeen() throws SQLException {
+        try (Connection _ =
+                application(second.json("/patroni").at("/pooler/primary/port").asInt())) {
+            Instant connected = Instant.now();
+            Await.until(
+                    "a later login through the pooler",
+                    LIMIT,
+                    () ->
+                            oldestLogin()
+                                            .compareTo(
+                                                    Duration.between(connected, Instant.now())
+                                                            .minusSeconds(2))
+                                    < 0,
+                    second::logTail);
+            watched.doctor();
+        }
+    }
+
+    private Duration oldestLogin() {
+        JsonNode age = watched.verdict().at("/answers/write/evidence_age_seconds");
+        return age.isNumber() ? Duration.ofSeconds(age.asLong()) : LIMIT;
+    }
+
+    private static Connection application(int port) throws SQLException {
+        return DriverManager.getConnection(
+                "jdbc:postgresql://127.0.0.1:" + port + "/shop?" + TestNode.jdbcTimeouts(),
+                "app",
+                "app");
     }
 
     private static void run(String... command) {

@@ -151,8 +151,13 @@ class VerdictIT {
         watched.awaitFinding("backups", "doesn't archive with pgBackRest");
         String lost = TestRepository.archive(first, "CREATE TABLE public.gap ()");
         alter(first, "RESET archive_command");
-        watched.awaitNoProblem();
+        Await.until(
+                "the usual command",
+                LIMIT,
+                () -> first.query("SHOW archive_command").contains("pgbackrest"),
+                first::logTail);
         TestRepository.archive(first, "DROP TABLE public.gap");
+        watched.awaitEvidence("it lacks the segment " + lost, "restore", "at_risk");
         // other settings make the leader read the repository now
         for (TestNode node : cluster.nodes) {
             reload(

@@ -28,6 +28,8 @@ class ClientChecksTest {
     @CsvSource({
         "EARLIER, read_only, , WARNING at_risk",
         "OWNER, read_only, , NOTE",
+        "POSSIBLE, expired, -PT1M, ''",
+        "POSSIBLE, , P1D, ''",
         "SESSION, read_only, , ''",
         "SESSION, no_login, , NOTE",
         "OWNER, expired, -PT59M, WARNING at_risk",

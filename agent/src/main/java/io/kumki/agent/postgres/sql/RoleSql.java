@@ -98,9 +98,12 @@ public final class RoleSql {
     }
 
     /**
+     * Whether the role may call the functions that pg_rewind uses.
+     *
      * @throws SQLException also if the role doesn't exist
      */
-    public static boolean mayRewind(Connection connection, String role) throws SQLException {
+    public static boolean mayCallRewindFunctions(Connection connection, String role)
+            throws SQLException {
         for (String function : REWIND_FUNCTIONS) {
             String query =
                     "SELECT 1 WHERE pg_catalog.has_function_privilege(%s, 'pg_catalog.%s', 'EXECUTE')"
@@ -109,14 +112,20 @@ public final class RoleSql {
                 return false;
             }
         }
-        return !PgConnections.rows(
-                        connection,
-                        """
-                        SELECT 1 FROM pg_database d, aclexplode(d.datacl) a JOIN pg_roles r ON r.oid = a.grantee
-                        WHERE d.datname = current_database() AND a.privilege_type = 'CONNECT' AND r.rolname = %s
-                        """
-                                .formatted(literal(role)))
-                .isEmpty();
+        return true;
+    }
+
+    /** Its own grant of CONNECT outlasts a REVOKE from PUBLIC. */
+    static boolean mayRewind(Connection connection, String role) throws SQLException {
+        return mayCallRewindFunctions(connection, role)
+                && !PgConnections.rows(
+                                connection,
+                                """
+                                SELECT 1 FROM pg_database d, aclexplode(d.datacl) a JOIN pg_roles r ON r.oid = a.grantee
+                                WHERE d.datname = current_database() AND a.privilege_type = 'CONNECT' AND r.rolname = %s
+                                """
+                                        .formatted(literal(role)))
+                        .isEmpty();
     }
 
     private static boolean exists(Connection connection, String name) throws SQLException {
