@@ -1,5 +1,6 @@
 package io.kumki.ctl.command;
 
+import io.kumki.ctl.console.CtlException;
 import io.kumki.ctl.setup.Adoption;
 import io.kumki.ctl.setup.Clients;
 import io.kumki.ctl.setup.ClusterDirectory;
@@ -167,6 +168,11 @@ final class InitCommand extends SetupCommand {
                 storage == null
                         ? StorageOptions.NONE
                         : StorageOptions.parse(Disk.read(storage), storage.toString());
+        if (storage != null && options.values().isEmpty()) {
+            throw new CtlException(
+                    storage
+                            + " has no option. Write lines such as repo1-type=s3, or leave out --backup-storage");
+        }
         ClusterDirectory directory =
                 new ClusterDirectory(Objects.requireNonNullElse(path, Path.of(name)));
         printBundles(

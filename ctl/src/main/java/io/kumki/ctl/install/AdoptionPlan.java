@@ -103,6 +103,12 @@ record AdoptionPlan(Bundle bundle, DebianServer debian, ExistingServer server) {
                     "the role %s keeps its password. Use that one instead of PGPASSWORD in clients/connections.env."
                             .formatted(role));
         }
+        List<String> strict = inheritance().rulesAgainstPoolers();
+        if (!strict.isEmpty()) {
+            warnings.add(
+                    "the poolers log in from the members' addresses, with each client's password. If one of these rules covers those addresses, pooled clients need a rule above it: %s."
+                            .formatted(String.join("; ", strict)));
+        }
         List<String> needs = new ArrayList<>(List.of("this server's extensions"));
         server.texts("locales").forEach(locale -> needs.add("the locale " + locale));
         warnings.add("the other machines need " + String.join(", and ", needs) + ".");

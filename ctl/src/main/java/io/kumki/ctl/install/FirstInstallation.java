@@ -45,7 +45,10 @@ record FirstInstallation(Session session, Bundle bundle, InstallRequest request)
          */
         boolean describe(Console console) {
             List<String> changes = new ArrayList<>();
-            adopted.ifPresent(plan -> changes.addAll(plan.changes()));
+            adopted.ifPresent(plan -> {
+                changes.addAll(plan.changes());
+                changes.add("size it for this machine: " + sizes(files));
+            });
             preparations.forEach(preparation -> changes.add(preparation.description()));
             etcd.removes()
                     .ifPresent(old ->
@@ -137,13 +140,9 @@ record FirstInstallation(Session session, Bundle bundle, InstallRequest request)
         if (MachineFiles.isFirstEdition(files.bundle())) {
             return;
         }
-        Map<String, String> tuning = new TreeMap<>(files.tuning());
-        files.inherited().ifPresent(old -> tuning.keySet().removeAll(old.parameters().keySet()));
         console.print(
                 "Sized for this machine, unless the dynamic configuration (kumkictl edit-config) has other values:\n  "
-                        + tuning.entrySet().stream()
-                                .map(Object::toString)
-                                .collect(Collectors.joining(", ")));
+                        + sizes(files));
         console.print("PostgreSQL's log is in " + ServerLog.DIRECTORY + ".");
     }
 
@@ -160,6 +159,17 @@ record FirstInstallation(Session session, Bundle bundle, InstallRequest request)
                                                     bundle.machine().address(),
                                                     Machine.POOLER_PORT)));
         }
+    }
+
+    /** An adopted server keeps the values that its operator has chosen. */
+    static String sizes(MachineFiles files) {
+        Map<String, String> values = new TreeMap<>(files.tuning());
+        files.inherited()
+                .ifPresent(old -> {
+                    values.put("max_connections", Integer.toString(MachineSize.CONNECTIONS));
+                    values.keySet().removeAll(old.parameters().keySet());
+                });
+        return values.entrySet().stream().map(Object::toString).collect(Collectors.joining(", "));
     }
 
     private InstallRequest inPlace(Path dataDir) {

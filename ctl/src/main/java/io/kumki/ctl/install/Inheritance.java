@@ -84,6 +84,14 @@ record Inheritance(
                 replaced);
     }
 
+    /** The rules that may keep a pooler's password from counting, because they come first. */
+    List<String> rulesAgainstPoolers() {
+        return AccessLine.parse(String.join("\n", accessRules)).stream()
+                .filter(line -> line.admitsOtherMachines() && !BY_PASSWORD.contains(line.method()))
+                .map(AccessLine::toString)
+                .toList();
+    }
+
     /** Such as {@code wal_level=minimal}, with which no standby could follow. */
     private static boolean isTooLow(String name, String value) {
         return ControlledParameters.rule(name)

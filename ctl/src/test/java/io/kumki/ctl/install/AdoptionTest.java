@@ -130,6 +130,16 @@ class AdoptionTest {
     }
 
     @Test
+    void aRejectionBeforeOtherRulesMayRefuseThePoolers() throws IOException {
+        ExistingServer server =
+                server(
+                        "accessFile: \"host all all 0.0.0.0/0 reject\\nlocal replication all peer\"");
+
+        assertThat(Inheritance.of(server, bundle(home).cluster()).rulesAgainstPoolers())
+                .containsExactly("host all all 0.0.0.0/0 reject");
+    }
+
+    @Test
     void rulesAndValuesReachTheFileAsText() throws IOException {
         ExistingServer server =
                 server(
@@ -175,6 +185,7 @@ class AdoptionTest {
         assertThat(bootstrap.section("dcs").get("ignore_slots"))
                 .isEqualTo(List.of(Map.of("name", "123")));
         assertThat(bootstrap.values()).containsOnlyKeys("dcs");
+        assertThat(FirstInstallation.sizes(files)).isEqualTo("max_connections=200, work_mem=4MB");
     }
 
     private static Bundle bundle(Path parent) {
