@@ -90,7 +90,7 @@ final class Rechecks {
     private void run(Runs runs, Plan plan) {
         runs.running = true;
         runs.startNanos = nanoClock.getAsLong();
-        Background.virtual("self-test")
+        Background.platform("self-test")
                 .call(plan.work())
                 .otherwise(failure ->
                         List.of(
