@@ -22,10 +22,15 @@ final class RestoreCluster implements AutoCloseable {
     private Set<UserSettings> layout = Set.of();
 
     RestoreCluster(int nodes, String dcs) {
+        this(nodes, 20, dcs);
+    }
+
+    RestoreCluster(int nodes, int ttlSeconds, String dcs) {
         cluster =
                 TestCluster.prepare(
                         nodes,
-                        new TestCluster.Settings(20, 1, 5, "synchronous_mode: true\n" + dcs, ""));
+                        new TestCluster.Settings(
+                                ttlSeconds, 1, 5, "synchronous_mode: true\n" + dcs, ""));
         leader = cluster.nodes.getFirst();
         ctl = new InProcessCtl(leader);
     }

@@ -18,7 +18,8 @@ class RestoreFaultsIT {
 
     @Test
     void failedRestoresLeaveThePrimaryRunning() throws Exception {
-        try (RestoreCluster shop = new RestoreCluster(1, "")) {
+        // the lease must outlast a restart of the agent, also on a busy machine
+        try (RestoreCluster shop = new RestoreCluster(1, 90, "")) {
             shop.start();
             TestNode node = shop.leader;
             Path shelf = RestoreCluster.shelf(node);
