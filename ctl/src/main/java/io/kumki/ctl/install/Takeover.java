@@ -89,21 +89,13 @@ record Takeover(Session session, Bundle bundle) {
             SystemdUnit.etcd.control("enable", "--now", "--no-block");
         }
         try (ClusterAccess cluster = installed.open(bundle.cluster().name(), OptionalInt.empty())) {
-            Optional<String> silence = Waiting.until(installed, ETCD_LIMIT, () -> silence(cluster));
+            Optional<String> silence =
+                    Waiting.until(installed, ETCD_LIMIT, () -> Trial.silence(cluster));
             if (silence.isPresent()) {
                 throw new CtlException(
                         "PostgreSQL wasn't restarted, because etcd doesn't answer (%s). See journalctl -u etcd and the firewall, and repeat this command"
                                 .formatted(silence.get()));
             }
-        }
-    }
-
-    private static Optional<String> silence(ClusterAccess cluster) {
-        try {
-            cluster.read();
-            return Optional.empty();
-        } catch (CtlException e) {
-            return Optional.of(String.valueOf(e.getMessage()));
         }
     }
 }

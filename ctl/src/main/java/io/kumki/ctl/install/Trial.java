@@ -85,7 +85,8 @@ final class Trial implements AutoCloseable {
         }
     }
 
-    private static Optional<String> silence(ClusterAccess cluster) {
+    /** Why etcd can't be read; empty if it can. */
+    static Optional<String> silence(ClusterAccess cluster) {
         try {
             cluster.read();
             return Optional.empty();
