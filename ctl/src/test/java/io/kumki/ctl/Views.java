@@ -116,7 +116,8 @@ public final class Views {
                         old.wal(),
                         old.tags(),
                         1,
-                        old.volumes()));
+                        old.volumes(),
+                        Optional.empty()));
     }
 
     public Views archiverStuck(String name, String segment) {

@@ -281,6 +281,7 @@ public final class Nodes {
                                                 List.of(),
                                                 lost,
                                                 Optional.empty(),
+                                                Optional.empty(),
                                                 Optional.empty()))));
     }
 

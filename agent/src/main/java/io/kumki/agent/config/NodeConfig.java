@@ -2,6 +2,7 @@ package io.kumki.agent.config;
 
 import io.kumki.config.EtcdSettings;
 import io.kumki.config.Section;
+import io.kumki.dcs.cluster.Site;
 import io.kumki.dcs.cluster.Tags;
 import io.kumki.restapi.RestConfig;
 import java.util.Map;
@@ -13,6 +14,7 @@ import org.jspecify.annotations.Nullable;
  *
  * @param scope the cluster's name
  * @param namespace path prefix in the store, without slashes around it
+ * @param site its zone or data centre
  * @param tags those that are published
  * @param threadPoolSize parallel requests to other members
  * @param postgresql the local {@code postgresql} section as written; {@code EffectiveConfig} reads
@@ -24,6 +26,7 @@ public record NodeConfig(
         String scope,
         String namespace,
         String name,
+        Optional<Site> site,
         LogSettings log,
         RestConfig rest,
         CtlSettings ctl,
@@ -47,6 +50,7 @@ public record NodeConfig(
             String scope,
             String namespace,
             String name,
+            Optional<Site> site,
             LogSettings log,
             RestConfig rest,
             CtlSettings ctl,
@@ -73,6 +77,7 @@ public record NodeConfig(
         this.scope = scope;
         this.namespace = namespace;
         this.name = name;
+        this.site = site;
         this.log = log;
         this.rest = rest;
         this.ctl = ctl;

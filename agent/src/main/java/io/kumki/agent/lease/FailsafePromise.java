@@ -135,7 +135,8 @@ public final class FailsafePromise {
                 view.status().retainSlots(),
                 view.status().lostSlots(),
                 view.status().remote(),
-                view.status().writerIf(call.name()));
+                view.status().writerIf(call.name()),
+                view.status().currentSite());
     }
 
     private static Member member(FailsafeCall call) {

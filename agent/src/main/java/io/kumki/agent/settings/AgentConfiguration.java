@@ -173,6 +173,7 @@ public final class AgentConfiguration implements ConfigurationSource {
                                         postgres.rejoin().removeDataDirectoryOnRewindFailure(),
                                         postgres.rejoin().removeDataDirectoryOnDivergedTimelines()),
                                 slots())
+                        .withSite(node.site())
                         .inCluster(
                                 node.scope()
                                         + node.citus()

@@ -1059,7 +1059,8 @@ public final class Situations {
                         unguarded,
                         customBootstrap,
                         namesake,
-                        "shop"),
+                        "shop",
+                        view.siteOf(me)),
                 view,
                 ClusterSettings.of(settings),
                 new LocalServer(

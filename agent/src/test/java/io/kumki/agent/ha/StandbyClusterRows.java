@@ -54,6 +54,7 @@ public final class StandbyClusterRows {
                                 List.of(),
                                 new TreeMap<>(),
                                 Optional.of("remote:5432"),
+                                Optional.empty(),
                                 Optional.empty()));
     }
 

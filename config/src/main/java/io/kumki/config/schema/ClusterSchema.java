@@ -2,6 +2,7 @@ package io.kumki.config.schema;
 
 import io.kumki.dcs.cluster.ClusterSetting;
 import io.kumki.dcs.cluster.ClusterSetting.Validation;
+import io.kumki.dcs.cluster.CrossSite;
 import io.kumki.dcs.cluster.SettingType;
 import java.util.Comparator;
 import java.util.Map;
@@ -70,7 +71,10 @@ final class ClusterSchema {
                     Form.seconds(span.shortest() == SettingType.TimeSpan.Shortest.ZERO ? 0 : 1)
                             .runsWithAnyNumber();
             case SettingType.Synchronous _ -> SpecialForms.SYNCHRONOUS_MODE;
-            case SettingType.Mapping _, SettingType.Remote _ -> Form.MAPPING;
+            case SettingType.SiteChoice _ ->
+                    Form.choice(false, CrossSite.words().toArray(String[]::new));
+            case SettingType.Mapping _, SettingType.SiteNames _, SettingType.Remote _ ->
+                    Form.MAPPING;
             case SettingType.ListOfMappings _ -> Form.TEXTS_OR_MAPPINGS;
             case SettingType.Unsupported _ -> Form.ANY;
         };
@@ -81,9 +85,13 @@ final class ClusterSchema {
         return switch (type) {
             case SettingType.Flag _ -> "true or false";
             case SettingType.Count _, SettingType.Timeout _, SettingType.LoopTime _ -> "an integer";
-            case SettingType.Mapping _, SettingType.Remote _ -> "a mapping";
+            case SettingType.Mapping _, SettingType.SiteNames _, SettingType.Remote _ ->
+                    "a mapping";
             case SettingType.ListOfMappings _ -> "a list";
-            case SettingType.TimeSpan _, SettingType.Synchronous _, SettingType.Unsupported _ ->
+            case SettingType.TimeSpan _,
+                    SettingType.Synchronous _,
+                    SettingType.SiteChoice _,
+                    SettingType.Unsupported _ ->
                     form(type).expected();
         };
     }

@@ -15,6 +15,10 @@ public enum NodeKey implements Key {
                     .means("the cluster's name")
                     .required("scope: main")
                     .variable("SCOPE")),
+    SITE(
+            key("site", SpecialForms.SITE)
+                    .means("the member's [zone or data centre](../options/sites.md)")
+                    .variable("SITE")),
     NAMESPACE(
             key("namespace", Form.TEXT)
                     .means("the cluster's keys in etcd are below `/NAMESPACE/SCOPE/`")

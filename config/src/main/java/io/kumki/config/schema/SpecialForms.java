@@ -1,6 +1,8 @@
 package io.kumki.config.schema;
 
+import io.kumki.dcs.cluster.Site;
 import java.util.List;
+import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
 /** The forms that only one or two settings have. */
@@ -47,6 +49,15 @@ final class SpecialForms {
 
     static final Form POOL_SIZE = Form.yamlInteger(5, Integer.MAX_VALUE).runsWithAnything();
 
+    static final Form SITE =
+            new Form(
+                    Site.ALLOWED + " (in quotes if it looks like a number)",
+                    SpecialForms::isSite,
+                    value ->
+                            value instanceof String
+                                    ? Form.unless(isSite(value), Form.WRONG_VALUE)
+                                    : Optional.of("is not a string"));
+
     private SpecialForms() {}
 
     /** YAML 1.1 reads a bare {@code off} as false. */
@@ -54,5 +65,9 @@ final class SpecialForms {
         return value instanceof Boolean flag && !flag
                 || value instanceof String text
                         && List.of("off", "automatic", "required").contains(text);
+    }
+
+    private static boolean isSite(@Nullable Object value) {
+        return value instanceof String text && Site.parse(text).isPresent();
     }
 }

@@ -100,6 +100,12 @@ public enum ClusterSetting {
             Count.from(0, 1),
             new Validation.From(1),
             "number of standbys that confirm each commit"),
+    SYNCHRONOUS_CROSS_SITE(
+            new SettingType.SiteChoice(),
+            "in which [sites](../options/sites.md) the synchronous standbys are"),
+    ETCD_SITES(
+            new SettingType.SiteNames(),
+            "the sites of the etcd servers that share no host with a member, by etcd's name or host"),
     PRIMARY_RACE_BACKOFF(new Unsupported(), "not supported; causes a warning");
 
     /**

@@ -3,6 +3,7 @@ package io.kumki.dcs.cluster;
 import java.time.Duration;
 import java.util.Map;
 import java.util.Optional;
+import java.util.SortedMap;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -21,6 +22,7 @@ import org.jspecify.annotations.Nullable;
  * @param standbyCluster the remote this cluster follows as a whole
  * @param memberSlotsTtl how long the slot of an absent member is kept; zero: not at all
  * @param crashLoop when repeated crashes of a primary count as a crash loop
+ * @param etcdSites by the name or the host of an etcd server
  */
 public record ClusterSettings(
         Timing timing,
@@ -39,7 +41,9 @@ public record ClusterSettings(
         int synchronousNodeCount,
         Optional<StandbyCluster> standbyCluster,
         Duration memberSlotsTtl,
-        CrashLoop crashLoop) {
+        CrashLoop crashLoop,
+        CrossSite synchronousCrossSite,
+        SortedMap<String, Site> etcdSites) {
 
     /**
      * {@code crash_loop_limit} crashes within {@code crash_loop_window}.
@@ -143,6 +147,8 @@ public record ClusterSettings(
                 ClusterSetting.MEMBER_SLOTS_TTL.duration(values),
                 new CrashLoop(
                         ClusterSetting.CRASH_LOOP_LIMIT.count(values),
-                        ClusterSetting.CRASH_LOOP_WINDOW.duration(values)));
+                        ClusterSetting.CRASH_LOOP_WINDOW.duration(values)),
+                (CrossSite) ClusterSetting.SYNCHRONOUS_CROSS_SITE.read(values),
+                SettingType.SiteNames.read(values.get(ClusterSetting.ETCD_SITES.key())));
     }
 }

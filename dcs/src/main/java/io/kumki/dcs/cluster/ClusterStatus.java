@@ -20,6 +20,7 @@ import java.util.TreeMap;
  *     and whose WAL it therefore shares
  * @param writer the primary whose positions these are; empty if a standby leader or Patroni wrote
  *     them
+ * @param currentSite the site of the leader that wrote this
  */
 public record ClusterStatus(
         Optional<Lsn> leaderLsn,
@@ -27,7 +28,8 @@ public record ClusterStatus(
         List<String> retainSlots,
         SortedMap<String, Lsn> lostSlots,
         Optional<String> remote,
-        Optional<Writer> writer) {
+        Optional<Writer> writer,
+        Optional<Site> currentSite) {
 
     /**
      * A member with its data. The data of a later cluster has another system identifier.
@@ -50,7 +52,14 @@ public record ClusterStatus(
     /** For an ordinary cluster without lost slots. */
     public ClusterStatus(
             Optional<Lsn> leaderLsn, SortedMap<String, Lsn> slots, List<String> retainSlots) {
-        this(leaderLsn, slots, retainSlots, new TreeMap<>(), Optional.empty(), Optional.empty());
+        this(
+                leaderLsn,
+                slots,
+                retainSlots,
+                new TreeMap<>(),
+                Optional.empty(),
+                Optional.empty(),
+                Optional.empty());
     }
 
     public static final ClusterStatus NONE =
@@ -65,11 +74,22 @@ public record ClusterStatus(
     /** Returns a copy with the position of this leader. Another member's name is dropped. */
     public ClusterStatus withLeaderLsn(MemberName leader, Lsn lsn) {
         return new ClusterStatus(
-                Optional.of(lsn), slots, retainSlots, lostSlots, remote, writerIf(leader));
+                Optional.of(lsn),
+                slots,
+                retainSlots,
+                lostSlots,
+                remote,
+                writerIf(leader),
+                currentSite);
     }
 
     public ClusterStatus withWriter(Optional<Writer> other) {
-        return new ClusterStatus(leaderLsn, slots, retainSlots, lostSlots, remote, other);
+        return new ClusterStatus(
+                leaderLsn, slots, retainSlots, lostSlots, remote, other, currentSite);
+    }
+
+    public ClusterStatus withCurrentSite(Optional<Site> other) {
+        return new ClusterStatus(leaderLsn, slots, retainSlots, lostSlots, remote, writer, other);
     }
 
     /** The writer, if it is this member. */

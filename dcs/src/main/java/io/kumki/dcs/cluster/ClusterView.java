@@ -123,6 +123,11 @@ public record ClusterView(
         return Optional.ofNullable(members.get(name));
     }
 
+    /** Empty if the member has no site, or no key. */
+    public Optional<Site> siteOf(MemberName name) {
+        return member(name).flatMap(Member::site);
+    }
+
     /**
      * The cluster's system identifier, if {@link #initialize} holds a valid one: at least 10
      * characters, all digits.

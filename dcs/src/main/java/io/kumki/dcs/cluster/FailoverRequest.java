@@ -16,6 +16,7 @@ import java.util.Optional;
  * @param requestedBy for people, such as {@code admin from 10.0.0.7}; Patroni ignores it
  * @param preparesCandidate whether the leader lets a lagging candidate catch up, and makes it
  *     synchronous, instead of refusing
+ * @param site where the next leader should be; a candidate overrides it
  */
 public record FailoverRequest(
         Optional<MemberName> leader,
@@ -24,12 +25,33 @@ public record FailoverRequest(
         long modRevision,
         Optional<String> requestedBy,
         WaitLimit waitLimit,
-        boolean preparesCandidate) {
+        boolean preparesCandidate,
+        Optional<Site> site) {
 
     public static final String PREPARE_CANDIDATE = "prepare_candidate";
 
     /** A value of {@link #requestedBy}. */
     public static final String BY_ROLLING_RESTART = "a rolling restart";
+
+    /** A request without a site. */
+    public FailoverRequest(
+            Optional<MemberName> leader,
+            Optional<MemberName> candidate,
+            Optional<String> scheduledAt,
+            long modRevision,
+            Optional<String> requestedBy,
+            WaitLimit waitLimit,
+            boolean preparesCandidate) {
+        this(
+                leader,
+                candidate,
+                scheduledAt,
+                modRevision,
+                requestedBy,
+                waitLimit,
+                preparesCandidate,
+                Optional.empty());
+    }
 
     /** A plain request, with the default wait. */
     public FailoverRequest(
@@ -52,6 +74,18 @@ public record FailoverRequest(
 
     public static final FailoverRequest NONE =
             new FailoverRequest(Optional.empty(), Optional.empty(), Optional.empty(), 0);
+
+    public FailoverRequest withSite(Optional<Site> other) {
+        return new FailoverRequest(
+                leader,
+                candidate,
+                scheduledAt,
+                modRevision,
+                requestedBy,
+                waitLimit,
+                preparesCandidate,
+                other);
+    }
 
     /** Whether this is a request at all. It needs a leader or a candidate. */
     public boolean present() {

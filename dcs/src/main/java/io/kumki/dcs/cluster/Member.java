@@ -15,6 +15,7 @@ import java.util.TreeMap;
  * @param tags effective tags
  * @param leaseId the etcd lease that its key is attached to; 0 if it isn't stored yet
  * @param volumes its approximate free space; unknown for Patroni members
+ * @param site its zone or data centre
  */
 public record Member(
         MemberName name,
@@ -23,9 +24,10 @@ public record Member(
         WalProgress wal,
         Tags tags,
         long leaseId,
-        Volumes volumes) {
+        Volumes volumes,
+        Optional<Site> site) {
 
-    /** A member that doesn't report its volumes. */
+    /** A member that doesn't report its volumes, and has no site. */
     public Member(
             MemberName name,
             Addresses addresses,
@@ -33,12 +35,17 @@ public record Member(
             WalProgress wal,
             Tags tags,
             long leaseId) {
-        this(name, addresses, status, wal, tags, leaseId, Volumes.UNKNOWN);
+        this(name, addresses, status, wal, tags, leaseId, Volumes.UNKNOWN, Optional.empty());
     }
 
     /** Returns a copy with these volumes. */
     public Member withVolumes(Volumes other) {
-        return new Member(name, addresses, status, wal, tags, leaseId, other);
+        return new Member(name, addresses, status, wal, tags, leaseId, other, site);
+    }
+
+    /** Returns a copy in this site. */
+    public Member withSite(Optional<Site> other) {
+        return new Member(name, addresses, status, wal, tags, leaseId, volumes, other);
     }
 
     /**
@@ -142,7 +149,8 @@ public record Member(
                         wal.timeline()),
                 tags,
                 leaseId,
-                volumes);
+                volumes,
+                site);
     }
 
     /** A member of which only the REST address is known. */

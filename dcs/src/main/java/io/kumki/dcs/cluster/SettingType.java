@@ -2,10 +2,13 @@ package io.kumki.dcs.cluster;
 
 import io.kumki.dcs.cluster.ClusterSettings.SynchronousMode;
 import java.time.Duration;
+import java.util.Collections;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.OptionalLong;
+import java.util.SortedMap;
+import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -193,6 +196,46 @@ public sealed interface SettingType {
                     LenientValues.bool(value).isEmpty() && read(value) != SynchronousMode.QUORUM,
                     Deviation.TRUTH + ", or quorum",
                     "members take false");
+        }
+    }
+
+    /** A {@link CrossSite}, which is {@code any} by default. */
+    record SiteChoice() implements Scalar {
+        @Override
+        public CrossSite read(@Nullable Object value) {
+            return CrossSite.parse(String.valueOf(value)).orElse(CrossSite.ANY);
+        }
+
+        @Override
+        public Optional<Deviation> deviation(Object value) {
+            return Deviation.when(
+                    CrossSite.parse(String.valueOf(value)).isEmpty(),
+                    "one of " + String.join(", ", CrossSite.words()),
+                    "members take any");
+        }
+    }
+
+    /** A mapping to names of sites. */
+    record SiteNames() implements SettingType {
+        /** The entries whose value is a valid name. */
+        static SortedMap<String, Site> read(@Nullable Object value) {
+            SortedMap<String, Site> sites = new TreeMap<>();
+            if (value instanceof Map<?, ?> entries) {
+                entries.forEach((key, name) -> {
+                    if (name instanceof String text) {
+                        Site.parse(text).ifPresent(site -> sites.put(String.valueOf(key), site));
+                    }
+                });
+            }
+            return Collections.unmodifiableSortedMap(sites);
+        }
+
+        @Override
+        public Optional<Deviation> deviation(Object value) {
+            return Deviation.when(
+                    !(value instanceof Map<?, ?> entries) || entries.size() != read(value).size(),
+                    "a mapping to names of sites, in quotes if they look like a number",
+                    "members ignore the other entries");
         }
     }
 

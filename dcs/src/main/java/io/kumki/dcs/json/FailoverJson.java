@@ -19,6 +19,7 @@ public final class FailoverJson {
         if (request.present()) {
             request.leader().ifPresent(name -> fields.put("leader", name.value()));
             request.candidate().ifPresent(name -> fields.put("member", name.value()));
+            request.site().ifPresent(site -> fields.put("site", site.value()));
             request.scheduledAt().ifPresent(time -> fields.put("scheduled_at", time));
             request.requestedBy().ifPresent(who -> fields.put("requested_by", who));
             fields.putAll(request.waitLimit().fields());
@@ -47,7 +48,8 @@ public final class FailoverJson {
                             modRevision,
                             Optional.ofNullable(object.get("requested_by")).map(Object::toString),
                             WaitLimit.stored(object),
-                            fields.isTrue(FailoverRequest.PREPARE_CANDIDATE));
+                            fields.isTrue(FailoverRequest.PREPARE_CANDIDATE),
+                            fields.site("site"));
             // a name that can't be read must not turn a request into a wider one
             return request.present() && fields.problems().isEmpty()
                     ? Parsed.fine(request)

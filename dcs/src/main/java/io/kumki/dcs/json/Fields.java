@@ -2,6 +2,7 @@ package io.kumki.dcs.json;
 
 import io.kumki.dcs.cluster.Lsn;
 import io.kumki.dcs.cluster.MemberName;
+import io.kumki.dcs.cluster.Site;
 import java.math.BigInteger;
 import java.time.DateTimeException;
 import java.util.List;
@@ -79,6 +80,13 @@ record Fields(Map<?, ?> object, List<String> problems) {
             return wrong(name, "a member name", text.get());
         }
         return text.map(MemberName::new);
+    }
+
+    /** The name of a site; the empty text counts as absent. */
+    Optional<Site> site(String name) {
+        return text(name)
+                .filter(value -> !value.isEmpty())
+                .flatMap(value -> Site.parse(value).or(() -> wrong(name, "a site", value)));
     }
 
     <T> Optional<T> wrong(String name, String expected, Object found) {

@@ -44,6 +44,7 @@ public final class MemberJson {
         fields.put("role", status.role());
         fields.put("version", status.version());
         member.addresses().proxyUrl().ifPresent(url -> fields.put("proxy_url", url));
+        member.site().ifPresent(site -> fields.put("site", site.value()));
         if (status.checkpointAfterPromoteDue()) {
             fields.put("checkpoint_after_promote", false);
         }
@@ -116,7 +117,8 @@ public final class MemberJson {
                             fields.map("volumes")
                                     .map(map -> volumes(new Fields(map, fields.problems())))
                                     .orElse(Volumes.UNKNOWN)
-                                    .withArchiverStuck(fields.text("archiver_stuck")));
+                                    .withArchiverStuck(fields.text("archiver_stuck")),
+                            fields.site("site"));
             return new Parsed<>(member, fields.problems());
         } catch (IllegalArgumentException notJson) {
             return Parsed.poor(nameOnly, notJson.getMessage() + ": " + Fields.quoted(text));

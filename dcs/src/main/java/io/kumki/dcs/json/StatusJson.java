@@ -16,6 +16,8 @@ import org.jspecify.annotations.Nullable;
 /** The key {@code status}, and the older {@code optime/leader}. */
 public final class StatusJson {
 
+    private static final String SITE = "current_site";
+
     /** An extension that Patroni ignores. */
     private static final String LOST = "lost_slots";
 
@@ -38,6 +40,7 @@ public final class StatusJson {
         if (!status.retainSlots().isEmpty()) {
             fields.put("retain_slots", status.retainSlots());
         }
+        status.currentSite().ifPresent(site -> fields.put(SITE, site.value()));
         put(fields, LOST, status.lostSlots());
         status.remote().ifPresent(remote -> fields.put(REMOTE, remote));
         status.writer().ifPresent(writer -> fields.put(WRITER, tree(writer)));
@@ -100,7 +103,8 @@ public final class StatusJson {
                         slots(fields, LOST),
                         Optional.ofNullable(fields.object().get(REMOTE)).map(Object::toString),
                         fields.map(WRITER)
-                                .flatMap(map -> writer(new Fields(map, fields.problems())))),
+                                .flatMap(map -> writer(new Fields(map, fields.problems()))),
+                        fields.site(SITE)),
                 fields.problems());
     }
 

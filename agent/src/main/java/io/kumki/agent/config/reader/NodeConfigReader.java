@@ -30,6 +30,7 @@ import io.kumki.config.schema.TagKey;
 import io.kumki.config.schema.WatchdogKey;
 import io.kumki.dcs.cluster.DynamicKeys;
 import io.kumki.dcs.cluster.LenientValues;
+import io.kumki.dcs.cluster.Site;
 import io.kumki.dcs.cluster.Tags;
 import io.kumki.dcs.json.TagSize;
 import io.kumki.restapi.RestConfig;
@@ -129,6 +130,7 @@ public final class NodeConfigReader {
                 NodeKey.SCOPE.text(root).orElse(""),
                 NodeKey.NAMESPACE.textOrDefault(root).replaceAll("^/+|/+$", ""),
                 NodeKey.NAME.text(root).orElse(""),
+                NodeKey.SITE.text(root).flatMap(Site::parse),
                 log(LogKey.SECTION.section(root)),
                 rest,
                 RestReader.ctl(CtlKey.SECTION.section(root), rest),

@@ -161,7 +161,8 @@ public final class Published {
                 wal(s),
                 tags(s),
                 s.lease().leaseId().orElse(0),
-                s.server().health().volumes().coarse());
+                s.server().health().volumes().coarse(),
+                s.self().site());
     }
 
     /** The configured tags, with {@code nosync} while it leaves the synchronous standbys. */

@@ -2,6 +2,7 @@ package io.kumki.agent.ha.model;
 
 import io.kumki.dcs.cluster.Member;
 import io.kumki.dcs.cluster.MemberName;
+import io.kumki.dcs.cluster.Site;
 import io.kumki.dcs.cluster.Tags;
 import io.soabase.recordbuilder.core.RecordBuilder;
 import java.util.Collections;
@@ -23,6 +24,7 @@ import java.util.TreeMap;
  * @param customBootstrap it creates a cluster by a command of the operator's
  * @param namesake what shows that another agent has this name, and came first
  * @param cluster the arguments that name this cluster in a {@code kumkictl} command
+ * @param site its zone or data centre
  */
 @RecordBuilder
 public record Self(
@@ -37,7 +39,8 @@ public record Self(
         Optional<String> unguarded,
         boolean customBootstrap,
         Optional<String> namesake,
-        String cluster)
+        String cluster,
+        Optional<Site> site)
         implements SelfBuilder.With {
 
     /** A member that is fit to lead. */
@@ -61,7 +64,8 @@ public record Self(
                 Optional.empty(),
                 false,
                 Optional.empty(),
-                "CLUSTER");
+                "CLUSTER",
+                Optional.empty());
     }
 
     /** Fit to lead, without a replica method that needs no source. */

@@ -299,7 +299,8 @@ public final class SlotPlan {
                 List.copyOf(s.memory().slots().seenNanos().keySet()),
                 LogicalSlots.lost(s),
                 remote(s),
-                writer(s));
+                writer(s),
+                s.self().site());
     }
 
     private static Optional<ClusterStatus.Writer> writer(Situation s) {

@@ -1,0 +1,49 @@
+package io.kumki.dcs.cluster;
+
+import java.util.Optional;
+
+/**
+ * The name of a zone or data centre, whose machines can fail together. It is always text, and it is
+ * compared exactly.
+ *
+ * @param value as {@link #ALLOWED} says
+ */
+public record Site(String value) implements Comparable<Site> {
+
+    private static final int LONGEST = 128;
+
+    /** For messages about a wrong name. */
+    public static final String ALLOWED =
+            "a text of 1 to "
+                    + LONGEST
+                    + " characters, without control characters or blanks at its ends";
+
+    public Site {
+        if (!isName(value)) {
+            throw new IllegalArgumentException("site \"" + value + "\" must be " + ALLOWED);
+        }
+    }
+
+    /** Empty unless the text is a valid name. */
+    public static Optional<Site> parse(String text) {
+        return isName(text) ? Optional.of(new Site(text)) : Optional.empty();
+    }
+
+    /** No-break spaces and byte-order marks count as blanks. */
+    private static boolean isName(String text) {
+        return !text.isEmpty()
+                && text.length() <= LONGEST
+                && !text.matches("(?s)[\\p{Z}\\p{Cf}].*|.*[\\p{Z}\\p{Cf}]")
+                && text.chars().noneMatch(Character::isISOControl);
+    }
+
+    @Override
+    public int compareTo(Site other) {
+        return value.compareTo(other.value);
+    }
+
+    @Override
+    public String toString() {
+        return value;
+    }
+}
