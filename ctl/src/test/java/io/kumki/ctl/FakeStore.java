@@ -290,7 +290,7 @@ public final class FakeStore implements OperatorStore {
 
     @Override
     public Future<SortedMap<Integer, ClusterView>> readGroupMembers() {
-        throw notForClients();
+        return readGroups();
     }
 
     @Override

@@ -28,16 +28,18 @@ public interface OperatorStore extends ClusterStore, GroupStore, LeaderChangeSto
      *
      * @param unprotected the URLs that etcd offers without TLS, although this client is set up for
      *     it
+     * @param members etcd's own list, with learners
      */
     record StoreHealth(
             int voters,
             List<ServerHealth> servers,
             boolean behindProxy,
             List<String> unprotected,
-            Optional<String> failure) {
+            Optional<String> failure,
+            List<EtcdMember> members) {
 
         public StoreHealth(int voters, List<ServerHealth> servers) {
-            this(voters, servers, false, List.of(), Optional.empty());
+            this(voters, servers, false, List.of(), Optional.empty(), List.of());
         }
 
         /** Of an etcd that doesn't list its members. */
@@ -47,7 +49,8 @@ public interface OperatorStore extends ClusterStore, GroupStore, LeaderChangeSto
                     List.of(),
                     false,
                     List.of(),
-                    Optional.of(String.valueOf(failure.getMessage())));
+                    Optional.of(String.valueOf(failure.getMessage())),
+                    List.of());
         }
     }
 

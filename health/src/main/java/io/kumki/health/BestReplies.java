@@ -26,6 +26,7 @@ final class BestReplies {
         write(evidence).ifPresent(reply -> replies.put(Question.write, reply));
         failover(evidence).ifPresent(reply -> replies.put(Question.failover, reply));
         restore(evidence).ifPresent(reply -> replies.put(Question.restore, reply));
+        replies.put(Question.site_loss, siteLoss(evidence));
         Proofs proofs = evidence.proofs();
         replies.replaceAll((question, reply) ->
                 reply.answer() == Answer.yes ? withAge(reply, proofs.age(question)) : reply);
@@ -62,6 +63,12 @@ final class BestReplies {
                                         + (rehearsal.synchronous()
                                                 ? " with every synchronous commit"
                                                 : ", but the last commits may be lost")));
+    }
+
+    private static Reply siteLoss(Evidence evidence) {
+        return evidence.etcd().isEmpty() && evidence.sites().inUse()
+                ? new Reply(Answer.off, "this is a single server")
+                : SiteChecks.of(evidence).atBest();
     }
 
     private static Optional<Reply> restore(Evidence evidence) {

@@ -34,6 +34,7 @@ final class Checks {
             return findings.stream().filter(Checks::appliesToSingleServer).toList();
         }
         findings.addAll(EtcdChecks.of(evidence.etcd().get(), evidence.view()));
+        findings.addAll(SiteChecks.of(evidence).findings());
         return Stream.concat(
                         vanished(evidence).stream(),
                         PlannedChanges.explain(evidence, findings).stream())

@@ -1,5 +1,6 @@
 package io.kumki.health;
 
+import io.kumki.dcs.EtcdMember;
 import io.kumki.dcs.OperatorStore;
 import io.kumki.dcs.OperatorStore.StoreHealth;
 import io.kumki.dcs.cluster.ClusterView;
@@ -24,6 +25,7 @@ import java.util.concurrent.TimeoutException;
  *
  * @param facts of the members whose agents answered
  * @param etcd empty for one server without etcd
+ * @param citusMembers those of all groups; none without Citus
  */
 public record Evidence(
         ClusterView view,
@@ -33,6 +35,8 @@ public record Evidence(
         LeaderChanges changes,
         Optional<Verified> verified,
         Optional<StoreHealth> etcd,
+        List<Member> citusMembers,
+        Hosts hosts,
         Instant now) {
 
     /** The store ends its calls by itself; this only bounds the wait if it doesn't. */
@@ -72,15 +76,36 @@ public record Evidence(
         }
         Map<Member, MemberFacts> facts = new LinkedHashMap<>();
         answers.forEach((member, one) -> one.facts().ifPresent(known -> facts.put(member, known)));
+        List<Report> reports = answers.values().stream().map(Answers::report).toList();
+        List<Member> citusMembers = citusMembers(store, reports);
+        Roster roster = await(store.readRoster());
+        Optional<StoreHealth> health = await(etcd);
+        SiteMap asWritten =
+                new SiteMap(view, roster, citusMembers, etcdMembers(health), Hosts.AS_WRITTEN);
         return new Evidence(
                 view,
-                answers.values().stream().map(Answers::report).toList(),
+                reports,
                 facts,
-                await(store.readRoster()),
+                roster,
                 await(store.readLeaderChanges()),
                 await(store.readVerified()),
-                await(etcd),
+                health,
+                citusMembers,
+                Hosts.lookUp(asWritten.hostsToLookUp()),
                 clock.instant());
+    }
+
+    private static List<Member> citusMembers(OperatorStore store, List<Report> reports)
+            throws ExecutionException, InterruptedException {
+        return reports.stream().anyMatch(report -> report.status().has("citus"))
+                ? await(store.readGroupMembers()).values().stream()
+                        .flatMap(group -> group.members().values().stream())
+                        .toList()
+                : List.of();
+    }
+
+    private static List<EtcdMember> etcdMembers(Optional<StoreHealth> health) {
+        return health.map(StoreHealth::members).orElse(List.of());
     }
 
     private record Answers(Report report, Optional<MemberFacts> facts) {}
@@ -118,7 +143,11 @@ public record Evidence(
         return Report.ofLeader(view, reports);
     }
 
-    Proofs proofs() {
+    SiteMap sites() {
+        return new SiteMap(view, roster, citusMembers, etcdMembers(etcd), hosts);
+    }
+
+    public Proofs proofs() {
         return new Proofs(view, reports, facts);
     }
 

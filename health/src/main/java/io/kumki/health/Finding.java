@@ -25,6 +25,9 @@ public record Finding(
         Optional<String> openProblem,
         Map<Question, Answer> effects) {
 
+    /** The code of a finding about sites that depends neither on the group nor on its leader. */
+    static final String SITE_LAYOUT = "site_layout";
+
     public Finding {
         effects = Collections.unmodifiableMap(new TreeMap<>(effects));
     }
@@ -74,6 +77,7 @@ public record Finding(
         citus,
         disk,
         etcd,
+        sites,
         clocks,
         certificates,
         security,
@@ -109,6 +113,7 @@ public record Finding(
                 case members, standbys, sync, fencing, lag, timelines, etcd ->
                         List.of(Question.failover);
                 case archiver, backups -> List.of(Question.restore);
+                case sites -> List.of(Question.site_loss);
                 case clients,
                         transactions,
                         slots,
@@ -126,6 +131,20 @@ public record Finding(
                         List.of();
             };
         }
+    }
+
+    /** Whatever threatens a failover also threatens the loss of the leader's site. */
+    Optional<Answer> effectOn(Question question) {
+        return Optional.ofNullable(effects.get(question))
+                .or(() ->
+                        question == Question.site_loss
+                                ? effectOn(Question.failover)
+                                : Optional.empty());
+    }
+
+    /** Whether every Citus group reports the same. */
+    boolean concernsAllGroups() {
+        return check == Check.etcd || code.equals(Optional.of(SITE_LAYOUT));
     }
 
     public Finding criticalIf(boolean urgent) {

@@ -27,6 +27,7 @@ final class PlannedChanges {
                     Check.sync,
                     Check.lag,
                     Check.timelines,
+                    Check.sites,
                     Check.citus,
                     Check.sql);
 
@@ -72,7 +73,9 @@ final class PlannedChanges {
     }
 
     private static boolean isPassing(Finding finding) {
-        return DISTURBED.contains(finding.check()) && finding.severity() != Finding.Severity.NOTE
+        return DISTURBED.contains(finding.check())
+                        && !finding.concernsAllGroups()
+                        && finding.severity() != Finding.Severity.NOTE
                 || finding.check() == Check.backups
                         && finding.severity() == Finding.Severity.UNKNOWN;
     }

@@ -46,10 +46,11 @@ public record Proofs(ClusterView view, List<Report> reports, Map<Member, MemberF
 
     /** Of the oldest test behind a "yes". All other evidence was gathered just now. */
     Duration age(Question question) {
+        Question tested = question == Question.site_loss ? Question.failover : question;
         return reports.stream()
                 .flatMap(this::tests)
                 .map(Shown::test)
-                .filter(test -> test.proves() && test.kind().question() == question)
+                .filter(test -> test.proves() && test.kind().question() == tested)
                 .flatMap(test -> test.age().stream())
                 .max(Comparator.naturalOrder())
                 .orElse(Duration.ZERO);
@@ -57,7 +58,7 @@ public record Proofs(ClusterView view, List<Report> reports, Map<Member, MemberF
 
     private List<Finding> ofLeader(Report leader) {
         if (own(leader).isEmpty()) {
-            return List.of(withoutTests(leader, Question.values()));
+            return List.of(withoutTests(leader, Question.general()));
         }
         boolean unasked =
                 BackupChecks.coordinates(leader)

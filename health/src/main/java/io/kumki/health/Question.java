@@ -1,10 +1,12 @@
 package io.kumki.health;
 
-/** The three questions that a {@link Verdict} answers, named as in JSON and metrics. */
+/** The questions that a {@link Verdict} answers, named as in JSON and metrics. */
 public enum Question {
     write("Can clients write?"),
     failover("Would we survive the loss of the primary now?"),
-    restore("Could we restore, and to when?");
+    restore("Could we restore, and to when?"),
+    /** Its answer is never better than that to {@link #failover}. */
+    site_loss("Would we survive the loss of a site?");
 
     /** Worst first. */
     public enum Answer {
@@ -25,6 +27,11 @@ public enum Question {
 
     Question(String text) {
         this.text = text;
+    }
+
+    /** Those that apply with and without sites. */
+    static Question[] general() {
+        return new Question[] {write, failover, restore};
     }
 
     public String text() {

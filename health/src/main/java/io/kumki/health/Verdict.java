@@ -98,7 +98,7 @@ public record Verdict(
         groups.forEach((number, group) ->
                 group.findings.forEach(one ->
                         findings.add(
-                                one.check() == Check.etcd ? one : one.about("group " + number))));
+                                one.concernsAllGroups() ? one : one.about("group " + number))));
         for (Question question : Question.values()) {
             groups.entrySet().stream()
                     .map(group ->
@@ -113,6 +113,9 @@ public record Verdict(
                                     Collections.min(List.of(one.answer(), other.answer())),
                                     one.reason() + "; " + other.reason()))
                     .ifPresent(reply -> replies.put(question, reply));
+        }
+        if (groups.values().stream().noneMatch(Verdict::hasSites)) {
+            replies.put(Question.site_loss, SiteChecks.NO_SITES);
         }
         return new Verdict(
                 groups.firstEntry().getValue().time,
@@ -141,8 +144,8 @@ public record Verdict(
         findings.stream()
                 .filter(one -> skipped.contains(one.check()))
                 .forEach(one ->
-                        one.effects()
-                                .keySet()
+                        Stream.of(Question.values())
+                                .filter(question -> effect(one, question).isPresent())
                                 .forEach(question ->
                                         replies.put(
                                                 question,
@@ -171,18 +174,37 @@ public record Verdict(
 
     public Reply reply(Question question) {
         Reply best = atBest(question);
-        if (best.answer() == Answer.off) {
+        // a Citus worker may have sites that the coordinator's group lacks
+        if (best.answer() == Answer.off && question != Question.site_loss) {
             return best;
         }
         Stream<Reply> found =
                 findings.stream()
+                        .sorted(Comparator.comparing(one -> !one.effects().containsKey(question)))
                         .flatMap(one ->
-                                Optional.ofNullable(one.effects().get(question))
+                                effect(one, question)
                                         .map(answer -> new Reply(answer, one.problem()))
                                         .stream());
         return Stream.concat(found, Stream.of(best))
                 .min(Comparator.comparing(Reply::answer))
                 .orElseThrow();
+    }
+
+    /** Those to show to a person. A cluster without sites has three. */
+    public List<Question> questions() {
+        return List.of(hasSites() ? Question.values() : Question.general());
+    }
+
+    private boolean hasSites() {
+        return !atBest.getOrDefault(Question.site_loss, SiteChecks.NO_SITES)
+                .equals(SiteChecks.NO_SITES);
+    }
+
+    /** A question that doesn't apply inherits nothing from another one. */
+    private Optional<Answer> effect(Finding finding, Question question) {
+        return atBest(question).answer() == Answer.off
+                ? Optional.ofNullable(finding.effects().get(question))
+                : finding.effectOn(question);
     }
 
     private Reply atBest(Question question) {

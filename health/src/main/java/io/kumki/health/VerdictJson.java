@@ -59,6 +59,9 @@ public final class VerdictJson {
                 .forEach((name, left) -> {
                     Map<String, Object> fields =
                             new TreeMap<>(Map.of("name", name.value(), "state", "vanished"));
+                    evidence.sites()
+                            .siteOf(name)
+                            .ifPresent(site -> fields.put("site", site.value()));
                     left.ifPresent(time -> fields.put("left", time.toString()));
                     members.add(fields);
                 });
@@ -69,6 +72,7 @@ public final class VerdictJson {
         Map<String, Object> fields = new LinkedHashMap<>();
         fields.put("name", report.name());
         fields.put("state", report.state());
+        report.member().site().ifPresent(site -> fields.put("site", site.value()));
         leader.filter(head -> head.running() && report.running() && !head.equals(report))
                 .ifPresent(head ->
                         fields.put(

@@ -25,7 +25,7 @@ public final class WorkerVerdicts {
                             .note(
                                     "group " + group + " reports no verdict",
                                     "This needs a newer Kumki there.")
-                            .answers(Answer.unknown, Question.values()));
+                            .answers(Answer.unknown, Question.general()));
         }
         List<Finding> findings =
                 new ArrayList<>(
@@ -38,8 +38,11 @@ public final class WorkerVerdicts {
                                 .toList());
         for (Question question : Question.values()) {
             JsonNode reply = verdict.path("answers").path(question.name());
-            if (!GOOD.contains(reply.path("answer").asText())
-                    && findings.stream().noneMatch(one -> one.effects().containsKey(question))) {
+            // an older agent has no such answer, and the coordinator reports its missing site
+            boolean older = question == Question.site_loss && reply.isMissingNode();
+            if (!older
+                    && !GOOD.contains(reply.path("answer").asText())
+                    && findings.stream().noneMatch(one -> one.effectOn(question).isPresent())) {
                 findings.add(
                         Check.citus
                                 .note(
@@ -48,14 +51,14 @@ public final class WorkerVerdicts {
                                 .answers(Answer.unknown, question));
             }
         }
-        // all groups share one etcd, which the coordinator checks itself
-        findings.removeIf(one -> one.check() == Check.etcd && one.severity() != Severity.CRITICAL);
+        // all groups share one etcd and one map of sites, which the coordinator checks itself
+        findings.removeIf(one -> one.concernsAllGroups() && one.severity() != Severity.CRITICAL);
         return findings;
     }
 
     public static Finding missing(int group, String why) {
         return Check.citus
                 .unknown("group " + group + " wasn't checked: " + why, "Run kumkictl doctor.")
-                .answers(Answer.unknown, Question.values());
+                .answers(Answer.unknown, Question.general());
     }
 }

@@ -1,6 +1,7 @@
 package io.kumki.health;
 
 import com.fasterxml.jackson.databind.node.ObjectNode;
+import io.kumki.dcs.EtcdMember;
 import io.kumki.dcs.OperatorStore.ServerHealth;
 import io.kumki.dcs.OperatorStore.StoreHealth;
 import io.kumki.dcs.cluster.ClusterView;
@@ -9,6 +10,8 @@ import io.kumki.dcs.cluster.Leadership;
 import io.kumki.dcs.cluster.Member;
 import io.kumki.dcs.cluster.MemberName;
 import io.kumki.dcs.cluster.Roster;
+import io.kumki.dcs.cluster.Site;
+import io.kumki.dcs.cluster.Tags;
 import io.kumki.dcs.cluster.Verified;
 import io.kumki.dcs.json.ConfigJson;
 import io.kumki.dcs.json.SyncJson;
@@ -18,6 +21,7 @@ import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
 import java.util.SortedMap;
@@ -41,6 +45,9 @@ final class Scene {
     Optional<Verified> verified = Optional.empty();
     final List<Report> reports = new ArrayList<>();
     final List<ServerHealth> etcd = new ArrayList<>();
+    final List<EtcdMember> etcdMembers = new ArrayList<>();
+    List<Member> citusMembers = List.of();
+    Hosts hosts = Hosts.AS_WRITTEN;
     private final Map<Member, MemberFacts> facts = new LinkedHashMap<>();
 
     Scene() {
@@ -62,6 +69,8 @@ final class Scene {
                             ? "'xlog': {'location': 9000000}, 'backup': {'last_success': '2030-01-01T01:00:00Z', 'age_seconds': 39600, 'interval_seconds': 86400}"
                             : "'replication_state': 'streaming', 'xlog': {'replayed_location': 9000000, 'received_since_start': true}");
             facts(i, "'archived_until': '2030-01-01T11:59:00Z'");
+            etcdMembers.add(
+                    new EtcdMember("e" + i, List.of("192.0.2." + i), EtcdMember.State.ANSWERS));
             etcd.add(
                     new ServerHealth(
                             "http://192.0.2." + i + ":2379",
@@ -102,6 +111,58 @@ final class Scene {
                                         + fields)));
     }
 
+    /** Gives the first members these sites. */
+    void sites(String... names) {
+        for (int i = 0; i < names.length; i++) {
+            replace(i, reports.get(i).member().withSite(Site.parse(names[i])));
+        }
+    }
+
+    void tag(int member, String name, Object value) {
+        Member old = reports.get(member).member();
+        replace(
+                member,
+                new Member(
+                                old.name(),
+                                old.addresses(),
+                                old.status(),
+                                old.wal(),
+                                Tags.of(Map.of(name, value)),
+                                0)
+                        .withSite(old.site()));
+    }
+
+    void replace(int index, Member member) {
+        Report old = reports.get(index);
+        reports.set(
+                index,
+                new Report(
+                        member,
+                        old.status(),
+                        old.failure(),
+                        old.clockOffset(),
+                        old.certificateEnd()));
+        facts.put(member, Objects.requireNonNull(facts.remove(old.member())));
+        SortedMap<MemberName, Member> members = new TreeMap<>(view.members());
+        members.put(member.name(), member);
+        view = view.withMembers(members);
+        roster = roster.placing(members.values());
+    }
+
+    void sync(String standbys, int quorum) {
+        view =
+                view.withSync(
+                        SyncJson.read(
+                                        text(
+                                                "'leader': 'postgresql0', 'quorum': "
+                                                        + quorum
+                                                        + ", 'sync_standby': '"
+                                                        + standbys
+                                                        + "'"),
+                                        1)
+                                .value());
+    }
+
     void silence(int member) {
         reports.set(member, Report.failed(reports.get(member).member(), "refused"));
     }
@@ -121,7 +182,10 @@ final class Scene {
                 roster,
                 changes,
                 verified,
-                Optional.of(new StoreHealth(3, etcd)),
+                Optional.of(
+                        new StoreHealth(3, etcd, false, List.of(), Optional.empty(), etcdMembers)),
+                citusMembers,
+                hosts,
                 NOW);
     }
 
@@ -133,7 +197,7 @@ final class Scene {
     String summary() {
         Verdict verdict = verdict();
         return verdict.status()
-                + Stream.of(Question.values())
+                + Stream.of(Question.general())
                         .map(question -> " " + verdict.reply(question).answer())
                         .collect(Collectors.joining());
     }

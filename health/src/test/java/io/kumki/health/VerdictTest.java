@@ -40,7 +40,7 @@ class VerdictTest {
     void aHealthyClusterHasNoFindingAndThreeReasons() {
         assertThat(scene.verdict().findings()).isEmpty();
         assertThat(scene.summary()).isEqualTo("healthy yes yes yes");
-        assertThat(Question.values())
+        assertThat(scene.verdict().questions())
                 .extracting(question -> scene.verdict().reply(question).reason())
                 .containsExactly(
                         "postgresql0 is the primary; checked just now",

@@ -1822,7 +1822,7 @@ components:
         time: {type: string}
         answers:
           type: object
-          description: for write, failover and restore
+          description: for write, failover, restore and site_loss
           additionalProperties:
             type: object
             properties:
@@ -1841,6 +1841,7 @@ components:
             properties:
               name: {type: string}
               state: {type: string, description: 'as in /patroni, or unreachable, or vanished'}
+              site: {type: string}
               left: {type: string}
               replay_lag: {type: integer}
               poolers: {type: array, items: {type: object, additionalProperties: true}}

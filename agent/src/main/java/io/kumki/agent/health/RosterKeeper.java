@@ -4,24 +4,27 @@ import io.kumki.agent.ha.model.Situation;
 import io.kumki.dcs.OperatorStore;
 import io.kumki.dcs.WriteOutcome;
 import io.kumki.dcs.cluster.Leadership;
+import io.kumki.dcs.cluster.Member;
 import io.kumki.dcs.cluster.MemberName;
 import io.kumki.dcs.cluster.Roster;
 import io.vertx.core.Future;
+import java.util.Collection;
+import java.util.List;
 import java.util.Optional;
 import java.util.Set;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Keeps the {@link Roster} while this member leads. It calls etcd only when members have come or
- * gone. Loop's context only.
+ * Keeps the {@link Roster} while this member leads. It calls etcd only when members have come, gone
+ * or moved. Loop's context only.
  */
 public final class RosterKeeper {
 
     private static final Logger LOG = LoggerFactory.getLogger(RosterKeeper.class);
 
     /** A new term of the leader key may mean a new etcd. */
-    private record Seen(long term, Set<MemberName> members) {}
+    private record Seen(long term, Set<MemberName> members, List<Optional<Roster.Place>> places) {}
 
     private final OperatorStore store;
     private Optional<Seen> stored = Optional.empty();
@@ -38,14 +41,19 @@ public final class RosterKeeper {
                 || !(s.cluster().leadership() instanceof Leadership.Held held)) {
             return;
         }
-        Seen seen = new Seen(held.createRevision(), s.cluster().members().keySet());
+        Collection<Member> members = s.cluster().members().values();
+        Seen seen =
+                new Seen(
+                        held.createRevision(),
+                        s.cluster().members().keySet(),
+                        members.stream().map(Roster.Place::of).toList());
         if (stored.equals(Optional.of(seen))) {
             return;
         }
         writing = true;
         store.readRoster()
                 .compose(old -> {
-                    Roster next = old.seeing(seen.members(), s.wallClock());
+                    Roster next = old.seeing(seen.members(), s.wallClock()).placing(members);
                     return next.equals(old)
                             ? Future.succeededFuture(true)
                             : store.putRoster(next).map(WriteOutcome.Applied.class::isInstance);

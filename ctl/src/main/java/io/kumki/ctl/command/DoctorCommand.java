@@ -66,7 +66,7 @@ final class DoctorCommand extends ClusterCommand {
             }
             print(summary(verdict));
             print("");
-            for (Question question : Question.values()) {
+            for (Question question : verdict.questions()) {
                 Verdict.Reply reply = verdict.reply(question);
                 print(
                         "%-46s %s: %s"

@@ -1,6 +1,7 @@
 package io.kumki.dcs.cluster;
 
 import java.net.URI;
+import java.net.URISyntaxException;
 import java.util.Optional;
 import java.util.OptionalInt;
 import java.util.regex.Matcher;
@@ -20,6 +21,15 @@ public record UrlPlace(String host, OptionalInt port) {
     private static final Pattern AUTHORITY =
             Pattern.compile(
                     "(?:[^@]*@)?(?:\\[(?<ipv6>[^\\[\\]]+)\\]|(?<name>[^:@\\[\\]]+))(?::(?<port>[0-9]{1,5})?)?");
+
+    /** Like {@link #of}, and also empty if the text is no URL. */
+    public static Optional<UrlPlace> parse(String url) {
+        try {
+            return of(new URI(url));
+        } catch (URISyntaxException _) {
+            return Optional.empty();
+        }
+    }
 
     /** Empty if the URL names no host, or several. */
     public static Optional<UrlPlace> of(URI url) {

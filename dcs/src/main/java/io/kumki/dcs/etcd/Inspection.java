@@ -1,25 +1,31 @@
 package io.kumki.dcs.etcd;
 
 import io.etcd.jetcd.api.MaintenanceGrpc;
+import io.etcd.jetcd.api.Member;
 import io.etcd.jetcd.api.MemberListRequest;
 import io.etcd.jetcd.api.RangeRequest;
 import io.etcd.jetcd.api.StatusRequest;
 import io.grpc.MethodDescriptor;
 import io.grpc.Status;
+import io.kumki.dcs.EtcdMember;
 import io.kumki.dcs.OperatorStore.Scope;
 import io.kumki.dcs.OperatorStore.ServerHealth;
 import io.kumki.dcs.OperatorStore.StoreHealth;
+import io.kumki.dcs.cluster.UrlPlace;
 import io.kumki.dcs.etcd.EtcdCalls.Repeat;
 import io.vertx.core.Context;
 import io.vertx.core.Future;
 import io.vertx.core.Promise;
+import java.net.URI;
 import java.time.Duration;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;
+import java.util.OptionalLong;
 import java.util.function.LongSupplier;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
+import java.util.stream.Stream;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -85,37 +91,87 @@ record Inspection(
                                             .filter(member -> !member.getIsLearner())
                                             .count();
                     return Future.all(endpoints.inOrder().stream().map(this::check).toList())
+                            .map(all -> all.<Checked>list())
                             .map(all ->
                                     new StoreHealth(
                                             voters,
-                                            all.list(),
+                                            all.stream().map(Checked::health).toList(),
                                             !discovers,
                                             unprotected,
-                                            Optional.empty()));
+                                            Optional.empty(),
+                                            answer.message().getMembersList().stream()
+                                                    .map(member -> describe(member, all))
+                                                    .toList()));
                 });
     }
 
+    /**
+     * @param answeredBy the ID of the member that answered there
+     */
+    private record Checked(URI uri, ServerHealth health, OptionalLong answeredBy) {}
+
+    private static EtcdMember describe(Member member, List<Checked> checked) {
+        List<String> hosts =
+                Stream.concat(
+                                member.getClientURLsList().stream(),
+                                member.getPeerURLsList().stream())
+                        .flatMap(text -> MemberUrls.parse(text).stream())
+                        .flatMap(uri -> UrlPlace.of(uri).stream())
+                        .map(UrlPlace::host)
+                        .distinct()
+                        .toList();
+        return new EtcdMember(member.getName(), hosts, state(member, checked));
+    }
+
+    private static EtcdMember.State state(Member member, List<Checked> checked) {
+        if (member.getIsLearner()) {
+            return EtcdMember.State.LEARNER;
+        }
+        if (checked.stream()
+                .anyMatch(one -> one.answeredBy().equals(OptionalLong.of(member.getID())))) {
+            return EtcdMember.State.ANSWERS;
+        }
+        boolean failed =
+                member.getClientURLsList().stream()
+                        .flatMap(text -> MemberUrls.parse(text).stream())
+                        .anyMatch(uri ->
+                                checked.stream()
+                                        .anyMatch(one ->
+                                                one.uri().equals(uri)
+                                                        && one.answeredBy().isEmpty()));
+        return failed || member.getName().isEmpty()
+                ? EtcdMember.State.SILENT
+                : EtcdMember.State.UNCHECKED;
+    }
+
     /** The first call pays for the connection, so the second one is timed. */
-    private Future<ServerHealth> check(Endpoint endpoint) {
+    private Future<Checked> check(Endpoint endpoint) {
         RangeRequest read =
                 RangeRequest.newBuilder().setKey(EtcdApi.bytes(path.key("leader"))).build();
         return alarms(endpoint)
                 .compose(alarms -> {
                     long startNanos = nanoClock.getAsLong();
                     return send(endpoint, EtcdApi.RANGE.grpc(), read)
-                            .map(_ ->
-                                    new ServerHealth(
-                                            endpoint.toString(),
-                                            Optional.of(
-                                                    Duration.ofNanos(
-                                                            nanoClock.getAsLong() - startNanos)),
-                                            alarms));
+                            .map(answer ->
+                                    new Checked(
+                                            endpoint.uri(),
+                                            new ServerHealth(
+                                                    endpoint.toString(),
+                                                    Optional.of(
+                                                            Duration.ofNanos(
+                                                                    nanoClock.getAsLong()
+                                                                            - startNanos)),
+                                                    alarms),
+                                            OptionalLong.of(answer.getHeader().getMemberId())));
                 })
                 .otherwise(failure ->
-                        new ServerHealth(
-                                endpoint.toString(),
-                                Optional.empty(),
-                                List.of(EtcdCalls.text(failure))));
+                        new Checked(
+                                endpoint.uri(),
+                                new ServerHealth(
+                                        endpoint.toString(),
+                                        Optional.empty(),
+                                        List.of(EtcdCalls.text(failure))),
+                                OptionalLong.empty()));
     }
 
     /** Some versions of etcd show the status only to the role root. */

@@ -2,6 +2,7 @@ package io.kumki.dcs.json;
 
 import io.kumki.dcs.cluster.MemberName;
 import io.kumki.dcs.cluster.Roster;
+import io.kumki.dcs.cluster.Site;
 import java.time.DateTimeException;
 import java.time.Instant;
 import java.util.LinkedHashMap;
@@ -10,10 +11,11 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.SortedMap;
 import java.util.TreeMap;
+import org.jspecify.annotations.Nullable;
 
 /**
- * The key {@code why/roster}, such as <code>{"pg-1":{},"pg-2":{"left":1798507200}}</code>. Patroni
- * ignores it.
+ * The key {@code why/roster}, such as <code>{"pg-1":{},"pg-2":{"left":1798507200}}</code>. A member
+ * with a site also has {@code site} and {@code hosts}. Patroni ignores the key.
  */
 public final class RosterJson {
 
@@ -22,11 +24,16 @@ public final class RosterJson {
     public static String write(Roster roster) {
         Map<String, Object> members = new LinkedHashMap<>();
         roster.members()
-                .forEach((name, left) ->
-                        members.put(
-                                name.value(),
-                                left.map(time -> Map.of("left", time.getEpochSecond()))
-                                        .orElse(Map.of())));
+                .forEach((name, left) -> {
+                    Map<String, Object> fields = new LinkedHashMap<>();
+                    left.ifPresent(time -> fields.put("left", time.getEpochSecond()));
+                    Roster.Place place = roster.places().get(name);
+                    if (place != null) {
+                        fields.put("site", place.site().value());
+                        fields.put("hosts", place.hosts());
+                    }
+                    members.put(name.value(), fields);
+                });
         return JsonText.write(members);
     }
 
@@ -45,9 +52,25 @@ public final class RosterJson {
                                             && fields.get("left") instanceof Number seconds
                                     ? Optional.of(Instant.ofEpochSecond(seconds.longValue()))
                                     : Optional.empty()));
-            return new Parsed<>(new Roster(members, modRevision), List.of());
+            SortedMap<MemberName, Roster.Place> places = new TreeMap<>();
+            object.forEach((name, value) ->
+                    place(value)
+                            .ifPresent(place ->
+                                    places.put(new MemberName(String.valueOf(name)), place)));
+            return new Parsed<>(new Roster(members, places, modRevision), List.of());
         } catch (IllegalArgumentException | DateTimeException e) {
             return Parsed.poor(empty, String.valueOf(e.getMessage()));
         }
+    }
+
+    private static Optional<Roster.Place> place(@Nullable Object value) {
+        return value instanceof Map<?, ?> fields
+                        && fields.get("site") instanceof String name
+                        && fields.get("hosts") instanceof List<?> hosts
+                ? Site.parse(name)
+                        .map(site ->
+                                new Roster.Place(
+                                        site, hosts.stream().map(String::valueOf).toList()))
+                : Optional.empty();
     }
 }
