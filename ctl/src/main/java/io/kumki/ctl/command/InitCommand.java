@@ -13,7 +13,6 @@ import io.kumki.ctl.setup.Machine;
 import io.kumki.ctl.setup.Revision;
 import io.kumki.ctl.setup.StorageOptions;
 import io.kumki.ctl.setup.Syntax;
-import io.kumki.dcs.cluster.FastFailover;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -35,6 +34,9 @@ import picocli.CommandLine.Parameters;
         description = "Write the secrets of a new cluster, and a bundle for each machine.")
 final class InitCommand extends SetupCommand {
 
+    /** A primary and a standby. */
+    private static final int PAIR = 2;
+
     @Parameters(index = "0", paramLabel = "CLUSTER_NAME", description = "such as shop")
     private String name = "";
 
@@ -43,8 +45,14 @@ final class InitCommand extends SetupCommand {
             arity = "1..*",
             paramLabel = "NAME=ADDRESS",
             description =
-                    "the machines, such as pg-1=10.0.0.1. The first three run etcd. For Citus, give each its group, such as pg-1=10.0.0.1,group=0 for the coordinator")
+                    "the machines, such as pg-1=10.0.0.1. Three of them run etcd. With zones or data centres, write pg-1=10.0.0.1@SITE. For Citus, give each its group, such as pg-1=10.0.0.1,group=0 for the coordinator")
     private List<String> machines = new ArrayList<>();
+
+    @Option(
+            names = "--witness",
+            paramLabel = "NAME=ADDRESS",
+            description = "a machine that runs only etcd, such as w=10.0.0.3 or w=10.0.0.3@SITE")
+    private @Nullable String witness;
 
     @Option(
             names = "--backups",
@@ -144,18 +152,15 @@ final class InitCommand extends SetupCommand {
         if (noBackups == (backups != null) || (noBackups && storage != null)) {
             throw wrongUsage("Give either --backups PATH or --no-backups.");
         }
-        if (fastFailover && machines.size() < FastFailover.FEWEST_MEMBERS) {
-            throw wrongUsage("--fast-failover needs at least three machines.");
-        }
         Syntax.NAME.check("the cluster's name", name);
         Layout layout =
-                Layout.founding(machines.stream().map(Machine::parse).toList(), networks, etcd);
-        List<Integer> small = groupsWithFewerThan(FastFailover.FEWEST_MEMBERS, layout);
-        if (fastFailover && !small.isEmpty()) {
-            throw wrongUsage(
-                    "--fast-failover needs at least three machines in each group, but group "
-                            + small.getFirst()
-                            + " has fewer.");
+                Layout.founding(
+                        machines.stream().map(Machine::parse).toList(),
+                        Optional.ofNullable(witness).map(Machine::parse),
+                        networks,
+                        etcd);
+        if (fastFailover) {
+            requireSuitsFastFailover(layout);
         }
         Description cluster =
                 new Description(
@@ -188,7 +193,7 @@ final class InitCommand extends SetupCommand {
         printBundles(
                 directory,
                 directory.create(cluster, options, externalEtcd(), session().clock().instant()));
-        for (int group : groupsWithFewerThan(2, layout)) {
+        for (int group : groupsWithoutStandby(layout)) {
             console()
                     .printError(
                             "Warning: group %d has only one machine, so no standby can take over from it."
@@ -220,9 +225,23 @@ final class InitCommand extends SetupCommand {
                                         : " and the passphrase, without which no backup can be restored"));
     }
 
-    private static List<Integer> groupsWithFewerThan(int machines, Layout layout) {
+    private void requireSuitsFastFailover(Layout layout) {
+        if (layout.machines().size() < PAIR || layout.etcdMachines().size() == 1) {
+            throw wrongUsage(
+                    "--fast-failover needs at least three machines, or two and a --witness.");
+        }
+        List<Integer> small = groupsWithoutStandby(layout);
+        if (!small.isEmpty()) {
+            throw wrongUsage(
+                    "--fast-failover needs at least two machines in each group, but group "
+                            + small.getFirst()
+                            + " has fewer.");
+        }
+    }
+
+    private static List<Integer> groupsWithoutStandby(Layout layout) {
         return layout.groups().stream()
-                .filter(group -> layout.machinesOf(OptionalInt.of(group)).size() < machines)
+                .filter(group -> layout.machinesOf(OptionalInt.of(group)).size() < PAIR)
                 .toList();
     }
 

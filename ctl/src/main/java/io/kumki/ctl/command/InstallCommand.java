@@ -1,8 +1,9 @@
 package io.kumki.ctl.command;
 
 import io.kumki.ctl.install.InstallRequest;
+import io.kumki.ctl.install.Installation;
 import io.kumki.ctl.install.Installer;
-import io.kumki.ctl.setup.Bundle;
+import io.kumki.ctl.setup.BundleFile;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -14,7 +15,7 @@ import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
-/** Turns a bundle into a running member. A later run replaces the certificates. */
+/** Turns a bundle into a running member or witness. A later run replaces the certificates. */
 @Command(
         name = "install",
         sortOptions = false,
@@ -104,11 +105,10 @@ final class InstallCommand extends SetupCommand {
         if (check && root != null) {
             throw wrongUsage("Give only one of --check and --root.");
         }
-        Bundle bundle = Bundle.read(file);
-        Installer installer =
-                new Installer(
+        Installation installer =
+                Installation.of(
                         session(),
-                        bundle,
+                        BundleFile.read(file),
                         new InstallRequest(
                                 Optional.ofNullable(binDir),
                                 Optional.ofNullable(dataDir),

@@ -7,6 +7,7 @@ import io.kumki.ctl.setup.Machine;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Optional;
 import java.util.OptionalInt;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
@@ -23,7 +24,9 @@ import picocli.CommandLine.Parameters;
         subcommands = {
             MachineCommand.Add.class,
             MachineCommand.Remove.class,
-            MachineCommand.ReplaceAll.class
+            MachineCommand.ReplaceAll.class,
+            PlacementCommands.SetSites.class,
+            PlacementCommands.MoveEtcd.class
         })
 final class MachineCommand extends CtlCommand {
 
@@ -36,7 +39,7 @@ final class MachineCommand extends CtlCommand {
 
     @Override
     public Integer call() {
-        throw wrongUsage("Missing command: add, remove or replace-all.");
+        throw wrongUsage("Missing command: add, remove, replace-all, site or move-etcd.");
     }
 
     private static String stop(String name) {
@@ -45,7 +48,13 @@ final class MachineCommand extends CtlCommand {
                 + " still runs, switch over if it leads, and run there: systemctl disable --now kumki";
     }
 
-    private static String numbered(List<String> steps) {
+    private static String forget(Machine old) {
+        return "On another member, run: kumkictl forget "
+                + old.name()
+                + (old.group().isPresent() ? " --group " + old.group().getAsInt() : "");
+    }
+
+    static String numbered(List<String> steps) {
         return IntStream.range(0, steps.size())
                 .mapToObj(i -> (i + 1) + ". " + steps.get(i))
                 .collect(Collectors.joining("\n"));
@@ -58,7 +67,7 @@ final class MachineCommand extends CtlCommand {
         @Parameters(
                 paramLabel = "NAME=ADDRESS",
                 description =
-                        "such as pg-4=10.0.0.4. With Citus, add its group, which may be new: pg-4=10.0.0.4,group=2")
+                        "such as pg-4=10.0.0.4, or pg-4=10.0.0.4@SITE. With Citus, add its group, which may be new: pg-4=10.0.0.4,group=2")
         private String given = "";
 
         @Option(
@@ -68,35 +77,70 @@ final class MachineCommand extends CtlCommand {
                         "the machine that leaves. The new one takes over its etcd server and its group")
         private @Nullable String replaces;
 
+        @Option(names = "--witness", description = "the new machine runs only etcd")
+        private boolean witness;
+
         @Override
         void run() throws IOException {
             Machine machine = Machine.parse(given);
+            Relocation change = relocate(layout -> changed(layout, machine));
+            print(numbered(witness ? witnessSteps(change) : steps(change, machine)));
+            if (replaces != null) {
+                print(STILL_VALID);
+            }
+        }
+
+        private Layout changed(Layout layout, Machine machine) {
             String old = replaces;
-            Description after =
-                    update(cluster ->
-                            cluster.with(
-                                    old == null
-                                            ? cluster.layout().adding(machine)
-                                            : cluster.layout().replacing(old, machine)));
-            Machine added = after.layout().machine(machine.name());
-            boolean alone =
-                    added.group().isPresent()
-                            && after.layout().machinesOf(added.group()).size() == 1;
+            if (old == null) {
+                return witness ? layout.addingWitness(machine) : layout.adding(machine);
+            }
+            return witness
+                    ? layout.replacingByWitness(old, machine)
+                    : layout.replacing(old, machine);
+        }
+
+        private List<String> witnessSteps(Relocation change) {
+            Optional<Machine> member =
+                    Optional.ofNullable(replaces)
+                            .map(change.before()::machine)
+                            .filter(old -> !change.before().isWitness(old));
             List<String> steps = new ArrayList<>();
-            if (old != null && alone) {
+            member.ifPresent(old -> steps.add(stop(old.name()) + " etcd"));
+            steps.addAll(change.etcdSteps());
+            member.ifPresent(old ->
+                    steps.addAll(
+                            List.of(
+                                    forget(old),
+                                    old.isWorker() ? UPDATE_PROMETHEUS : UPDATE_CLIENTS)));
+            return steps;
+        }
+
+        private List<String> steps(Relocation change, Machine machine) {
+            String old = replaces;
+            Layout after = change.after();
+            Machine added = after.machine(machine.name());
+            boolean alone =
+                    added.group().isPresent() && after.machinesOf(added.group()).size() == 1;
+            List<String> steps = new ArrayList<>();
+            boolean replacesMember =
+                    old != null && !change.before().isWitness(change.before().machine(old));
+            if (replacesMember && alone) {
                 steps.add(
                         "%s was its group's only machine, so the new one has no member to copy. If %1$s still has its data, first add a second machine to the group. Otherwise the next installation needs --recover: see docs/tasks/citus-backup.md."
                                 .formatted(old));
             }
             if (old != null) {
-                steps.add(stop(old) + (added.etcd() ? " etcd" : ""));
+                steps.add(
+                        replacesMember
+                                ? stop(old) + (added.etcd() ? " etcd" : "")
+                                : Relocation.stopEtcd(old));
             }
             steps.add("On the new machine, run: kumkictl install " + machine.name() + ".kumki");
             if (added.etcd()) {
-                steps.add(
-                        "Install the other machines' new bundles too, which have the new list of etcd servers.");
+                steps.add(Relocation.INSTALL_OTHERS);
             }
-            if (old == null && alone) {
+            if (!replacesMember && alone) {
                 int group = added.group().orElseThrow();
                 steps.add(
                         "Give the new group a standby: kumkictl machine add NAME=ADDRESS,group="
@@ -104,35 +148,33 @@ final class MachineCommand extends CtlCommand {
                 steps.add("To move shards to it, run on any member: kumkictl citus add " + group);
             }
             steps.add(added.isWorker() ? UPDATE_PROMETHEUS : UPDATE_CLIENTS);
-            print(numbered(steps));
-            if (old != null) {
-                print(STILL_VALID);
-            }
+            return steps;
         }
     }
 
     @Command(
             name = "remove",
             description =
-                    "Remove a machine without etcd from the description, and print the next steps.")
+                    "Remove the witness or a machine without etcd from the description, and print the next steps.")
     static final class Remove extends SetupCommand.Change {
         @Parameters(paramLabel = "NAME", description = "the machine that leaves")
         private String name = "";
 
         @Override
         void run() throws IOException {
-            Layout after =
-                    update(cluster -> cluster.with(cluster.layout().removing(name))).layout();
-            print(numbered(steps(after.retired().getLast(), after)));
+            Relocation change = relocate(layout -> layout.removing(name));
+            Machine old = change.before().machine(name);
+            print(
+                    numbered(
+                            change.before().isWitness(old)
+                                    ? change.etcdSteps()
+                                    : steps(old, change.after())));
             print(STILL_VALID);
         }
 
         private static List<String> steps(Machine old, Layout after) {
             OptionalInt group = old.group();
-            String forget =
-                    "On another member, run: kumkictl forget "
-                            + old.name()
-                            + (group.isPresent() ? " --group " + group.getAsInt() : "");
+            String forget = forget(old);
             if (!old.isWorker()) {
                 return List.of(UPDATE_CLIENTS, stop(old.name()), forget);
             }
@@ -161,8 +203,14 @@ final class MachineCommand extends CtlCommand {
                 arity = "1..*",
                 paramLabel = "NAME=ADDRESS",
                 description =
-                        "the new machines. The first three run etcd. With Citus, add ,group=N to each")
+                        "the new machines. Three of them run etcd. With sites, add @SITE to each, and with Citus ,group=N")
         private List<String> machines = new ArrayList<>();
+
+        @Option(
+                names = "--witness",
+                paramLabel = "NAME=ADDRESS",
+                description = "a new machine that runs only etcd")
+        private @Nullable String witness;
 
         @Option(
                 names = "--members-network",
@@ -205,13 +253,11 @@ final class MachineCommand extends CtlCommand {
             Layout layout =
                     Layout.founding(
                             given,
+                            Optional.ofNullable(witness).map(Machine::parse),
                             networks.isEmpty() ? cluster.layout().networksWith(given) : networks,
                             cluster.layout().externalEtcd());
             cluster.layout().requireSameGroups(layout);
-            print(
-                    "This drops the machines "
-                            + cluster.layout().machines()
-                            + " from the description.");
+            print("This drops the machines " + cluster.layout().all() + " from the description.");
             if (!force && !console().confirm("Are they all lost?")) {
                 throw new AbortedException();
             }

@@ -5,10 +5,14 @@ import io.kumki.ctl.setup.Bundle;
 import io.kumki.ctl.setup.ClusterDirectory;
 import io.kumki.ctl.setup.Description;
 import io.kumki.ctl.setup.Disk;
+import io.kumki.ctl.setup.Layout;
+import io.kumki.ctl.setup.Machine;
+import io.kumki.ctl.setup.Sites;
 import java.io.IOException;
 import java.nio.file.FileSystemException;
 import java.nio.file.Path;
 import java.time.Instant;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.function.UnaryOperator;
 import picocli.CommandLine.Option;
@@ -41,27 +45,29 @@ abstract class SetupCommand extends CtlCommand {
                                 first.cluster().revision().number(),
                                 first.cluster().name(),
                                 first.validUntil()));
-        bundles.forEach(bundle ->
-                print(
-                        "  "
-                                + directory.bundleFile(bundle.machine())
-                                + "  for "
-                                + bundle.machine().address()
-                                + bundle.machine().group().stream()
-                                        .mapToObj(group -> ", in group " + group)
-                                        .findFirst()
-                                        .orElse("")
-                                + (bundle.machine().etcd() ? ", with etcd" : "")));
+        Layout layout = first.cluster().layout();
+        for (Machine machine : layout.all()) {
+            print("  " + directory.bundleFile(machine) + "  for " + purpose(machine, layout));
+        }
         if (ClusterDirectory.limitedByCa(first)) {
             console()
                     .printError(
                             "Warning: the CA ends then too. Replace it as in docs/tasks/replace-ca.md.");
         }
-        if (first.cluster().layout().etcdMachines().size() == 1) {
+        if (layout.etcdMachines().size() == 1) {
             console()
                     .printError(
-                            "Warning: only one machine runs etcd, so its failure stops all writes. A production cluster must begin with three.");
+                            "Warning: only one machine runs etcd, so its failure stops all writes. A production cluster needs three machines, one of which may be a --witness.");
         }
+        Sites.warnings(layout).forEach(warning -> console().printError("Warning: " + warning));
+    }
+
+    private static String purpose(Machine machine, Layout layout) {
+        String etcd = machine.etcd() ? ", with etcd" : "";
+        return machine.address()
+                + machine.site().map(site -> ", in the site " + site).orElse("")
+                + (machine.group().isPresent() ? ", in group " + machine.group().getAsInt() : "")
+                + (layout.isWitness(machine) ? ", a witness with only etcd" : etcd);
     }
 
     /** A command that writes the next revision of an existing directory. */
@@ -83,6 +89,16 @@ abstract class SetupCommand extends CtlCommand {
 
         Description update(UnaryOperator<Description> change) throws IOException {
             return write((directory, now) -> directory.update(change, now)).cluster();
+        }
+
+        Relocation relocate(UnaryOperator<Layout> change) throws IOException {
+            List<Layout> before = new ArrayList<>();
+            Description after =
+                    update(cluster -> {
+                        before.add(cluster.layout());
+                        return cluster.with(change.apply(cluster.layout()));
+                    });
+            return new Relocation(before.getFirst(), after.layout());
         }
 
         /** Returns one of the new bundles. */

@@ -20,9 +20,7 @@ import io.kumki.health.Readiness;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.Collections;
-import java.util.EnumMap;
 import java.util.List;
-import java.util.Map;
 import java.util.Optional;
 import java.util.OptionalInt;
 import java.util.Set;
@@ -31,24 +29,19 @@ import java.util.TreeSet;
 /** Waits until an installed machine does its work, and says how far it is. */
 public final class Arrival {
 
-    /** A service that systemd has restarted this often during the wait won't start. */
-    private static final int TOO_MANY_RESTARTS = 3;
-
     private static final Duration RELOAD_LIMIT = Duration.ofSeconds(30);
 
     /** A member's key ends with its lease, after 30 s by default. */
     private static final Duration LEASE_LIMIT = Duration.ofSeconds(60);
 
-    private static final String STARTING = " is starting";
-
     private final Session session;
     private final Bundle bundle;
-    private final Map<SystemdUnit, Integer> restarts = new EnumMap<>(SystemdUnit.class);
+    private final ServiceWatch services;
 
     public Arrival(Session caller, Bundle bundle) {
         this.session = caller.withConfig(MachineFiles.NODE);
         this.bundle = bundle;
-        SystemdUnit.of(bundle.machine()).forEach(unit -> restarts.put(unit, unit.restarts()));
+        services = new ServiceWatch(SystemdUnit.of(bundle.machine()));
     }
 
     /**
@@ -64,7 +57,7 @@ public final class Arrival {
                         Waiting.until(
                                 session,
                                 limit,
-                                () -> startingService().or(() -> obstacle(cluster)));
+                                () -> services.starting().or(() -> obstacle(cluster)));
                 if (recovers && obstacle.isPresent() && etcdOutlivesMachines(bundle)) {
                     requireNoLostCluster(cluster.read());
                 }
@@ -77,7 +70,7 @@ public final class Arrival {
                 forgetRetired(cluster);
             }
         } else {
-            printWaiting(missing);
+            print(waitingFor(missing));
         }
         try {
             MemberUpdate.here(session, bundle).changeCluster();
@@ -92,24 +85,21 @@ public final class Arrival {
      * expired.
      */
     public void awaitCertificates(Duration limit) {
-        for (SystemdUnit unit : restarts.keySet()) {
-            if (unit.isStopped()) {
-                print(
-                        "The service %s is stopped. It takes the certificates when you run: systemctl start %s"
-                                .formatted(unit, unit));
-                return;
-            }
+        Optional<String> stopped = services.stopped();
+        if (stopped.isPresent()) {
+            print(stopped.get());
+            return;
         }
         List<String> missing = missingMachines();
         if (!missing.isEmpty()) {
-            printWaiting(missing);
+            print(waitingFor(missing));
             return;
         }
         Optional<String> obstacle =
                 Waiting.until(
                         session,
                         Collections.min(List.of(limit, RELOAD_LIMIT)),
-                        () -> startingService().or(this::oldCertificate));
+                        () -> services.starting().or(this::oldCertificate));
         print(renewalResult(obstacle, limit));
     }
 
@@ -118,7 +108,7 @@ public final class Arrival {
         if (obstacle.isEmpty()) {
             return "The agent uses them.";
         }
-        if (!limit.isZero() && !obstacle.get().endsWith(STARTING)) {
+        if (!limit.isZero() && !obstacle.get().endsWith(ServiceWatch.STARTING)) {
             throw new CtlException(
                     "the certificates are installed, but "
                             + obstacle.get()
@@ -200,26 +190,10 @@ public final class Arrival {
         return Ports.missingForQuorum(bundle.cluster().layout(), bundle.machine()::equals);
     }
 
-    private void printWaiting(List<String> missing) {
-        print(
-                "Waiting for "
-                        + String.join(" and ", missing)
-                        + ". The cluster starts by itself when their bundles are installed.");
-    }
-
-    private Optional<String> startingService() {
-        for (var service : restarts.entrySet()) {
-            SystemdUnit unit = service.getKey();
-            if (unit.isStopped() || unit.restarts() >= service.getValue() + TOO_MANY_RESTARTS) {
-                throw new CtlException(
-                        "the service %s doesn't start. The reason is in: journalctl -u %s"
-                                .formatted(unit, unit));
-            }
-            if (!unit.isReady()) {
-                return Optional.of("the service " + unit + STARTING);
-            }
-        }
-        return Optional.empty();
+    static String waitingFor(List<String> missing) {
+        return "Waiting for "
+                + String.join(" and ", missing)
+                + ". The cluster starts by itself when their bundles are installed.";
     }
 
     private Optional<String> oldCertificate() {

@@ -26,6 +26,11 @@ final class DebianServices {
     private final List<Preparation> preparations = new ArrayList<>();
     private final Set<Integer> ports = new TreeSet<>();
 
+    /** For a machine that gets only an etcd server. */
+    DebianServices(Machine machine) {
+        addEtcd(machine);
+    }
+
     /**
      * @param adopted the server that stays
      */

@@ -4,9 +4,9 @@ import com.fasterxml.jackson.databind.JsonNode;
 import io.kumki.ctl.console.CtlException;
 import io.kumki.ctl.session.Session;
 import io.kumki.ctl.session.Waiting;
-import io.kumki.ctl.setup.Bundle;
 import io.kumki.ctl.setup.Credentials;
 import io.kumki.ctl.setup.Machine;
+import io.kumki.ctl.setup.MachineBundle;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
@@ -21,7 +21,7 @@ import java.util.stream.Stream;
  *
  * @param tls the directory of the bundle's certificates
  */
-record EtcdServers(Bundle bundle, Path tls) {
+record EtcdServers(MachineBundle bundle, Path tls) {
 
     /** etcd refuses a change until its servers have been connected for a few seconds. */
     private static final Duration SETTLING = Duration.ofSeconds(30);
@@ -35,11 +35,15 @@ record EtcdServers(Bundle bundle, Path tls) {
     }
 
     private List<EtcdStart.Server> listed() {
+        return members().map(EtcdServers::server).toList();
+    }
+
+    private Stream<JsonNode> members() {
         LocalProgram list = onOthers("member", "list", "--write-out=json");
         if (!list.succeeded()) {
             throw new CtlException("can't read the list of etcd's servers: " + list.lastError());
         }
-        return list.json().path("members").valueStream().map(EtcdServers::server).toList();
+        return list.json().path("members").valueStream();
     }
 
     private static EtcdStart.Server server(JsonNode member) {
@@ -75,8 +79,24 @@ record EtcdServers(Bundle bundle, Path tls) {
                     "member",
                     "add",
                     bundle.machine().name(),
-                    "--peer-urls=" + bundle.machine().peerUrl());
+                    "--peer-urls=" + bundle.machine().peerUrl(),
+                    "--learner=" + start.learns());
         }
+    }
+
+    /** Gives this machine's server a vote, if it is a learner. It must have caught up. */
+    void promote(Session session) {
+        learner()
+                .ifPresent(own ->
+                        change(session, () -> learner().isEmpty(), "member", "promote", own.id()));
+    }
+
+    private Optional<EtcdStart.Server> learner() {
+        return members()
+                .filter(member -> member.path("isLearner").asBoolean())
+                .map(EtcdServers::server)
+                .filter(server -> server.peerUrl().equals(bundle.machine().peerUrl()))
+                .findFirst();
     }
 
     /** A try whose answer was lost may have made the change. etcd then refuses all later ones. */
@@ -101,8 +121,7 @@ record EtcdServers(Bundle bundle, Path tls) {
 
     private LocalProgram onOthers(String... words) {
         return etcdctl(
-                bundle.others().stream()
-                        .filter(Machine::etcd)
+                bundle.otherEtcdMachines().stream()
                         .map(Machine::etcdUrl)
                         .collect(Collectors.joining(",")),
                 words);

@@ -39,8 +39,26 @@ record EtcdStart(List<String> servers, boolean joins, Optional<Server> removes, 
                 false);
     }
 
+    /** For {@code --root}, which doesn't ask etcd. */
+    static EtcdStart assumed(Layout layout, boolean joins) {
+        return new EtcdStart(founding(layout).servers(), joins, Optional.empty(), joins);
+    }
+
+    /** What the operator must confirm. */
+    List<String> changes() {
+        return removes
+                .map(old -> "replace the etcd server at " + old.peerUrl() + " with a new one here")
+                .stream()
+                .toList();
+    }
+
+    /** A second server begins without a vote. Otherwise etcd would stop until it has started. */
+    boolean learns() {
+        return joins && servers.size() == 2;
+    }
+
     /**
-     * Plans the start beside a running etcd. It removes at most one server: a retired one that is
+     * Plans the start beside a running etcd. It removes at most one server: a replaced one that is
      * down, or this machine's earlier one, whose data is gone. The plan for an interrupted attempt
      * continues it.
      */
@@ -63,9 +81,11 @@ record EtcdStart(List<String> servers, boolean joins, Optional<Server> removes, 
                                 ? Optional.empty()
                                 : Optional.of(predecessor(listed, layout, healthy)));
         List<Server> staying = without(listed, leaving);
-        if (staying.size() < 2 || !staying.stream().allMatch(healthy)) {
+        if ((staying.size() < 2 && leaving.isPresent()) || !staying.stream().allMatch(healthy)) {
             throw new CtlException(
-                    "an etcd server can be replaced only while all others are healthy. Check etcd at "
+                    "an etcd server can be "
+                            + (leaving.isPresent() ? "replaced" : "added")
+                            + " only while all others are healthy. Check etcd at "
                             + staying.stream().map(Server::peerUrl).toList());
         }
         return new EtcdStart(names(staying, self), true, leaving, true);
@@ -76,7 +96,8 @@ record EtcdStart(List<String> servers, boolean joins, Optional<Server> removes, 
         List<Server> retired =
                 listed.stream()
                         .filter(server ->
-                                runsOn(server, layout.retired())
+                                (runsOn(server, layout.retired())
+                                                || runsOn(server, layout.machines()))
                                         && !runsOn(server, layout.etcdMachines()))
                         .toList();
         if (retired.isEmpty()) {
@@ -88,11 +109,16 @@ record EtcdStart(List<String> servers, boolean joins, Optional<Server> removes, 
         return retired.stream()
                 .filter(healthy.negate())
                 .findFirst()
-                .orElseThrow(() ->
-                        new CtlException(
-                                "the replaced machine "
-                                        + retired.getFirst().name()
-                                        + " still runs. Stop it first: systemctl disable --now kumki etcd"));
+                .orElseThrow(() -> stillRuns(retired.getFirst(), layout));
+    }
+
+    private static CtlException stillRuns(Server old, Layout layout) {
+        return new CtlException(
+                runsOn(old, layout.machines())
+                        ? "this bundle takes over the etcd server of %s, which still runs. If it is the newest bundle, first run there: systemctl disable --now etcd"
+                                .formatted(old.name())
+                        : "the replaced machine %s still runs. Stop it first: systemctl disable --now kumki etcd"
+                                .formatted(old.name()));
     }
 
     private static boolean runsOn(Server server, List<Machine> machines) {

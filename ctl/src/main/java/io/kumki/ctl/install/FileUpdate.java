@@ -5,6 +5,7 @@ import io.kumki.ctl.setup.Bundle;
 import io.kumki.ctl.setup.Description;
 import io.kumki.ctl.setup.Disk;
 import io.kumki.ctl.setup.Machine;
+import io.kumki.ctl.setup.WitnessBundle;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.List;
@@ -20,6 +21,12 @@ record FileUpdate(InstalledFiles files) {
      */
     private record Passage(Path file, String setting, Function<Description, String> lines) {}
 
+    private static final Passage ETCD_SERVERS =
+            new Passage(
+                    MachineFiles.ETCD,
+                    "ETCD_INITIAL_CLUSTER",
+                    cluster -> MachineFiles.etcdServers(EtcdStart.founding(cluster.layout())));
+
     private static List<Passage> passages(Machine machine) {
         return List.of(
                 new Passage(MachineFiles.NODE, "etcd3.hosts", MachineFiles::etcdHosts),
@@ -27,11 +34,7 @@ record FileUpdate(InstalledFiles files) {
                 new Passage(
                         MachineFiles.NODE,
                         SharedRules.KEY,
-                        cluster -> MachineFiles.accessRules(cluster, machine)),
-                new Passage(
-                        MachineFiles.ETCD,
-                        "ETCD_INITIAL_CLUSTER",
-                        cluster -> MachineFiles.etcdServers(EtcdStart.founding(cluster.layout()))));
+                        cluster -> MachineFiles.accessRules(cluster, machine)));
     }
 
     /** For {@code --root}, which asks neither the cluster nor the repository. */
@@ -45,6 +48,7 @@ record FileUpdate(InstalledFiles files) {
                     "When all members have reloaded their new files, run: kumkictl passwords rotate"
                             + (bundle.citus().isPresent() ? " --all-groups" : ""));
         }
+        new SiteSettings(files, bundle, console).warnOfChanges(before);
         if (RulesUpdate.changes(before, bundle)) {
             console.printError(
                     "Warning: --root doesn't change the access rules in etcd. "
@@ -71,33 +75,62 @@ record FileUpdate(InstalledFiles files) {
      */
     void write(Description before, Bundle bundle, NodeFile node, Console console)
             throws IOException {
+        NodeFile placed = withSite(node, before, bundle.machine());
         IgnoredChanges.of(before, bundle, node)
                 .forEach(warning -> console.printError("Warning: " + warning));
         new StorageChange(files, before, bundle, console).apply();
-        node.write(files);
+        placed.write(files);
+        if (!placed.equals(node)) {
+            console.print(
+                    "Updated site in %s. To put it in force while PostgreSQL keeps running: kumkictl pause --wait && systemctl restart kumki && kumkictl resume --wait"
+                            .formatted(files.at(MachineFiles.NODE)));
+        }
         files.keepForeignCertificates(bundle, console);
         files.switchCertificates(bundle);
         for (Passage passage : passages(bundle.machine())) {
-            String old = "\n" + passage.lines().apply(before);
-            String wanted = "\n" + passage.lines().apply(bundle.cluster());
-            String text = files.text(passage.file());
-            if (old.equals(wanted)
-                    || text.contains(wanted)
-                    || (passage.setting().equals(SharedRules.KEY)
-                            && node.get(SharedRules.KEY) == null)
-                    || (passage.file().equals(MachineFiles.ETCD) && !bundle.machine().etcd())) {
-                continue;
-            }
-            if (text.contains(old)) {
-                Disk.rewrite(files.at(passage.file()), text.replace(old, wanted));
-                console.print(
-                        "Updated " + passage.setting() + " in " + files.at(passage.file()) + ".");
-            } else {
-                console.printError(
-                        "Warning: %s in %s was edited, so it stays as it is. The bundle would set:%s"
-                                .formatted(passage.setting(), files.at(passage.file()), wanted));
+            if (!passage.setting().equals(SharedRules.KEY) || node.get(SharedRules.KEY) != null) {
+                follow(passage, before, bundle.cluster(), console);
             }
         }
+        if (bundle.machine().etcd() && !LocalEtcd.isNew(before, bundle)) {
+            follow(ETCD_SERVERS, before, bundle.cluster(), console);
+        }
         files.record(bundle);
+    }
+
+    /** The same for a witness. */
+    void write(Description before, WitnessBundle bundle, Console console) throws IOException {
+        files.keepForeignCertificates(bundle, console);
+        files.switchCertificates(bundle);
+        follow(ETCD_SERVERS, before, bundle.cluster(), console);
+        files.record(bundle);
+    }
+
+    /** A site that the operator has written stays until a bundle brings another one. */
+    private static NodeFile withSite(NodeFile node, Description before, Machine machine) {
+        if (before.layout().machine(machine.name()).site().equals(machine.site())) {
+            return node;
+        }
+        return machine.site()
+                .map(site -> node.with("site", site.value(), "name"))
+                .orElseGet(() -> node.without("site"));
+    }
+
+    private void follow(Passage passage, Description before, Description after, Console console)
+            throws IOException {
+        String old = "\n" + passage.lines().apply(before);
+        String wanted = "\n" + passage.lines().apply(after);
+        String text = files.text(passage.file());
+        if (old.equals(wanted) || text.contains(wanted)) {
+            return;
+        }
+        if (text.contains(old)) {
+            Disk.rewrite(files.at(passage.file()), text.replace(old, wanted));
+            console.print("Updated " + passage.setting() + " in " + files.at(passage.file()) + ".");
+        } else {
+            console.printError(
+                    "Warning: %s in %s was edited, so it stays as it is. The bundle would set:%s"
+                            .formatted(passage.setting(), files.at(passage.file()), wanted));
+        }
     }
 }

@@ -50,17 +50,8 @@ record FirstInstallation(Session session, Bundle bundle, InstallRequest request)
                 changes.add("size it for this machine: " + sizes(files));
             });
             preparations.forEach(preparation -> changes.add(preparation.description()));
-            etcd.removes()
-                    .ifPresent(old ->
-                            changes.add(
-                                    "replace the etcd server at "
-                                            + old.peerUrl()
-                                            + " with a new one here"));
-            if (!changes.isEmpty()) {
-                console.print("The installation deletes no data. It will:");
-                changes.forEach(change -> console.print("  - " + change));
-            }
-            return !changes.isEmpty();
+            changes.addAll(etcd.changes());
+            return Preparation.announce(changes, console);
         }
     }
 
@@ -130,6 +121,7 @@ record FirstInstallation(Session session, Bundle bundle, InstallRequest request)
         plan.preparations().forEach(preparation -> preparation.action().run());
         HERE.begin(plan.files(), plan.etcd());
         new EtcdServers(bundle, MachineFiles.TLS).prepare(plan.etcd(), session);
+        new SiteSettings(HERE, bundle, session.console()).noteArrival(request);
         if (plan.adopted().isPresent()) {
             AdoptionPlan adopted = plan.adopted().get();
             adopted.debian().sql(adopted.statements());

@@ -7,8 +7,11 @@ import io.kumki.ctl.setup.Credentials;
 import io.kumki.ctl.setup.Description;
 import io.kumki.ctl.setup.DescriptionFile;
 import io.kumki.ctl.setup.Disk;
+import io.kumki.ctl.setup.Machine;
+import io.kumki.ctl.setup.MachineBundle;
 import io.kumki.ctl.setup.Revision;
 import io.kumki.ctl.setup.Template;
+import io.kumki.ctl.setup.WitnessBundle;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -39,7 +42,10 @@ record InstalledFiles(Path root) {
         start,
         arrival,
         admission,
-        etcd_restart
+        etcd_restart,
+        etcd_start,
+        etcd_sites,
+        cross_site
     }
 
     Path at(Path file) {
@@ -59,8 +65,27 @@ record InstalledFiles(Path root) {
                     at(MachineFiles.NODE)
                             + " exists, and kumkictl install didn't write it. If this machine isn't a member of a cluster, move that file away");
         }
-        Description before =
-                DescriptionFile.parse(Disk.read(at(DESCRIPTION)), at(DESCRIPTION).toString());
+        return Optional.of(replacedBy(bundle));
+    }
+
+    /** Whether an installation of a witness has written its files here. */
+    boolean hasWitness() {
+        return hasRecord()
+                && text(MachineFiles.ETCD).startsWith(OWN_HEADER)
+                && recorded()
+                        .layout()
+                        .witness()
+                        .map(Machine::toString)
+                        .equals(Optional.of(text(MACHINE).strip()));
+    }
+
+    private Description recorded() {
+        return DescriptionFile.parse(Disk.read(at(DESCRIPTION)), at(DESCRIPTION).toString());
+    }
+
+    /** The recorded description. Throws if the bundle mustn't replace it. */
+    Description replacedBy(MachineBundle bundle) {
+        Description before = recorded();
         Revision offered = bundle.cluster().revision();
         if (!before.revision().id().equals(offered.id())) {
             throw new CtlException(
@@ -82,7 +107,7 @@ record InstalledFiles(Path root) {
                     "this bundle has revision %d, but revision %d is installed. Use the newest bundle. If your directory is an old copy, raise revision in its cluster.yml"
                             .formatted(offered.number(), before.revision().number()));
         }
-        return Optional.of(before);
+        return before;
     }
 
     /** Whether an installation has begun here, now or earlier. */
@@ -96,16 +121,27 @@ record InstalledFiles(Path root) {
             requireNoData(files.software().dataDir());
         }
         if (files.bundle().machine().etcd()) {
-            requireEmpty(MachineFiles.ETCD_DATA);
-            requireNoSettings(MachineFiles.ETCD);
+            requireNoEtcd();
         }
         if (files.bundle().cluster().options().backups().isPresent()) {
             requireNoSettings(MachineFiles.PGBACKREST);
             requireAbsent(Path.of("/etc/pgbackrest/pgbackrest.conf"));
         }
-        if (Files.notExists(at(DESCRIPTION))) {
-            files.bundle()
-                    .tlsFiles()
+        requireNoCertificates(files.bundle());
+    }
+
+    void requireNoEtcd() throws IOException {
+        requireEmpty(MachineFiles.ETCD_DATA);
+        requireNoSettings(MachineFiles.ETCD);
+    }
+
+    boolean hasEtcdData() throws IOException {
+        return !Disk.entries(at(MachineFiles.ETCD_DATA)).isEmpty();
+    }
+
+    void requireNoCertificates(MachineBundle bundle) {
+        if (!hasRecord()) {
+            bundle.tlsFiles()
                     .keySet()
                     .forEach(name -> requireAbsent(MachineFiles.TLS.resolve(name)));
         }
@@ -149,11 +185,7 @@ record InstalledFiles(Path root) {
         record(bundle);
         switchCertificates(bundle);
         if (bundle.machine().etcd()) {
-            writeKeepingOld(MachineFiles.ETCD, files.etcd(etcd), Disk.Access.PUBLIC);
-            write(
-                    MachineFiles.ETCD_UNIT,
-                    new Template("etcd-unit.conf").text(),
-                    Disk.Access.PUBLIC);
+            writeEtcd(MachineFiles.etcd(bundle, etcd, files.request()));
         }
         if (bundle.cluster().options().backups().isPresent()) {
             writeKeepingOld(MachineFiles.PGBACKREST, files.pgBackRest(), Disk.Access.POSTGRES);
@@ -166,12 +198,17 @@ record InstalledFiles(Path root) {
         }
     }
 
+    void writeEtcd(String settings) throws IOException {
+        write(MachineFiles.ETCD_UNIT, new Template("etcd-unit.conf").text(), Disk.Access.PUBLIC);
+        writeKeepingOld(MachineFiles.ETCD, settings, Disk.Access.PUBLIC);
+    }
+
     void complete(MachineFiles files) throws IOException {
         write(MachineFiles.NODE, files.node(MachineFiles.TLS), Disk.Access.POSTGRES);
     }
 
     /** A file that the operator has put in place of a link may be the only copy of a key. */
-    void keepForeignCertificates(Bundle bundle, Console console) throws IOException {
+    void keepForeignCertificates(MachineBundle bundle, Console console) throws IOException {
         for (var offered : bundle.tlsFiles().entrySet()) {
             Path file = MachineFiles.TLS.resolve(offered.getKey());
             boolean own =
@@ -190,7 +227,7 @@ record InstalledFiles(Path root) {
     }
 
     /** Each file is a link through the link {@code current}, so that all change in one step. */
-    void switchCertificates(Bundle bundle) throws IOException {
+    void switchCertificates(MachineBundle bundle) throws IOException {
         Map<String, String> files = bundle.tlsFiles();
         if (files.entrySet().stream()
                 .allMatch(file ->
@@ -202,13 +239,12 @@ record InstalledFiles(Path root) {
                         MachineFiles.TLS.resolve(
                                 "revision-" + bundle.cluster().revision().number()));
         for (var file : files.entrySet()) {
-            boolean shared =
-                    bundle.machine().etcd() && file.getKey().equals(Credentials.Names.ETCD.key());
-            Disk.Access keyAccess = shared ? Disk.Access.ETCD_AND_POSTGRES : Disk.Access.POSTGRES;
             write(
                     version.resolve(file.getKey()),
                     file.getValue(),
-                    file.getValue().contains("PRIVATE KEY") ? keyAccess : Disk.Access.PUBLIC);
+                    file.getValue().contains("PRIVATE KEY")
+                            ? keyAccess(bundle, file.getKey())
+                            : Disk.Access.PUBLIC);
         }
         Disk.link(at(MachineFiles.TLS.resolve(CURRENT)), version.getFileName());
         for (String name : files.keySet()) {
@@ -216,7 +252,16 @@ record InstalledFiles(Path root) {
         }
     }
 
-    void record(Bundle bundle) throws IOException {
+    private static Disk.Access keyAccess(MachineBundle bundle, String name) {
+        if (bundle instanceof WitnessBundle) {
+            return Disk.Access.WITNESS;
+        }
+        return bundle.machine().etcd() && name.equals(Credentials.Names.ETCD.key())
+                ? Disk.Access.ETCD_AND_POSTGRES
+                : Disk.Access.POSTGRES;
+    }
+
+    void record(MachineBundle bundle) throws IOException {
         write(MACHINE, bundle.machine() + "\n", Disk.Access.PUBLIC);
         write(
                 DESCRIPTION,

@@ -15,10 +15,13 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 
-/** Installs a bundle. All checks come before the first change. */
-public record Installer(Session session, Bundle bundle, InstallRequest request) {
+/** Installs a member's bundle. All checks come before the first change. */
+public record Installer(Session session, Bundle bundle, InstallRequest request)
+        implements Installation {
 
     private static final InstalledFiles HERE = InstalledFiles.HERE;
+
+    static final Path LOCK = Path.of("/run/kumki-install.lock");
 
     /** What the operator has allowed in advance. */
     public enum Consent {
@@ -28,11 +31,19 @@ public record Installer(Session session, Bundle bundle, InstallRequest request) 
         IGNORE_OTHERS
     }
 
-    /** Only writes the files. It looks at no service and no other machine. */
+    @Override
     public void writeBelow(Path root) throws IOException {
         InstalledFiles target = new InstalledFiles(root.toAbsolutePath().normalize());
         Optional<Description> before = check(target);
         if (before.isPresent()) {
+            if (LocalEtcd.isNew(before.get(), bundle)) {
+                target.requireNoEtcd();
+                target.writeEtcd(
+                        MachineFiles.etcd(
+                                bundle,
+                                EtcdStart.assumed(bundle.cluster().layout(), true),
+                                request));
+            }
             new FileUpdate(target).apply(before.get(), bundle, session.console());
         } else {
             Optional<Adoption> adoption = request.adoption(bundle.cluster());
@@ -47,14 +58,11 @@ public record Installer(Session session, Bundle bundle, InstallRequest request) 
                             adoption.filter(_ -> request.binDir().isEmpty()).map(Adoption::major));
             MachineFiles files = MachineFiles.of(bundle, software, request, target);
             target.requireUnused(files);
-            boolean joins = request.needsRunningCluster(bundle.machine());
             target.begin(
                     files,
-                    new EtcdStart(
-                            EtcdStart.founding(bundle.cluster().layout()).servers(),
-                            joins,
-                            Optional.empty(),
-                            joins));
+                    EtcdStart.assumed(
+                            bundle.cluster().layout(),
+                            request.needsRunningCluster(bundle.machine())));
             target.complete(files);
             FirstInstallation.printDefaults(files, session.console());
         }
@@ -63,7 +71,7 @@ public record Installer(Session session, Bundle bundle, InstallRequest request) 
                         .formatted(bundle.machine().name(), root));
     }
 
-    /** Runs the checks of {@link #install}, and changes nothing. */
+    @Override
     public void checkOnly() throws IOException {
         MachineChecks.requireAddress(bundle.machine());
         MachineChecks.requireSystemd();
@@ -75,18 +83,18 @@ public record Installer(Session session, Bundle bundle, InstallRequest request) 
         }
     }
 
-    /** Installs on this machine, starts or reloads its services, and waits for them. */
+    @Override
     public void install(Set<Consent> consents, Duration limit) throws IOException {
         MachineChecks.requireAddress(bundle.machine());
         MachineChecks.requireSystemd();
         Optional<String> awaited = Optional.empty();
-        try (var _ = Disk.lock(Path.of("/run/kumki-install.lock"))) {
+        try (var _ = Disk.lock(LOCK)) {
             Optional<Description> before = check(HERE);
             if (before.isEmpty()) {
                 awaited = new FirstInstallation(session, bundle, request).run(consents);
             } else if (!HERE.isPending(InstalledFiles.Pending.takeover)
                     || !before.get().equals(bundle.cluster())) {
-                new Update(session, bundle).apply(before.get(), consents);
+                new Update(session, bundle, request).apply(before.get(), consents);
             }
             if (HERE.isPending(InstalledFiles.Pending.takeover)) {
                 new Takeover(session, bundle).run();

@@ -5,6 +5,7 @@ import io.kumki.ctl.setup.Bundle;
 import io.kumki.ctl.setup.Credentials;
 import io.kumki.ctl.setup.Disk;
 import io.kumki.ctl.setup.Machine;
+import io.kumki.ctl.setup.MachineBundle;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.NetworkInterface;
@@ -43,8 +44,8 @@ final class MachineChecks {
         }
     }
 
-    static void requireValidCertificates(Bundle bundle, Instant now) {
-        for (Credentials credentials : List.of(bundle.node(), bundle.etcd())) {
+    static void requireValidCertificates(MachineBundle bundle, Instant now) {
+        for (Credentials credentials : bundle.certificates()) {
             if (now.isBefore(credentials.validFrom()) || now.isAfter(credentials.validUntil())) {
                 throw new CtlException(
                         "the bundle's certificate is valid from %s to %s, but this machine's time is %s. Correct the clock, or make new bundles with kumkictl certificates renew"
@@ -80,6 +81,17 @@ final class MachineChecks {
         missing.put(
                 "pgbouncer",
                 request.pooler().orElse(false) && LocalProgram.find("pgbouncer").isEmpty());
+        refuse(missing);
+    }
+
+    static void requireEtcdPrograms() {
+        Map<String, Boolean> missing = new LinkedHashMap<>();
+        missing.put("etcd-server", !SystemdUnit.etcd.exists());
+        missing.put("etcd-client", LocalProgram.find("etcdctl").isEmpty());
+        refuse(missing);
+    }
+
+    private static void refuse(Map<String, Boolean> missing) {
         missing.values().removeIf(absent -> !absent);
         if (!missing.isEmpty()) {
             throw new CtlException(
@@ -105,13 +117,18 @@ final class MachineChecks {
                         case Machine.POSTGRES_PORT -> files.inherited().isEmpty();
                         default -> true;
                     };
-            // Debian's services listen only on loopback
-            if (needed
-                    && !Ports.isFree(freed.contains(port) ? machine.address() : "0.0.0.0", port)) {
-                throw new CtlException(
-                        "port %d is in use. Stop the program that this shows: ss -ltnp sport = :%d"
-                                .formatted(port, port));
+            if (needed) {
+                requirePort(machine, port, freed);
             }
+        }
+    }
+
+    static void requirePort(Machine machine, int port, Set<Integer> freed) throws IOException {
+        // Debian's services listen only on loopback
+        if (!Ports.isFree(freed.contains(port) ? machine.address() : "0.0.0.0", port)) {
+            throw new CtlException(
+                    "port %d is in use. Stop the program that this shows: ss -ltnp sport = :%d"
+                            .formatted(port, port));
         }
     }
 

@@ -6,6 +6,7 @@ import io.kumki.ctl.setup.Clients;
 import io.kumki.ctl.setup.Description;
 import io.kumki.ctl.setup.Edition;
 import io.kumki.ctl.setup.Machine;
+import io.kumki.ctl.setup.MachineBundle;
 import io.kumki.ctl.setup.StorageOptions;
 import io.kumki.ctl.setup.Template;
 import java.io.IOException;
@@ -38,6 +39,9 @@ record MachineFiles(
     static final Path ETCD_UNIT = Path.of("/etc/systemd/system/etcd.service.d/kumki.conf");
     static final Path ETCD_DATA = Path.of("/var/lib/etcd/kumki");
     static final Path PGBACKREST = Path.of("/etc/pgbackrest.conf");
+
+    /** The end of etcd's token after a recovery. */
+    static final String RECOVERED = "-recovered";
 
     private static final int VERIFICATION_HOURS = 7 * 24;
 
@@ -88,6 +92,12 @@ record MachineFiles(
                 .with("name", bundle.machine().name())
                 .with("address", bundle.machine().address())
                 .with("tls", tls)
+                .with(
+                        "site",
+                        bundle.machine()
+                                .site()
+                                .map(site -> "\nsite: " + Template.quoted(site.value()))
+                                .orElse(""))
                 .with("citus", citus())
                 .with("citus_tls", citusTls(tls))
                 .with("etcd_hosts", etcdHosts(cluster))
@@ -171,6 +181,7 @@ record MachineFiles(
         Map<String, Object> server =
                 new TreeMap<>(Map.of("use_pg_rewind", true, "parameters", parameters));
         Map<String, Object> shared = new TreeMap<>(Map.of("postgresql", server));
+        shared.putAll(SiteSettings.of(bundle.cluster().layout(), bundle.machine().group()));
         List<String> rules = new ArrayList<>();
         if (!isFirstEdition(bundle)) {
             parameters.putAll(ServerLog.PARAMETERS);
@@ -229,7 +240,7 @@ record MachineFiles(
                 .text();
     }
 
-    String etcd(EtcdStart start) {
+    static String etcd(MachineBundle bundle, EtcdStart start, InstallRequest request) {
         Machine machine = bundle.machine();
         return new Template("etcd.env")
                 .with("name", machine.name())
@@ -241,7 +252,7 @@ record MachineFiles(
                 // a server of the lost cluster mustn't take the recovered one for its own
                 .with(
                         "token",
-                        bundle.cluster().revision().id() + (request.recover() ? "-recovered" : ""))
+                        bundle.cluster().revision().id() + (request.recover() ? RECOVERED : ""))
                 .text();
     }
 

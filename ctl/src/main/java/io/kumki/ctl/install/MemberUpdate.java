@@ -18,9 +18,9 @@ import java.util.Optional;
 import java.util.OptionalInt;
 
 /**
- * The part of an update that needs the running cluster: storage options, passwords and access
- * rules. If the cluster can't take a change now, it says so, and the next run continues. So new
- * certificates never wait for a cluster that needs them to return.
+ * The part of an update that needs the running cluster: storage options, passwords, sites and
+ * access rules. If the cluster can't take a change now, it says so, and the next run continues. So
+ * new certificates never wait for a cluster that needs them to return.
  */
 public final class MemberUpdate {
 
@@ -68,6 +68,7 @@ public final class MemberUpdate {
                 new NextPasswords(before, bundle, console)
                         .addTo(NodeFile.of(files), this::acceptedByLeader);
         new RulesUpdate(files, bundle, console).note(before);
+        new SiteSettings(files, bundle, console).note(before.layout());
         new FileUpdate(files).write(before, bundle, node, console);
         reload.run();
     }
@@ -90,6 +91,14 @@ public final class MemberUpdate {
                 rules.admitWorkers(coordinator);
             } catch (CtlException e) {
                 warn("the coordinator's access rules may not match the workers yet", e);
+            }
+        }
+        SiteSettings sites = new SiteSettings(files, bundle, console);
+        if (sites.isPending()) {
+            try (ClusterAccess cluster = open(session())) {
+                sites.apply(cluster);
+            } catch (CtlException e) {
+                warn("the settings for sites in etcd aren't updated yet", e);
             }
         }
         if (Rotation.isPending(bundle, NodeFile.of(files))) {

@@ -1,7 +1,6 @@
 package io.kumki.ctl.install;
 
 import io.kumki.common.sql.Sql;
-import io.kumki.common.tls.ServedChain;
 import io.kumki.ctl.console.CtlException;
 import io.kumki.ctl.rest.ApiUnreachableException;
 import io.kumki.ctl.session.ClusterAccess;
@@ -16,9 +15,7 @@ import io.kumki.ctl.setup.Passwords;
 import io.kumki.dcs.cluster.ClusterView;
 import io.kumki.dcs.cluster.Member;
 import java.io.IOException;
-import java.nio.file.Files;
 import java.nio.file.Path;
-import java.security.cert.X509Certificate;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.time.Duration;
@@ -32,8 +29,6 @@ import java.util.TreeMap;
  */
 final class Trial implements AutoCloseable {
 
-    private static final Duration LIMIT = Duration.ofSeconds(5);
-
     /** etcd listens before it has elected its leader. */
     private static final Duration ETCD_START = Duration.ofSeconds(30);
 
@@ -41,7 +36,7 @@ final class Trial implements AutoCloseable {
     private static final int FORBIDDEN = 403;
 
     private final Bundle bundle;
-    private final Path directory;
+    private final CertificateTrial certificates;
     private final Session session;
 
     /**
@@ -75,23 +70,17 @@ final class Trial implements AutoCloseable {
 
     Trial(Session caller, Bundle bundle) throws IOException {
         this.bundle = bundle;
-        directory = Files.createTempDirectory(Path.of("/run"), "kumki-install");
-        session = caller.withConfig(directory.resolve("kumki.yml"));
-        for (var file : bundle.tlsFiles().entrySet()) {
-            Disk.write(directory.resolve(file.getKey()), file.getValue(), Disk.Access.PRIVATE);
-        }
+        certificates = new CertificateTrial(bundle);
+        session = caller.withConfig(certificates.directory().resolve("kumki.yml"));
     }
 
     /** Empty if too few etcd servers run. */
     Optional<Seen> join(MachineFiles files) throws IOException {
-        for (Machine other : bundle.others()) {
-            if (other.etcd() && Ports.answers(other.address(), Machine.ETCD_PEER_PORT)) {
-                refuseStranger(other);
-            }
-        }
+        certificates.refuseStrangers();
         if (!Ports.missingForQuorum(bundle.cluster().layout(), _ -> false).isEmpty()) {
             return Optional.empty();
         }
+        Path directory = certificates.directory();
         Disk.write(directory.resolve("kumki.yml"), files.node(directory), Disk.Access.PRIVATE);
         try (ClusterAccess cluster = session.open(bundle.cluster().name(), OptionalInt.empty())) {
             Optional<String> silence = Waiting.until(session, ETCD_START, () -> silence(cluster));
@@ -109,7 +98,7 @@ final class Trial implements AutoCloseable {
                             leader.map(this::logIn),
                             leader.filter(this::awaitsRotation).isPresent(),
                             bundle.machine().etcd()
-                                    ? new EtcdServers(bundle, directory).plan()
+                                    ? certificates.etcd().plan()
                                     : EtcdStart.founding(bundle.cluster().layout())));
         }
     }
@@ -121,16 +110,6 @@ final class Trial implements AutoCloseable {
             return Optional.empty();
         } catch (CtlException e) {
             return Optional.of(String.valueOf(e.getMessage()));
-        }
-    }
-
-    private void refuseStranger(Machine other) {
-        if (shown(other, Machine.ETCD_PEER_PORT)
-                .filter(certificate -> !bundle.etcd().trusts(certificate))
-                .isPresent()) {
-            throw new CtlException(
-                    other.name()
-                            + " has a certificate from another CA, so this bundle is outdated or belongs to another cluster. Use the newest bundles of one directory on all machines");
         }
     }
 
@@ -196,50 +175,8 @@ final class Trial implements AutoCloseable {
                 + " the present one into secrets/passwords.yml, and make new bundles with kumkictl certificates renew";
     }
 
-    /**
-     * Checks that this machine and all others would still trust each other, and that etcd can spare
-     * this machine's server.
-     */
-    void requireMutualTrust() {
-        EtcdServers etcd = new EtcdServers(bundle, directory);
-        for (Machine other : bundle.others()) {
-            X509Certificate certificate =
-                    shown(other, Machine.REST_PORT)
-                            .orElseThrow(() -> notReady(other.name() + " doesn't answer"));
-            if (!bundle.node().trusts(certificate)) {
-                throw notReady(other.name() + " has a certificate that this bundle doesn't trust");
-            }
-            if (other.etcd() && !etcd.isHealthy(other.etcdUrl())) {
-                throw notReady(
-                        "etcd on "
-                                + other.name()
-                                + " is unhealthy, or refuses the new certificate");
-            }
-        }
-    }
-
-    private static CtlException notReady(String reason) {
-        return new CtlException(
-                "the CAs can't change yet, because "
-                        + reason
-                        + ". All machines must run, and have the previous phase. See docs/tasks/replace-ca.md");
-    }
-
-    /** Empty if the port shows no certificate. */
-    private static Optional<X509Certificate> shown(Machine machine, int port) {
-        try {
-            return Optional.of(
-                    ServedChain.of(machine.address(), port, Optional.empty(), LIMIT).getFirst());
-        } catch (IOException _) {
-            return Optional.empty();
-        }
-    }
-
     @Override
     public void close() throws IOException {
-        for (Path file : Disk.entries(directory)) {
-            Files.delete(file);
-        }
-        Files.delete(directory);
+        certificates.close();
     }
 }

@@ -126,9 +126,9 @@ public record ClusterDirectory(Path path) {
                 createAuthorities(after, now);
             }
             List<Bundle> bundles = write(after, secrets.apply(after), now);
-            for (Machine old : before.layout().machines()) {
-                if (bundles.stream()
-                        .noneMatch(bundle -> bundle.machine().name().equals(old.name()))) {
+            for (Machine old : before.layout().all()) {
+                if (after.layout().all().stream()
+                        .noneMatch(kept -> kept.name().equals(old.name()))) {
                     Files.deleteIfExists(bundleFile(old));
                 }
             }
@@ -147,12 +147,22 @@ public record ClusterDirectory(Path path) {
                 .isBefore(bundle.node().validFrom().plus(Authority.CERTIFICATE_LIFE));
     }
 
+    /** Returns the members' bundles. */
     private List<Bundle> write(Description cluster, Secrets secrets, Instant now)
             throws IOException {
         List<Bundle> bundles =
                 cluster.layout().machines().stream()
                         .map(machine -> bundle(cluster, machine, secrets, now))
                         .toList();
+        List<MachineBundle> all = new ArrayList<>(bundles);
+        cluster.layout()
+                .witness()
+                .ifPresent(witness ->
+                        all.add(
+                                new WitnessBundle(
+                                        cluster,
+                                        witness,
+                                        issue(ETCD_CA, cluster.revision(), hosts(witness), now))));
         // other revisions leave these files alone, because the operator may have added comments
         int revision = cluster.revision().number();
         if (revision == 1 || secrets.passwords().renewedIn() == revision) {
@@ -166,15 +176,15 @@ public record ClusterDirectory(Path path) {
                 path.resolve(DescriptionFile.NAME),
                 DescriptionFile.text(cluster),
                 Disk.Access.PUBLIC);
-        for (Bundle bundle : bundles) {
-            Disk.write(bundleFile(bundle.machine()), bundle.toZip(), Disk.Access.PRIVATE);
+        for (MachineBundle bundle : all) {
+            Disk.write(bundleFile(bundle.machine()), BundleFile.toZip(bundle), Disk.Access.PRIVATE);
         }
         ClientFiles.write(path.resolve("clients"), bundles.getFirst());
         return bundles;
     }
 
     private Bundle bundle(Description cluster, Machine machine, Secrets secrets, Instant now) {
-        List<String> hosts = List.of(machine.name(), machine.address(), "localhost", "127.0.0.1");
+        List<String> hosts = hosts(machine);
         Credentials node =
                 issue(
                         CA,
@@ -191,6 +201,10 @@ public record ClusterDirectory(Path path) {
                         : Optional.empty();
         return new Bundle(
                 cluster, machine, secrets.passwords(), secrets.storage(), node, etcd, citus);
+    }
+
+    private static List<String> hosts(Machine machine) {
+        return List.of(machine.name(), machine.address(), "localhost", "127.0.0.1");
     }
 
     private Passwords passwords() {

@@ -1,5 +1,6 @@
 package io.kumki.ctl.setup;
 
+import io.kumki.dcs.cluster.Site;
 import java.util.List;
 import java.util.Optional;
 import java.util.OptionalInt;
@@ -15,6 +16,7 @@ public final class DescriptionFile {
             List.of(
                     "name",
                     "machines",
+                    "witness",
                     "retired",
                     "members_networks",
                     "external_etcd",
@@ -43,6 +45,15 @@ public final class DescriptionFile {
                 fields.text("name"),
                 new Layout(
                         fields.list("machines").stream().map(DescriptionFile::machine).toList(),
+                        fields.has("witness")
+                                ? Optional.of(
+                                        witness(
+                                                fields.mapping(
+                                                        "witness",
+                                                        List.of(
+                                                                "name", "address", "added",
+                                                                "site"))))
+                                : Optional.empty(),
                         fields.texts("retired").stream().map(Machine::parse).toList(),
                         fields.texts("members_networks"),
                         fields.texts("external_etcd")),
@@ -63,13 +74,31 @@ public final class DescriptionFile {
     }
 
     private static Machine machine(@Nullable Object item) {
-        Fields fields = new Fields(item, List.of("name", "address", "etcd", "added", "group"));
+        Fields fields =
+                new Fields(item, List.of("name", "address", "etcd", "added", "group", "site"));
         return new Machine(
                 fields.text("name"),
                 fields.text("address"),
                 fields.flag("etcd"),
                 fields.flag("added"),
-                fields.has("group") ? OptionalInt.of(fields.count("group")) : OptionalInt.empty());
+                fields.has("group") ? OptionalInt.of(fields.count("group")) : OptionalInt.empty(),
+                site(fields));
+    }
+
+    private static Machine witness(Fields fields) {
+        return new Machine(
+                fields.text("name"),
+                fields.text("address"),
+                true,
+                fields.flag("added"),
+                OptionalInt.empty(),
+                site(fields));
+    }
+
+    private static Optional<Site> site(Fields fields) {
+        return fields.has("site")
+                ? Optional.of(Sites.parse(fields.text("name"), fields.text("site")))
+                : Optional.empty();
     }
 
     public static String text(Description cluster) {
@@ -79,8 +108,9 @@ public final class DescriptionFile {
                 .with(
                         "machines",
                         layout.machines().stream()
-                                .map(DescriptionFile::line)
-                                .collect(Collectors.joining()))
+                                        .map(DescriptionFile::line)
+                                        .collect(Collectors.joining())
+                                + layout.witness().map(DescriptionFile::witnessLine).orElse(""))
                 .with("retired", Template.list(layout.retired()))
                 .with("members_networks", Template.list(layout.networks()))
                 .with("external_etcd", Template.list(layout.externalEtcd()))
@@ -116,11 +146,25 @@ public final class DescriptionFile {
                 .orElse("");
     }
 
-    /** A release without Citus refuses the key {@code group}, and so the whole bundle. */
+    /** A release without Citus or sites refuses their keys, and so the whole bundle. */
     private static String line(Machine machine) {
         String group = machine.group().isPresent() ? ", group: " + machine.group().getAsInt() : "";
-        return "  - {name: '%s', address: %s, etcd: %s, added: %s%s}\n"
+        return "  - {name: '%s', address: %s, etcd: %s, added: %s%s%s}\n"
                 .formatted(
-                        machine.name(), machine.address(), machine.etcd(), machine.added(), group);
+                        machine.name(),
+                        machine.address(),
+                        machine.etcd(),
+                        machine.added(),
+                        group,
+                        siteEntry(machine));
+    }
+
+    private static String witnessLine(Machine witness) {
+        return "witness: {name: '%s', address: %s, added: %s%s}\n"
+                .formatted(witness.name(), witness.address(), witness.added(), siteEntry(witness));
+    }
+
+    private static String siteEntry(Machine machine) {
+        return machine.site().map(site -> ", site: " + Template.quoted(site.value())).orElse("");
     }
 }

@@ -28,12 +28,13 @@ public final class Disk {
 
     /**
      * The owner and mode of a file. Without a user, it belongs to the caller. With one, its group
-     * is {@code postgres}.
+     * is {@code postgres}, or {@code etcd} on a witness.
      */
     public record Access(Optional<String> user, String mode) {
         public static final Access PRIVATE = new Access(Optional.empty(), "rw-------");
         public static final Access PUBLIC = new Access(Optional.empty(), "rw-r--r--");
         public static final Access POSTGRES = new Access(Optional.of("postgres"), "rw-------");
+        public static final Access WITNESS = new Access(Optional.of("etcd"), "rw-------");
         public static final Access ETCD_AND_POSTGRES = new Access(Optional.of("etcd"), "rw-r-----");
     }
 
@@ -83,7 +84,9 @@ public final class Disk {
                         UserPrincipalLookupService users =
                                 file.getFileSystem().getUserPrincipalLookupService();
                         view.setOwner(users.lookupPrincipalByName(access.user().get()));
-                        view.setGroup(users.lookupPrincipalByGroupName("postgres"));
+                        view.setGroup(
+                                users.lookupPrincipalByGroupName(
+                                        access.equals(Access.WITNESS) ? "etcd" : "postgres"));
                     }
                     view.setPermissions(PosixFilePermissions.fromString(access.mode()));
                 });

@@ -69,6 +69,10 @@ final class Fields {
                 : Optional.empty();
     }
 
+    Fields mapping(String key, List<String> keys) {
+        return new Fields(required(key), keys);
+    }
+
     boolean has(String key) {
         return section.has(key);
     }

@@ -1,27 +1,31 @@
 package io.kumki.ctl.setup;
 
 import io.kumki.ctl.console.CtlException;
-import java.util.ArrayList;
+import io.kumki.dcs.cluster.Site;
 import java.util.HashSet;
 import java.util.List;
+import java.util.Map;
+import java.util.Optional;
 import java.util.OptionalInt;
 import java.util.Set;
+import java.util.function.UnaryOperator;
 import java.util.stream.Stream;
 
 /**
  * Where a cluster runs.
  *
+ * @param machines the members, which run PostgreSQL
+ * @param witness a machine that runs only etcd
  * @param retired machines that were removed or replaced. Only these may be removed from etcd
  * @param networks from where the cluster's own roles may log in
  * @param externalEtcd the URLs of an etcd that the machines don't run
  */
 public record Layout(
         List<Machine> machines,
+        Optional<Machine> witness,
         List<Machine> retired,
         List<String> networks,
         List<String> externalEtcd) {
-
-    private static final int ETCD_SERVERS = 3;
 
     public Layout {
         machines = List.copyOf(machines);
@@ -33,27 +37,51 @@ public record Layout(
         if (machines.isEmpty()) {
             throw new CtlException("a cluster needs at least one machine");
         }
+        if (witness.isPresent()) {
+            requireUseful(witness.get(), machines, externalEtcd);
+        }
         if (machines.stream().anyMatch(Machine::etcd) != externalEtcd.isEmpty()) {
             throw new CtlException("give either machines with etcd: true, or external_etcd");
         }
-        if (machines.stream().map(machine -> machine.isIn("127.0.0.0/8")).distinct().count() > 1) {
+        List<Machine> all = Stream.concat(machines.stream(), witness.stream()).toList();
+        if (all.stream().map(machine -> machine.isIn("127.0.0.0/8")).distinct().count() > 1) {
             throw new CtlException(
                     "other machines can't reach an address that begins with 127. Give the address in their network");
         }
         Set<String> seen = new HashSet<>();
-        for (Machine machine : machines) {
+        for (Machine machine : all) {
             if (!seen.add(machine.name()) || !seen.add(machine.address())) {
                 throw new CtlException(
                         machine
                                 + " has the name or address of another machine. Each needs its own");
             }
-            if (networks.stream().noneMatch(machine::isIn)) {
+            if (machines.contains(machine) && networks.stream().noneMatch(machine::isIn)) {
                 throw new CtlException(
                         "%s is outside the members' networks %s, so the others would refuse it. See \"Change the networks\" in docs/tasks/machines.md"
                                 .formatted(machine, networks));
             }
         }
+        Sites.requireAllOrNone(all);
         requireWholeCitus(machines);
+    }
+
+    private static void requireUseful(
+            Machine witness, List<Machine> machines, List<String> externalEtcd) {
+        if (!externalEtcd.isEmpty()) {
+            throw new CtlException(
+                    "a witness runs only etcd, but this cluster uses an external etcd. Leave out the witness "
+                            + witness.name());
+        }
+        if (machines.size() < 2) {
+            throw new CtlException(
+                    "a witness is the third etcd server, so the cluster needs two other machines. Add one, or leave out the witness "
+                            + witness.name());
+        }
+        if (witness.group().isPresent()) {
+            throw new CtlException(
+                    "the witness %s has a group, but it serves all groups. Leave the group out"
+                            .formatted(witness));
+        }
     }
 
     private static void requireWholeCitus(List<Machine> machines) {
@@ -78,26 +106,22 @@ public record Layout(
     }
 
     /**
-     * Machines that create a cluster together. The first three run etcd, or else only the first,
-     * because two etcd servers fail twice as often as one.
+     * Machines that create a cluster together. {@link EtcdPlaces} chooses those that run etcd.
      *
-     * @param networks empty for the networks around the machines
+     * @param networks empty for the networks around the members
      */
     public static Layout founding(
-            List<Machine> given, List<String> networks, List<String> externalEtcd) {
-        int servers = given.size() < ETCD_SERVERS ? 1 : ETCD_SERVERS;
-        List<Machine> machines = new ArrayList<>();
-        for (Machine machine : given) {
-            machines.add(
-                    new Machine(
-                            machine.name(),
-                            machine.address(),
-                            externalEtcd.isEmpty() && machines.size() < servers,
-                            false,
-                            machine.group()));
-        }
+            List<Machine> given,
+            Optional<Machine> witness,
+            List<String> networks,
+            List<String> externalEtcd) {
+        List<Machine> servers =
+                externalEtcd.isEmpty()
+                        ? EtcdPlaces.founding(witness.stream().toList(), given)
+                        : List.of();
         return new Layout(
-                machines,
+                withEtcdOn(servers, given),
+                witness.map(machine -> machine.withEtcd(true)),
                 List.of(),
                 networks.isEmpty()
                         ? given.stream().map(Machine::neighbourhood).distinct().toList()
@@ -119,8 +143,18 @@ public record Layout(
         return Stream.concat(networks.stream(), added).distinct().toList();
     }
 
+    /** The members and the witness. */
+    public List<Machine> all() {
+        return Stream.concat(machines.stream(), witness.stream()).toList();
+    }
+
+    public boolean isWitness(Machine machine) {
+        return witness.filter(one -> one.name().equals(machine.name())).isPresent();
+    }
+
+    /** A member, or the witness. */
     public Machine machine(String name) {
-        return machines.stream()
+        return all().stream()
                 .filter(machine -> machine.name().equals(name))
                 .findFirst()
                 .orElseThrow(() ->
@@ -128,7 +162,7 @@ public record Layout(
                                 "there is no machine "
                                         + Syntax.shown(name)
                                         + ". The cluster has "
-                                        + machines));
+                                        + all()));
     }
 
     /** The numbers of the Citus groups, in order; empty without Citus. */
@@ -156,7 +190,7 @@ public record Layout(
     }
 
     public List<Machine> etcdMachines() {
-        return machines.stream().filter(Machine::etcd).toList();
+        return all().stream().filter(Machine::etcd).toList();
     }
 
     public List<String> etcdUrls() {
@@ -168,12 +202,27 @@ public record Layout(
     /** The first machine of a Citus group creates that group. */
     public Layout adding(Machine machine) {
         requireCitusForGroup(machine);
-        boolean joins = !machinesOf(machine.group()).isEmpty();
-        return changed(
-                List.of(),
-                List.of(
-                        new Machine(
-                                machine.name(), machine.address(), false, joins, machine.group())));
+        return changed(List.of(), List.of(newcomer(machine)), witness);
+    }
+
+    private Machine newcomer(Machine machine) {
+        return machinesOf(machine.group()).isEmpty() ? machine : machine.joining(machine.group());
+    }
+
+    /**
+     * The witness takes over one member's etcd server. If there is only one server, a second member
+     * gets one too.
+     */
+    public Layout addingWitness(Machine machine) {
+        requireNoWitness();
+        Machine joining = machine.joining(machine.group()).withEtcd(true);
+        List<Machine> servers = EtcdPlaces.withWitness(joining, this);
+        return new Layout(
+                withEtcdOn(servers, machines),
+                Optional.of(joining),
+                retired,
+                networks,
+                externalEtcd);
     }
 
     /** The data of a lost cluster fits only the groups that it had. */
@@ -201,41 +250,138 @@ public record Layout(
     public Layout replacing(String name, Machine machine) {
         Machine old = machine(name);
         requireCitusForGroup(machine);
+        if (isWitness(old)) {
+            return changed(
+                    List.of(old), List.of(newcomer(machine).withEtcd(true)), Optional.empty());
+        }
         if (machine.group().isPresent() && !machine.group().equals(old.group())) {
             throw new CtlException(
                     "%s can't replace %s, because their groups differ. Leave the group out"
                             .formatted(machine, old));
         }
-        if (old.etcd() && etcdMachines().size() < ETCD_SERVERS) {
-            throw new CtlException(
-                    "etcd can't run without "
-                            + name
-                            + ", so no machine could join. See \"After the loss of all machines\" in docs/tasks/machines.md");
-        }
+        requireEtcdWithout(old);
         return changed(
-                List.of(old),
-                List.of(
-                        new Machine(
-                                machine.name(), machine.address(), old.etcd(), true, old.group())));
+                List.of(old), List.of(machine.joining(old.group()).withEtcd(old.etcd())), witness);
     }
 
+    /** The witness takes over the etcd server of the old witness, or of a member that leaves. */
+    public Layout replacingByWitness(String name, Machine machine) {
+        Machine old = machine(name);
+        if (!isWitness(old)) {
+            requireNoWitness();
+        }
+        if (!old.etcd()) {
+            throw new CtlException(
+                    "%1$s runs no etcd server, so a witness can't replace it. Leave out --replaces, and then run: kumkictl machine remove %1$s"
+                            .formatted(name));
+        }
+        if (old.group().isPresent() && machinesOf(old.group()).size() == 1) {
+            throw new CtlException(
+                    "%s is its group's only machine, and a witness has no data. Leave out --replaces"
+                            .formatted(name));
+        }
+        requireEtcdWithout(old);
+        return changed(
+                List.of(old),
+                List.of(),
+                Optional.of(machine.joining(machine.group()).withEtcd(true)));
+    }
+
+    private void requireNoWitness() {
+        if (witness.isPresent()) {
+            throw new CtlException(
+                    "the cluster has the witness %1$s already, and needs only one. To replace it, give --replaces %1$s"
+                            .formatted(witness.get().name()));
+        }
+    }
+
+    private void requireEtcdWithout(Machine old) {
+        if (old.etcd() && etcdMachines().size() < EtcdPlaces.SERVERS) {
+            throw new CtlException(
+                    "etcd can't run without "
+                            + old.name()
+                            + ", so no machine could join. See \"After the loss of all machines\" in docs/tasks/machines.md");
+        }
+    }
+
+    /** A member without etcd takes over the witness's server. */
     public Layout removing(String name) {
         Machine old = machine(name);
+        if (isWitness(old) && !machines.stream().allMatch(Machine::etcd)) {
+            Layout without = changed(List.of(old), List.of(), Optional.empty());
+            return without.withMembers(withEtcdOn(EtcdPlaces.withoutWitness(this), machines));
+        }
         if (old.etcd()) {
             throw new CtlException(
                     name
-                            + " runs an etcd server, which the cluster needs. Replace it: kumkictl machine add NAME=ADDRESS --replaces "
+                            + " runs an etcd server, which the cluster needs. Replace it: kumkictl machine add "
+                            + (isWitness(old) ? "--witness " : "")
+                            + "NAME=ADDRESS --replaces "
                             + name);
         }
-        return changed(List.of(old), List.of());
+        return changed(List.of(old), List.of(), witness);
     }
 
-    private Layout changed(List<Machine> leaving, List<Machine> joining) {
+    /** Both machines stay members. */
+    public Layout movingEtcd(String from, String to) {
+        Machine old = machine(from);
+        Machine next = machine(to);
+        if (isWitness(old)) {
+            throw new CtlException(
+                    from
+                            + " is the witness, which runs nothing else. Run: kumkictl machine remove "
+                            + from);
+        }
+        if (!old.etcd() || next.etcd()) {
+            throw new CtlException(
+                    "can't move an etcd server from %s to %s. Name first a machine that runs one, and then one that doesn't. These run etcd: %s"
+                            .formatted(from, to, etcdMachines()));
+        }
+        if (etcdMachines().size() < EtcdPlaces.SERVERS) {
+            throw new CtlException(
+                    "etcd can't run without %s, so its server can't move. First run: kumkictl machine add --witness NAME=ADDRESS"
+                            .formatted(from));
+        }
+        return withMembers(
+                withEtcdOn(
+                        etcdMachines().stream()
+                                .map(server -> server.equals(old) ? next : server)
+                                .toList(),
+                        machines));
+    }
+
+    /** The machines that aren't named keep their sites. */
+    public Layout withSites(Map<String, Site> sites) {
+        sites.keySet().forEach(this::machine);
+        UnaryOperator<Machine> placed =
+                machine ->
+                        Optional.ofNullable(sites.get(machine.name()))
+                                .map(machine::at)
+                                .orElse(machine);
+        return new Layout(
+                machines.stream().map(placed).toList(),
+                witness.map(placed),
+                retired,
+                networks,
+                externalEtcd);
+    }
+
+    private static List<Machine> withEtcdOn(List<Machine> servers, List<Machine> members) {
+        return members.stream().map(member -> member.withEtcd(servers.contains(member))).toList();
+    }
+
+    private Layout withMembers(List<Machine> members) {
+        return new Layout(members, witness, retired, networks, externalEtcd);
+    }
+
+    private Layout changed(
+            List<Machine> leaving, List<Machine> joining, Optional<Machine> nextWitness) {
         return new Layout(
                 Stream.concat(
                                 machines.stream().filter(machine -> !leaving.contains(machine)),
                                 joining.stream())
                         .toList(),
+                nextWitness,
                 Stream.concat(retired.stream(), leaving.stream()).toList(),
                 networks,
                 externalEtcd);

@@ -1,9 +1,13 @@
 package io.kumki.ctl.setup;
 
 import io.kumki.ctl.console.CtlException;
+import io.kumki.dcs.cluster.Site;
 import java.net.InetAddress;
 import java.nio.ByteBuffer;
+import java.util.Optional;
 import java.util.OptionalInt;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
 
 /**
  * One machine of a cluster.
@@ -11,8 +15,15 @@ import java.util.OptionalInt;
  * @param etcd whether it runs an etcd server
  * @param added whether it joins a running cluster or Citus group, and so must never create one
  * @param group its Citus group; empty without Citus
+ * @param site empty in a cluster without sites
  */
-public record Machine(String name, String address, boolean etcd, boolean added, OptionalInt group) {
+public record Machine(
+        String name,
+        String address,
+        boolean etcd,
+        boolean added,
+        OptionalInt group,
+        Optional<Site> site) {
 
     /** The Citus group that applications connect to. */
     public static final int COORDINATOR = 0;
@@ -23,12 +34,14 @@ public record Machine(String name, String address, boolean etcd, boolean added, 
     public static final int ETCD_PORT = 2379;
     public static final int ETCD_PEER_PORT = 2380;
 
+    private static final Pattern SITE = Pattern.compile("@([^,]*)");
+
     public Machine {
         Syntax.MACHINE.check("a machine's name", name);
         Syntax.ADDRESS.check("the address of " + name, address);
     }
 
-    /** Reads {@code NAME=ADDRESS} or {@code NAME=ADDRESS,group=N}. */
+    /** Reads {@code NAME=ADDRESS}. {@code @SITE} and {@code ,group=N} may follow, in any order. */
     public static Machine parse(String text) {
         String[] parts = text.split("=", 2);
         if (parts.length != 2) {
@@ -37,7 +50,10 @@ public record Machine(String name, String address, boolean etcd, boolean added, 
                             + Syntax.shown(text)
                             + ". Write NAME=ADDRESS, such as pg-1=10.0.0.1");
         }
-        String[] place = parts[1].split(",", 2);
+        Matcher at = SITE.matcher(parts[1]);
+        Optional<Site> site =
+                at.find() ? Optional.of(Sites.parse(parts[0], at.group(1))) : Optional.empty();
+        String[] place = at.replaceFirst("").split(",", 2);
         if (place.length == 2 && !place[1].matches("group=\\d{1,9}")) {
             throw new CtlException(
                     "a machine is given as %s. Write its Citus group as a number from 0, such as pg-1=10.0.0.1,group=0"
@@ -50,7 +66,20 @@ public record Machine(String name, String address, boolean etcd, boolean added, 
                 false,
                 place.length == 2
                         ? OptionalInt.of(Integer.parseInt(place[1].replace("group=", "")))
-                        : OptionalInt.empty());
+                        : OptionalInt.empty(),
+                site);
+    }
+
+    public Machine withEtcd(boolean runs) {
+        return new Machine(name, address, runs, added, group, site);
+    }
+
+    Machine joining(OptionalInt joined) {
+        return new Machine(name, address, etcd, true, joined, site);
+    }
+
+    Machine at(Site place) {
+        return new Machine(name, address, etcd, added, group, Optional.of(place));
     }
 
     /** Whether it belongs to a Citus group that applications don't connect to. */
@@ -82,6 +111,7 @@ public record Machine(String name, String address, boolean etcd, boolean added, 
                 ByteBuffer.wrap(InetAddress.ofLiteral(address).getAddress()).getInt());
     }
 
+    /** An installed machine is recognised by this text. It lacks the site, which may change. */
     @Override
     public String toString() {
         return name + "=" + address + (group.isPresent() ? ",group=" + group.getAsInt() : "");

@@ -1,7 +1,7 @@
 # Written by "kumkictl install", which keeps your edits. Apply them with "systemctl reload kumki".
 # /usr/share/doc/kumki/docs/reference/settings.md explains all keys.
 scope: '{{cluster}}'
-name: '{{name}}'{{citus}}
+name: '{{name}}'{{site}}{{citus}}
 
 # A client that can write to etcd controls the cluster. So etcd has a CA of its own.
 etcd3:

@@ -13,7 +13,11 @@ import org.junit.jupiter.api.Test;
 class EtcdStartTest {
 
     private static final Layout FIRST =
-            Layout.founding(List.of(machine(1), machine(2), machine(3)), List.of(), List.of());
+            Layout.founding(
+                    List.of(machine(1), machine(2), machine(3)),
+                    Optional.empty(),
+                    List.of(),
+                    List.of());
     private static final Layout REPLACED = FIRST.replacing("pg-3", machine(4));
     private static final List<String> AFTERWARDS = EtcdStart.founding(REPLACED).servers();
     private static final List<Server> FOUNDERS = List.of(started(1), started(2), started(3));
