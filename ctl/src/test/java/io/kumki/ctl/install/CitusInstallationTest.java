@@ -121,7 +121,10 @@ class CitusInstallationTest {
         return new Description(
                 "shop",
                 Layout.founding(
-                        Stream.of(machines).map(Machine::parse).toList(), Optional.empty(), List.of(), List.of()),
+                        Stream.of(machines).map(Machine::parse).toList(),
+                        Optional.empty(),
+                        List.of(),
+                        List.of()),
                 new Clients(List.of("10.0.1.0/24"), List.of(), "shop", "app"),
                 new Description.Options(
                         Optional.empty(), false, false, Edition.SECOND, Optional.empty()),

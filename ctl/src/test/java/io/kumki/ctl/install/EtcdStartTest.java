@@ -65,6 +65,32 @@ class EtcdStartTest {
                 .hasMessageContaining("newest bundle");
     }
 
+    @Test
+    void aWitnessTakesOverOnlyAServerThatHasStopped() {
+        Layout layout = FIRST.addingWitness(machine(4));
+
+        assertThat(plan(layout, 4, FOUNDERS, "12"))
+                .isEqualTo(new EtcdStart(AFTERWARDS, true, Optional.of(started(3)), true));
+        assertThatThrownBy(() -> plan(layout, 4, FOUNDERS, "123"))
+                .hasMessageEndingWith("disable --now etcd");
+    }
+
+    @Test
+    void onlyTheSecondServerBeginsAsALearner() {
+        Layout layout =
+                Layout.founding(
+                                List.of(machine(1), machine(2)),
+                                Optional.empty(),
+                                List.of(),
+                                List.of())
+                        .addingWitness(machine(4));
+
+        assertThat(plan(layout, 4, List.of(started(1)), "1").learns()).isTrue();
+        assertThat(plan(layout, 2, List.of(started(1), started(4)), "14").learns()).isFalse();
+        assertThatThrownBy(() -> plan(layout, 4, List.of(started(1), started(4)), "1"))
+                .hasMessageContaining("all others are healthy");
+    }
+
     private static EtcdStart plan(Layout layout, int self, List<Server> listed, String healthyIds) {
         return EtcdStart.beside(
                 listed,
