@@ -11,12 +11,22 @@ groups:
           summary: "{{ $labels.scope }}: the check {{ $labels.check }} has a critical finding"
           action: "kumkictl doctor names the cause and the remedy."
       - alert: KumkiWarning
-        expr: max by (namespace, scope, check) (kumki_health_findings{level="warning"}) > 0
+        expr: max by (namespace, scope, check) (kumki_health_findings{level="warning", check!="sites"}) > 0
         for: 10m
         labels: {severity: warning}
         annotations:
           summary: "{{ $labels.scope }}: the check {{ $labels.check }} has a warning"
           action: "kumkictl doctor names the cause and the remedy."
+      - alert: KumkiWouldNotSurviveSiteLoss
+        # a "no" without such a warning has another alert, or follows from local_only or prefer_local
+        expr: |
+          max by (namespace, scope) (kumki_health_answer{question="site_loss", answer="no"}) > 0
+          and on (namespace, scope) kumki_health_findings{check="sites", level="warning"} > 0
+        for: 10m
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.scope }} wouldn't survive the loss of one of its sites"
+          action: "kumkictl doctor names the site and the remedy, and kumkictl rehearse --site shows the details."
       - alert: KumkiUnknown
         expr: max by (namespace, scope, check) (kumki_health_findings{level="unknown"}) > 0
         for: 30m

@@ -39,3 +39,18 @@ tests:
           - {labels: '{namespace="production",alertname="KumkiStandbyLags"}', value: 1}
           - {labels: '{namespace="production",alertname="KumkiTransactionIdsRunOut"}', value: 1}
           - {labels: '{namespace="production",alertname="KumkiOldPreparedTransaction"}', value: 1}
+  - interval: 1m
+    input_series:
+      - {series: 'kumki_health_answer{namespace="production",scope="shop",name="a",question="site_loss",answer="no"}', values: 1x40}
+      - {series: 'kumki_health_findings{namespace="production",scope="shop",name="a",check="sites",level="warning"}', values: 1x40}
+      - {series: 'kumki_health_answer{namespace="local-only",scope="shop",name="a",question="site_loss",answer="no"}', values: 1x40}
+      - {series: 'kumki_health_findings{namespace="local-only",scope="shop",name="a",check="sites",level="note"}', values: 1x40}
+      - {series: 'kumki_health_answer{namespace="no-sites",scope="shop",name="a",question="site_loss",answer="off"}', values: 1x40}
+    promql_expr_test:
+      - expr: count by (namespace, alertname) (ALERTS{alertstate="firing"})
+        eval_time: 5m
+        exp_samples: []
+      - expr: count by (namespace, alertname) (ALERTS{alertstate="firing"})
+        eval_time: 35m
+        exp_samples:
+          - {labels: '{namespace="production",alertname="KumkiWouldNotSurviveSiteLoss"}', value: 1}
