@@ -18,6 +18,7 @@ import io.kumki.dcs.cluster.ClusterSettings;
 import io.kumki.dcs.cluster.DynamicConfig;
 import io.kumki.dcs.cluster.Member;
 import io.kumki.dcs.cluster.MemberName;
+import io.kumki.dcs.cluster.Site;
 import io.kumki.dcs.cluster.StandbySection;
 import java.io.IOException;
 import java.time.Duration;
@@ -45,6 +46,7 @@ public final class AgentConfiguration implements ConfigurationSource {
 
     private final DynamicConfigCache cache;
     private final boolean startedFromCache;
+    private final Optional<Site> site;
     private String apiUrl;
     private NodeConfig node;
     private volatile EffectiveConfig effective;
@@ -69,6 +71,7 @@ public final class AgentConfiguration implements ConfigurationSource {
      */
     public AgentConfiguration(NodeConfig node, String apiUrl) throws RefusedConfigException {
         this.node = node;
+        this.site = node.site();
         this.apiUrl = apiUrl;
         EffectiveConfig first = EffectiveConfig.merge(node, Map.of());
         this.cache = new DynamicConfigCache(first.postgres().files().dataDir());
@@ -173,7 +176,7 @@ public final class AgentConfiguration implements ConfigurationSource {
                                         postgres.rejoin().removeDataDirectoryOnRewindFailure(),
                                         postgres.rejoin().removeDataDirectoryOnDivergedTimelines()),
                                 slots())
-                        .withSite(node.site())
+                        .withSite(site)
                         .inCluster(
                                 node.scope()
                                         + node.citus()
@@ -237,6 +240,12 @@ public final class AgentConfiguration implements ConfigurationSource {
 
     /** Takes over a new local configuration, as on SIGHUP. */
     public void reload(NodeConfig fresh) {
+        if (!fresh.site().equals(site)) {
+            LOG.atWarn()
+                    .addKeyValue("inForce", site.map(Site::value).orElse("none"))
+                    .addKeyValue("configured", fresh.site().map(Site::value).orElse("none"))
+                    .log("a change of site needs a restart of the agent, so the old one stays");
+        }
         take(fresh, dynamic, true);
         warnOfBootstrap();
     }

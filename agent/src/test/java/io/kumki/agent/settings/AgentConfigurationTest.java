@@ -2,6 +2,7 @@ package io.kumki.agent.settings;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.kumki.agent.config.Configs;
 import io.kumki.agent.config.NodeConfig;
 import io.kumki.agent.config.PostgresConfig;
 import io.kumki.agent.config.reader.NodeConfigReader;
@@ -9,6 +10,7 @@ import io.kumki.agent.config.source.LocalConfigLoader;
 import io.kumki.agent.postgres.rejoin.Await;
 import io.kumki.dcs.cluster.ClusterSettings;
 import io.kumki.dcs.cluster.DynamicConfig;
+import io.kumki.dcs.cluster.Site;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -47,6 +49,16 @@ class AgentConfigurationTest {
                 NodeConfigReader.read(new LocalConfigLoader(Optional.of(file), Map.of()).load())
                         .config();
         return new AgentConfiguration(node, "http://127.0.0.1:8008/patroni");
+    }
+
+    @Test
+    void aReloadKeepsTheSiteAndAppliesTheRest(@TempDir Path directory) throws Exception {
+        AgentConfiguration configuration = configuration(directory, "site: a");
+
+        configuration.reload(Configs.readingWith("{site: b, tags: {nosync: true}}").config());
+
+        assertThat(configuration.self(true).site()).contains(new Site("a"));
+        assertThat(configuration.self(true).tags().nosync()).isTrue();
     }
 
     @Test

@@ -6,7 +6,9 @@ import io.kumki.dcs.cluster.CrossSite;
 import io.kumki.dcs.cluster.SettingType;
 import java.util.Comparator;
 import java.util.Map;
+import java.util.function.Predicate;
 import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
 
 /**
  * The dynamic configuration as a part of the node's file, below {@code bootstrap.dcs}. It is
@@ -60,6 +62,14 @@ final class ClusterSchema {
         };
     }
 
+    /** Accepts only what members apply as it is written. */
+    private static Form asMembersRead(SettingType type, String expected) {
+        Predicate<@Nullable Object> fits =
+                value -> value == null || type.deviation(value).isEmpty();
+        return new Form(
+                expected, fits, value -> Form.unless(fits.test(value), "must be " + expected));
+    }
+
     private static Form form(SettingType type) {
         return switch (type) {
             case SettingType.Flag _ -> Form.BOOLEAN;
@@ -72,9 +82,12 @@ final class ClusterSchema {
                             .runsWithAnyNumber();
             case SettingType.Synchronous _ -> SpecialForms.SYNCHRONOUS_MODE;
             case SettingType.SiteChoice _ ->
-                    Form.choice(false, CrossSite.words().toArray(String[]::new));
-            case SettingType.Mapping _, SettingType.SiteNames _, SettingType.Remote _ ->
-                    Form.MAPPING;
+                    asMembersRead(type, "one of " + String.join(", ", CrossSite.words()));
+            case SettingType.SiteNames _ ->
+                    asMembersRead(
+                            type,
+                            "a mapping to names of sites (in quotes if they look like a number)");
+            case SettingType.Mapping _, SettingType.Remote _ -> Form.MAPPING;
             case SettingType.ListOfMappings _ -> Form.TEXTS_OR_MAPPINGS;
             case SettingType.Unsupported _ -> Form.ANY;
         };

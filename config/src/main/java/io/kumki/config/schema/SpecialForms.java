@@ -2,7 +2,6 @@ package io.kumki.config.schema;
 
 import io.kumki.dcs.cluster.Site;
 import java.util.List;
-import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
 /** The forms that only one or two settings have. */
@@ -49,14 +48,14 @@ final class SpecialForms {
 
     static final Form POOL_SIZE = Form.yamlInteger(5, Integer.MAX_VALUE).runsWithAnything();
 
+    private static final String SITE_NAME =
+            Site.ALLOWED + " (in quotes if it looks like a number, yes or no)";
+
     static final Form SITE =
             new Form(
-                    Site.ALLOWED + " (in quotes if it looks like a number)",
+                    SITE_NAME,
                     SpecialForms::isSite,
-                    value ->
-                            value instanceof String
-                                    ? Form.unless(isSite(value), Form.WRONG_VALUE)
-                                    : Optional.of("is not a string"));
+                    value -> Form.unless(isSite(value), "must be " + SITE_NAME));
 
     private SpecialForms() {}
 

@@ -22,6 +22,8 @@ import org.jspecify.annotations.Nullable;
 /** Reads a YAML file, or merges those of a directory in the order of their names. */
 public final class ConfigSources {
 
+    private static final String SITE = "site";
+
     private ConfigSources() {}
 
     /**
@@ -48,7 +50,14 @@ public final class ConfigSources {
             characters += text.length();
             refuseTooLarge(path, characters);
             Map<String, @Nullable Object> content = mapping(text, file.toString(), mistakes);
+            boolean emptySite =
+                    content.containsKey(SITE)
+                            && content.get(SITE) == null
+                            && tree.get(SITE) == null;
             tree = ConfigPatch.apply(tree, content);
+            if (emptySite) {
+                tree.put(SITE, null); // it removes nothing, so the validation reports it
+            }
             if (YamlText.size(tree) > YamlReader.MAX_NODES) {
                 throw new InvalidConfigException(
                         path.toString(), path.toString(), YamlReader.TOO_MANY_NODES);

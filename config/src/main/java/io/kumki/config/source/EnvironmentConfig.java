@@ -98,6 +98,8 @@ public record EnvironmentConfig(
             if (text != null && !text.isEmpty()) {
                 convert(name, text, target.conversion())
                         .ifPresent(value -> put(name, target.path(), value));
+            } else if (text != null && name.equals("SITE")) {
+                put(name, target.path(), text); // refused later, where others count as unset
             }
         }
 

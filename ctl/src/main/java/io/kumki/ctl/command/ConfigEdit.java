@@ -42,7 +42,12 @@ record ConfigEdit(
         return ConfigTree.same(config.values(), changed);
     }
 
-    void refuseTooLarge() {
+    /** Refuses a wrong value for the sites, and a configuration that is too large. */
+    void refuseUnstorable() {
+        SettingsCheck.refusal(config.values(), changed)
+                .ifPresent(why -> {
+                    throw new CtlException("Nothing was changed: " + why);
+                });
         Optional<String> problem;
         try {
             problem = ConfigSize.problem(changed);

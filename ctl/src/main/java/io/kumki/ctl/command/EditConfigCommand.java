@@ -96,7 +96,7 @@ final class EditConfigCommand extends ClusterCommand {
             printUnlessQuiet("Not changed");
             return;
         }
-        edit.refuseTooLarge();
+        edit.refuseUnstorable();
         show(edit.difference());
         edit.warnings().forEach(warning -> console().printError("Warning: " + warning));
         edit.refuseMistakenRemote();

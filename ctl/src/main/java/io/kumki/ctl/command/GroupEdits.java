@@ -27,7 +27,7 @@ record GroupEdits(EachGroup all, Map<ClusterAccess, ConfigEdit> edits) {
                             config,
                             change.apply(ConfigTree.merge(config.values(), Map.of())));
             if (!edit.changesNothing()) {
-                edit.refuseTooLarge();
+                edit.refuseUnstorable();
             }
             edits.put(group, edit);
         });

@@ -5,6 +5,7 @@ import java.time.Duration;
 import java.util.Collections;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.SortedMap;
@@ -233,7 +234,9 @@ public sealed interface SettingType {
         @Override
         public Optional<Deviation> deviation(Object value) {
             return Deviation.when(
-                    !(value instanceof Map<?, ?> entries) || entries.size() != read(value).size(),
+                    !(value instanceof Map<?, ?> entries)
+                            || entries.values().stream().filter(Objects::nonNull).count()
+                                    != read(value).size(),
                     "a mapping to names of sites, in quotes if they look like a number",
                     "members ignore the other entries");
         }

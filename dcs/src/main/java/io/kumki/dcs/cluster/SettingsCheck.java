@@ -60,6 +60,29 @@ public final class SettingsCheck {
         return List.copyOf(findings);
     }
 
+    /**
+     * Why a change must not be stored. A wrong value for the sites would silently end their
+     * protection. A mistake that is already stored doesn't block other changes.
+     */
+    public static Optional<String> refusal(
+            Map<String, ? extends @Nullable Object> before,
+            Map<String, ? extends @Nullable Object> after) {
+        for (ClusterSetting setting :
+                List.of(ClusterSetting.SYNCHRONOUS_CROSS_SITE, ClusterSetting.ETCD_SITES)) {
+            Object value = after.get(setting.key());
+            if (value != null && !value.equals(before.get(setting.key()))) {
+                Optional<String> wrong =
+                        setting.type()
+                                .deviation(value)
+                                .map(found -> setting.key() + " must be " + found.allowed());
+                if (wrong.isPresent()) {
+                    return wrong.map(text -> text + ", but is \"" + value + "\"");
+                }
+            }
+        }
+        return Optional.empty();
+    }
+
     private static List<String> deviations(
             Map<String, ? extends @Nullable Object> values, Predicate<SettingType> types) {
         List<String> findings = new ArrayList<>();

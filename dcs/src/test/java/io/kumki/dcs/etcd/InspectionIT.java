@@ -2,6 +2,8 @@ package io.kumki.dcs.etcd;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.kumki.dcs.EtcdMember;
+import io.kumki.dcs.EtcdMember.State;
 import io.kumki.dcs.OperatorStore;
 import io.vertx.core.Vertx;
 import java.util.List;
@@ -42,6 +44,10 @@ class InspectionIT {
                     .filteredOn(server -> server.latency().isEmpty())
                     .extracting(OperatorStore.ServerHealth::endpoint)
                     .containsExactly(etcd.endpoint(dead).toString());
+            assertThat(health.members())
+                    .allMatch(member -> !member.name().isEmpty() && !member.hosts().isEmpty())
+                    .extracting(EtcdMember::state)
+                    .containsExactlyInAnyOrder(State.ANSWERS, State.ANSWERS, State.SILENT);
             store.close().await();
         } finally {
             vertx.close().await();

@@ -159,9 +159,10 @@ final class ConfigHandler {
     }
 
     /**
-     * Refuses a configuration that is too large. Also refuses a {@code standby_cluster} that is
-     * malformed, would lose data, or can't be followed. An agent that ignored a malformed one would
-     * promote its server. A mistake that is already stored doesn't block other changes.
+     * Refuses a configuration that is too large, or has a wrong value for the sites. Also refuses a
+     * {@code standby_cluster} that is malformed, would lose data, or can't be followed. An agent
+     * that ignored a malformed one would promote its server. A mistake that is already stored
+     * doesn't block other changes.
      */
     private Future<Void> checked(
             ClusterView cluster, Map<String, ? extends @Nullable Object> fresh) {
@@ -175,6 +176,10 @@ final class ConfigHandler {
                 });
         Map<String, ? extends @Nullable Object> old =
                 cluster.config().map(DynamicConfig::values).orElse(Map.of());
+        SettingsCheck.refusal(old, fresh)
+                .ifPresent(why -> {
+                    throw Refusal.text(400, LogText.of(why) + "; nothing was changed");
+                });
         if (Objects.equals(old.get(StandbySection.KEY), fresh.get(StandbySection.KEY))) {
             return Future.succeededFuture();
         }

@@ -2,6 +2,7 @@ package io.kumki.agent.config.check;
 
 import io.kumki.config.Problem;
 import io.kumki.config.Section;
+import io.kumki.config.schema.NodeKey;
 import io.kumki.config.schema.Secrets;
 import io.kumki.config.schema.Setting;
 import io.kumki.config.schema.Setting.Need;
@@ -62,6 +63,13 @@ public final class ConfigValidator {
                 problems.add(
                         new Problem(
                                 key.path(), "", "is missing; add it, such as " + key.example()));
+            } else if (key.equals(NodeKey.SITE.setting()) && tree.containsKey(key.path())) {
+                // a template with an unset variable must not leave a member without its site
+                problems.add(
+                        new Problem(
+                                key.path(),
+                                "",
+                                "has no value; name the member's zone or data centre, or remove the key"));
             }
         } else if (!key.form().usable().test(value)) {
             problems.add(
