@@ -8,6 +8,7 @@ import io.kumki.dcs.cluster.Leadership;
 import io.kumki.dcs.cluster.Lsn;
 import io.kumki.dcs.cluster.Member;
 import io.kumki.dcs.cluster.MemberName;
+import io.kumki.dcs.cluster.Site;
 import io.kumki.dcs.cluster.SyncState;
 import io.kumki.dcs.cluster.Tags;
 import io.kumki.dcs.cluster.TimelineHistory;
@@ -118,6 +119,10 @@ public final class Views {
                         1,
                         old.volumes(),
                         Optional.empty()));
+    }
+
+    public Views site(String name, String site) {
+        return member(present(name).withSite(Site.parse(site)));
     }
 
     public Views archiverStuck(String name, String segment) {

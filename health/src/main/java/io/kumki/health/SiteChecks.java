@@ -1,7 +1,6 @@
 package io.kumki.health;
 
 import io.kumki.dcs.EtcdMember;
-import io.kumki.dcs.cluster.ClusterSettings;
 import io.kumki.dcs.cluster.MemberName;
 import io.kumki.dcs.cluster.Site;
 import io.kumki.dcs.json.JsonText;
@@ -101,28 +100,10 @@ public record SiteChecks(SiteMap map, List<Report> reports) {
         if (leaders.isEmpty()) {
             return Optional.of(new Reply(Answer.unknown, "no leader with a site is known"));
         }
-        return lossOf(leaders.get()).rehearsal().winners().stream()
-                .map(Report::name)
-                .reduce((one, other) -> one + " or " + other)
-                .map(names ->
-                        new Reply(
-                                Answer.yes,
-                                "without the site %s, %s would take over %s%s"
-                                        .formatted(
-                                                leaders.get(),
-                                                names,
-                                                SiteLoss.delay(map.view()),
-                                                loss())));
-    }
-
-    private String loss() {
-        ClusterSettings settings = map.view().settings();
-        if (settings.standbyCluster().isPresent()) {
-            return ", but a standby cluster is asynchronous, and may lack its source's last commits";
-        }
-        return SiteLoss.isSynchronous(settings)
-                ? ", with every synchronous commit"
-                : ", but replication is asynchronous, so the last commits may be lost";
+        return lossOf(leaders.get())
+                .outcome()
+                .map(text ->
+                        new Reply(Answer.yes, "without the site " + leaders.get() + ", " + text));
     }
 
     private static String haveNoSite(List<MemberName> names) {

@@ -65,16 +65,51 @@ public record SiteLoss(Site site, SiteMap map, List<Report> reports) {
         return votersElsewhere().filter(server -> server.state() != State.SILENT).count();
     }
 
-    /** When another member takes over from a lost leader, as the end of a sentence. */
-    public static String delay(ClusterView view) {
-        ClusterSettings settings = view.settings();
-        return FastFailover.applies(view, settings)
+    /** Which member would lead, how soon, and what could be lost. Empty if none would. */
+    public Optional<String> outcome() {
+        if (!hasLeader()) {
+            return Report.ofLeader(view(), reports)
+                    .filter(Report::running)
+                    .map(leader -> leader.name() + " would stay the leader" + commitsMayWait());
+        }
+        return rehearsal().winners().stream()
+                .map(Report::name)
+                .reduce((one, other) -> one + " or " + other)
+                .map(names -> names + " would take over " + delay() + loss());
+    }
+
+    private String delay() {
+        return FastFailover.applies(view(), settings())
                 ? "within seconds (fast_failover)"
-                : "when the lease runs out (at most " + settings.timing().ttl().toSeconds() + " s)";
+                : "when the lease runs out (at most "
+                        + settings().timing().ttl().toSeconds()
+                        + " s)";
+    }
+
+    private String loss() {
+        if (settings().standbyCluster().isPresent()) {
+            return ", but a standby cluster is asynchronous, and may lack its source's last commits";
+        }
+        return isSynchronous(settings())
+                ? ", with every synchronous commit"
+                : ", but replication is asynchronous, so the last commits may be lost";
+    }
+
+    private String commitsMayWait() {
+        long left = view().sync().standbys().stream().filter(name -> !isLost(name)).count();
+        long needed = view().sync().standbys().size() - view().sync().syncQuorum();
+        if (!isSynchronous(settings()) || left >= needed) {
+            return "";
+        }
+        return settings().fastFailover()
+                ? ", and commits would wait a few seconds (fast_failover)"
+                : ", but commits could wait until the lost standby's lease runs out (at most "
+                        + settings().timing().ttl().toSeconds()
+                        + " s)";
     }
 
     /** Whether commits wait for standbys, so that none may be lost. */
-    static boolean isSynchronous(ClusterSettings settings) {
+    private static boolean isSynchronous(ClusterSettings settings) {
         return settings.synchronousMode() != SynchronousMode.OFF
                 && settings.standbyCluster().isEmpty();
     }

@@ -5,6 +5,7 @@ import io.kumki.dcs.cluster.ClusterView;
 import io.kumki.dcs.cluster.Lsn;
 import io.kumki.dcs.cluster.ParameterChange;
 import io.kumki.dcs.cluster.ScheduledRestart;
+import io.kumki.dcs.cluster.Site;
 import io.kumki.dcs.cluster.Tags;
 import io.kumki.dcs.cluster.Volumes;
 import io.soabase.recordbuilder.core.RecordBuilder;
@@ -23,6 +24,7 @@ import java.util.TreeMap;
  *
  * @param scope cluster name
  * @param name member name
+ * @param site its zone or data centre
  * @param server the local server
  * @param leadership this member's right to lead
  * @param cluster the last view of the store, if one is cached
@@ -39,6 +41,7 @@ import java.util.TreeMap;
 public record NodeSnapshot(
         String scope,
         String name,
+        Optional<Site> site,
         ServerStatus server,
         Leadership leadership,
         Optional<CachedCluster> cluster,

@@ -1889,6 +1889,7 @@ components:
         cluster_unlocked: {type: boolean}
         failsafe_mode_is_active: {type: boolean}
         dcs_last_seen: {type: integer}
+        site: {type: string, description: its zone or data centre}
         tags: {$ref: '#/components/schemas/Tags'}
         database_system_identifier: {type: string}
         pending_restart: {type: boolean}
@@ -2094,6 +2095,7 @@ components:
           type: object
           required: [at]
           properties:
+            site: {type: string}
             at: {type: string}
             from: {type: string}
             to: {type: string}
@@ -2111,6 +2113,7 @@ components:
         pending_restart: {type: boolean}
         pending_restart_reason: {$ref: '#/components/schemas/PendingRestart'}
         scheduled_restart: {$ref: '#/components/schemas/ScheduledRestart'}
+        site: {type: string, description: its zone or data centre}
         tags: {$ref: '#/components/schemas/Tags'}
         receive_lsn: {type: string}
         receive_lag: {type: [integer, string]}
@@ -2190,6 +2193,7 @@ components:
         leader: {type: string, description: needed for a switchover}
         candidate: {type: string, description: needed for a failover}
         member: {type: string, description: old name of candidate}
+        site: {type: string, description: 'the best standby of this site takes over, as with prepare_candidate; a candidate overrides it'}
         scheduled_at: {type: string, description: ISO 8601 with a time zone; switchover only}
         prepare_candidate: {type: boolean, description: "let the candidate catch up and become synchronous, instead of answering 412"}
         max_wait: {type: [integer, string], default: 15, description: how long a switchover waits for long transactions and for the candidate}

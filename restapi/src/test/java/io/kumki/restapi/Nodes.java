@@ -233,6 +233,7 @@ public final class Nodes {
         return new NodeSnapshot(
                 "demo",
                 name,
+                Optional.empty(),
                 server,
                 leadership,
                 cluster,
@@ -301,6 +302,7 @@ public final class Nodes {
         return new NodeSnapshot(
                 node.scope(),
                 node.name(),
+                node.site(),
                 node.server(),
                 node.leadership(),
                 node.cluster(),
@@ -322,6 +324,7 @@ public final class Nodes {
         return new NodeSnapshot(
                 node.scope(),
                 node.name(),
+                node.site(),
                 node.server(),
                 node.leadership(),
                 node.cluster(),
@@ -340,6 +343,7 @@ public final class Nodes {
         return new NodeSnapshot(
                 node.scope(),
                 node.name(),
+                node.site(),
                 node.server(),
                 node.leadership(),
                 node.cluster(),
@@ -363,6 +367,7 @@ public final class Nodes {
         return new NodeSnapshot(
                 node.scope(),
                 node.name(),
+                node.site(),
                 server,
                 leadership,
                 cluster,

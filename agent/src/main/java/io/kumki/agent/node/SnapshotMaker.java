@@ -60,6 +60,7 @@ final class SnapshotMaker {
         return new NodeSnapshot(
                 scope,
                 s.me().value(),
+                s.self().site(),
                 server(s),
                 new NodeSnapshot.Leadership(Published.leadsUntil(s)),
                 s.etcdSilent()

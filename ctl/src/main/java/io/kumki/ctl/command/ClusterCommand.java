@@ -4,6 +4,7 @@ import io.kumki.ctl.console.CtlException;
 import io.kumki.ctl.session.ClusterAccess;
 import io.kumki.ctl.session.Groups;
 import io.kumki.dcs.cluster.Member;
+import io.kumki.dcs.cluster.Site;
 import io.kumki.dcs.cluster.Spelling;
 import java.util.List;
 import java.util.Optional;
@@ -90,6 +91,14 @@ abstract class ClusterCommand extends CtlCommand {
                         target.members().isEmpty()
                                 || target.members().contains(member.name().value()))
                 .toList();
+    }
+
+    /** The value of {@code --site}. */
+    static Site siteNamed(String text) {
+        return Site.parse(text)
+                .orElseThrow(() ->
+                        new CtlException(
+                                "--site is \"" + text + "\", but must be " + Site.ALLOWED));
     }
 
     static CtlException groupNeeded() {

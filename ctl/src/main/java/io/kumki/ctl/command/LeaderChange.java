@@ -16,6 +16,7 @@ import io.kumki.dcs.cluster.FailoverRequest;
 import io.kumki.dcs.cluster.Leadership;
 import io.kumki.dcs.cluster.Member;
 import io.kumki.dcs.cluster.MemberName;
+import io.kumki.dcs.cluster.Site;
 import io.kumki.dcs.cluster.WaitLimit;
 import java.time.OffsetDateTime;
 import java.util.LinkedHashMap;
@@ -60,12 +61,14 @@ abstract class LeaderChange extends ClusterCommand {
             Optional<MemberName> leader,
             Optional<MemberName> candidate,
             Optional<OffsetDateTime> time,
-            WaitLimit waitLimit) {
+            WaitLimit waitLimit,
+            Optional<Site> site) {
 
         Map<String, @Nullable Object> body() {
             Map<String, @Nullable Object> body = new LinkedHashMap<>();
             body.put("candidate", candidate.map(MemberName::value).orElse(null));
             leader.ifPresent(member -> body.put("leader", member.value()));
+            site.ifPresent(wanted -> body.put("site", wanted.value()));
             time.ifPresent(at -> body.put("scheduled_at", Timestamps.iso(at)));
             if (leader.isPresent()) {
                 body.put(FailoverRequest.PREPARE_CANDIDATE, true);
@@ -76,13 +79,14 @@ abstract class LeaderChange extends ClusterCommand {
 
         FailoverRequest request() {
             return new FailoverRequest(
-                    leader,
-                    candidate,
-                    time.map(Timestamps::iso),
-                    0,
-                    Optional.of(System.getProperty("user.name") + " with kumkictl"),
-                    waitLimit,
-                    leader.isPresent());
+                            leader,
+                            candidate,
+                            time.map(Timestamps::iso),
+                            0,
+                            Optional.of(System.getProperty("user.name") + " with kumkictl"),
+                            waitLimit,
+                            leader.isPresent())
+                    .withSite(site);
         }
     }
 
@@ -105,6 +109,15 @@ abstract class LeaderChange extends ClusterCommand {
         return WaitLimit.DEFAULT;
     }
 
+    /** Where the next leader should be, if the members may choose it. */
+    Optional<Site> site(ClusterView view) {
+        return Optional.empty();
+    }
+
+    boolean namesCandidate() {
+        return candidate != null;
+    }
+
     @Override
     public Integer call() {
         String clusterName = clusterName(name);
@@ -124,9 +137,11 @@ abstract class LeaderChange extends ClusterCommand {
     /** Asks for what is missing, sends the request, and returns the exit code. */
     int change(ClusterAccess cluster, ClusterView view) {
         Optional<MemberName> leader = leader(view, cluster.name());
-        Optional<MemberName> chosen = candidate(view, cluster.name());
+        Optional<Site> site = site(view);
+        Optional<MemberName> chosen =
+                site.isPresent() ? Optional.empty() : candidate(view, cluster.name());
         checkCandidate(view, chosen);
-        Wish wish = new Wish(leader, chosen, time(view), waitLimit());
+        Wish wish = new Wish(leader, chosen, time(view), waitLimit(), site);
         if (!force) {
             confirm(view, cluster.name(), wish);
         }

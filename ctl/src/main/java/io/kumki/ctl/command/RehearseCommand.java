@@ -51,9 +51,21 @@ final class RehearseCommand extends ClusterCommand {
             description = "${COMPLETION-CANDIDATES}")
     private OutputFormat format = OutputFormat.pretty;
 
+    @Option(
+            names = "--site",
+            paramLabel = "SITE",
+            description = "rehearse the loss of this whole site")
+    private @Nullable String site;
+
     @Override
     public Integer call() {
         try (ClusterAccess cluster = open(clusterName(name), chosenGroup())) {
+            if (site != null) {
+                return new SiteRehearsal(session(), cluster, siteNamed(site), format)
+                                .show(existing(cluster))
+                        ? DONE
+                        : FAILED;
+            }
             SortedMap<Integer, Rehearsal> groups = new TreeMap<>();
             existing(cluster)
                     .views()
@@ -91,7 +103,7 @@ final class RehearseCommand extends ClusterCommand {
         return risks;
     }
 
-    private static String line(Finding risk) {
+    static String line(Finding risk) {
         return (risk.severity() == Finding.Severity.WARNING ? "Warning: " : "Unknown: ")
                 + risk.problem()
                 + ". "

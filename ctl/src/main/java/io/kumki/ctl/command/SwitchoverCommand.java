@@ -5,6 +5,8 @@ import io.kumki.ctl.output.Timestamps;
 import io.kumki.ctl.session.ClusterAccess;
 import io.kumki.dcs.cluster.ClusterView;
 import io.kumki.dcs.cluster.MemberName;
+import io.kumki.dcs.cluster.Site;
+import io.kumki.dcs.cluster.SiteSwitchover;
 import io.kumki.dcs.cluster.WaitLimit;
 import java.time.OffsetDateTime;
 import java.util.Optional;
@@ -26,11 +28,35 @@ final class SwitchoverCommand extends LeaderChange {
     @Option(names = "--scheduled", paramLabel = "TIME", description = "when, or \"now\"")
     private @Nullable String scheduled;
 
+    @Option(
+            names = "--site",
+            paramLabel = "SITE",
+            description = "the site whose best standby takes over; not with --candidate")
+    private @Nullable String site;
+
     @Mixin private final PlannedChange planned = new PlannedChange();
 
     @Override
     WaitLimit waitLimit() {
         return planned.limit();
+    }
+
+    @Override
+    public Integer call() {
+        if (site != null && namesCandidate()) {
+            throw new CtlException("--site and --candidate exclude each other. Give one of them");
+        }
+        return super.call();
+    }
+
+    @Override
+    Optional<Site> site(ClusterView view) {
+        Optional<Site> wanted = Optional.ofNullable(site).map(ClusterCommand::siteNamed);
+        wanted.flatMap(one -> new SiteSwitchover(view, settings(view), one).refusal())
+                .ifPresent(why -> {
+                    throw new CtlException("Can't switch over: " + why);
+                });
+        return wanted;
     }
 
     @Override
@@ -75,7 +101,9 @@ final class SwitchoverCommand extends LeaderChange {
 
     @Override
     void confirm(ClusterView view, String clusterName, Wish wish) {
-        String demoting = wish.leader().map(name -> ", demoting current leader " + name).orElse("");
+        String demoting =
+                wish.site().map(name -> " to the site " + name).orElse("")
+                        + wish.leader().map(name -> ", demoting current leader " + name).orElse("");
         Optional<OffsetDateTime> time = wish.time();
         String question =
                 time.isPresent()

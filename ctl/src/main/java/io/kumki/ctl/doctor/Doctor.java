@@ -4,6 +4,7 @@ import io.kumki.common.sql.Sql;
 import io.kumki.config.environment.ImageFiles;
 import io.kumki.ctl.config.StoreChoice;
 import io.kumki.ctl.console.AbortedException;
+import io.kumki.ctl.console.CtlException;
 import io.kumki.ctl.members.Reports;
 import io.kumki.ctl.rest.ApiAnswer;
 import io.kumki.ctl.rest.ApiUnreachableException;
@@ -72,11 +73,34 @@ public record Doctor(Session session, ClusterAccess cluster, Set<Check> skipped)
 
     private Verdict examine(ClusterAccess group) {
         try {
-            return Verdict.of(Evidence.gather(group.store(), this, session.clock()));
+            return Verdict.of(gather(group));
         } catch (ExecutionException e) {
-            return Verdict.withoutEtcd(
-                    session.clock().instant(),
-                    String.valueOf(Objects.requireNonNullElse(e.getCause(), e).getMessage()));
+            return Verdict.withoutEtcd(session.clock().instant(), reason(e));
+        }
+    }
+
+    /** What the checks would read about one of the groups. */
+    public Evidence evidence(int number) {
+        session.api(); // reports unusable TLS files before other threads need them
+        try {
+            if (!cluster.allGroups()) {
+                return gather(cluster);
+            }
+            try (ClusterAccess group = session.open(cluster.name(), OptionalInt.of(number))) {
+                return gather(group);
+            }
+        } catch (ExecutionException e) {
+            throw new CtlException(reason(e), e);
+        }
+    }
+
+    private static String reason(ExecutionException failure) {
+        return String.valueOf(Objects.requireNonNullElse(failure.getCause(), failure).getMessage());
+    }
+
+    private Evidence gather(ClusterAccess group) throws ExecutionException {
+        try {
+            return Evidence.gather(group.store(), this, session.clock());
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
             throw new AbortedException();

@@ -3,6 +3,8 @@ package io.kumki.ctl.members;
 import io.kumki.dcs.cluster.ClusterView;
 import io.kumki.dcs.cluster.Member;
 import io.kumki.dcs.cluster.ScheduledRestart;
+import io.kumki.dcs.cluster.Site;
+import java.util.Comparator;
 import java.util.Optional;
 
 /** One member with everything the table may show of it. */
@@ -13,6 +15,11 @@ record MemberRow(
         ShownRole role,
         String state,
         MemberLag lag) {
+
+    /** Members without a site come last. */
+    static final Comparator<MemberRow> BY_SITE =
+            Comparator.comparing((MemberRow row) -> row.site().isEmpty())
+                    .thenComparing(MemberRow::site);
 
     static MemberRow of(int group, Member member, ClusterView view) {
         ShownRole role = ShownRole.of(member, view);
@@ -27,6 +34,11 @@ record MemberRow(
 
     String name() {
         return member.name().value();
+    }
+
+    /** Empty without one. */
+    String site() {
+        return member.site().map(Site::value).orElse("");
     }
 
     Object timeline() {

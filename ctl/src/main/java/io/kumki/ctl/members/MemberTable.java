@@ -107,6 +107,9 @@ public final class MemberTable {
         MemberTable table = new MemberTable(cluster, groups, style, allColumns);
         table.chooseColumns();
         times.ifPresent(table::addTimes);
+        if (!style.drawn()) {
+            table.addSite(); // last, because scripts count columns
+        }
         List<String> parts = new ArrayList<>();
         parts.add(style.format.format(table.title(), table.build(), Missing.LEAVE_OUT));
         if (style.drawn()) {
@@ -119,6 +122,7 @@ public final class MemberTable {
         ClusterView view = groups.view(group);
         return view.members().values().stream()
                 .map(member -> MemberRow.of(group, member, view))
+                .sorted(MemberRow.BY_SITE)
                 .toList();
     }
 
@@ -145,6 +149,9 @@ public final class MemberTable {
         }
         if (drawn ? cluster.allGroups() : cluster.citus()) {
             add(Column.right("Group"), (row, _) -> row.group());
+        }
+        if (drawn) {
+            addSite();
         }
         add(Column.left("Member"), (_, shownName) -> shownName);
         add(Column.left("Host"), (row, _) -> row.address().map(this::host).orElse(""));
@@ -175,6 +182,12 @@ public final class MemberTable {
         // scripts count columns, so this one is last and appears only when it has something to say
         if (allColumns && rows.stream().anyMatch(row -> !row.archiver().isEmpty())) {
             add(Column.left("Archiver"), (row, _) -> row.archiver());
+        }
+    }
+
+    private void addSite() {
+        if (rows.stream().anyMatch(row -> !row.site().isEmpty())) {
+            add(Column.left("Site"), (row, _) -> row.site());
         }
     }
 
@@ -282,6 +295,7 @@ public final class MemberTable {
             lines.add(" Switchover scheduled at: " + uniform(at.get()));
             request.leader().ifPresent(name -> lines.add(detail("from", name.value())));
             request.candidate().ifPresent(name -> lines.add(detail("to", name.value())));
+            request.site().ifPresent(site -> lines.add(detail("to site", site.value())));
         }
         return lines;
     }

@@ -3,10 +3,10 @@ package io.kumki.ctl.members;
 import io.kumki.dcs.cluster.ClusterView;
 import io.kumki.dcs.cluster.MemberName;
 import java.util.ArrayList;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
-import java.util.SortedMap;
 import java.util.TreeMap;
 
 /**
@@ -32,7 +32,7 @@ final class MemberTree {
 
     static List<Node> of(List<MemberRow> rows, ClusterView view) {
         Optional<String> leader = view.leader().map(MemberName::value);
-        SortedMap<String, MemberRow> standbys = new TreeMap<>();
+        Map<String, MemberRow> standbys = new LinkedHashMap<>();
         List<Node> nodes = new ArrayList<>();
         for (MemberRow row : rows) {
             if (leader.equals(Optional.of(row.name()))) {

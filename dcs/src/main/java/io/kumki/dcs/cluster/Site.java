@@ -1,6 +1,8 @@
 package io.kumki.dcs.cluster;
 
+import java.util.Collection;
 import java.util.Optional;
+import java.util.stream.Collectors;
 
 /**
  * The name of a zone or data centre, whose machines can fail together. It is always text, and it is
@@ -27,6 +29,17 @@ public record Site(String value) implements Comparable<Site> {
     /** Empty unless the text is a valid name. */
     public static Optional<Site> parse(String text) {
         return isName(text) ? Optional.of(new Site(text)) : Optional.empty();
+    }
+
+    /** The sentence that follows a wrong name, without its full stop. */
+    public static String listed(Collection<Site> sites) {
+        return sites.isEmpty()
+                ? "No member has a site"
+                : sites.stream()
+                        .distinct()
+                        .sorted()
+                        .map(site -> "\"" + site + "\"")
+                        .collect(Collectors.joining(", ", "The sites are ", ""));
     }
 
     /** No-break spaces and byte-order marks count as blanks. */

@@ -9,6 +9,7 @@ import io.kumki.dcs.cluster.Member;
 import io.kumki.dcs.cluster.MemberName;
 import io.kumki.dcs.cluster.ParameterChange;
 import io.kumki.dcs.cluster.ScheduledRestart;
+import io.kumki.dcs.cluster.Site;
 import io.kumki.dcs.cluster.Tags;
 import io.kumki.dcs.cluster.TimelineHistory;
 import java.util.ArrayList;
@@ -85,7 +86,8 @@ public final class ClusterDocument {
             SortedMap<String, ParameterChange> pendingRestart,
             Optional<ScheduledRestart> scheduledRestart,
             int timeline,
-            Tags tags) {
+            Tags tags,
+            Optional<Site> site) {
         public Map<String, @Nullable Object> fields() {
             return ClusterDocument.fields(this);
         }
@@ -106,7 +108,8 @@ public final class ClusterDocument {
                 status.pendingRestart(),
                 status.scheduledRestart(),
                 member.wal().timeline(),
-                member.tags());
+                member.tags(),
+                member.site());
     }
 
     /** The finished timelines, oldest first; entries of old agents have no time or leader. */
@@ -129,6 +132,7 @@ public final class ClusterDocument {
         fields.put("at", at);
         request.leader().ifPresent(leader -> fields.put("from", leader.value()));
         request.candidate().ifPresent(candidate -> fields.put("to", candidate.value()));
+        request.site().ifPresent(site -> fields.put("site", site.value()));
         return fields;
     }
 
@@ -151,6 +155,7 @@ public final class ClusterDocument {
         fields.put("state", member.state());
         fields.put("api_url", member.apiUrl().orElse(null));
         member.connUrl().ifPresent(url -> putHost(fields, url));
+        member.site().ifPresent(site -> fields.put("site", site.value()));
         if (member.timeline() != 0) {
             fields.put("timeline", member.timeline());
         }

@@ -124,6 +124,7 @@ public final class StatusDocument {
 
     /** The fields that don't need an answer from the server. */
     private static void putMemory(Map<String, @Nullable Object> document, NodeSnapshot node) {
+        node.site().ifPresent(site -> document.put("site", site.value()));
         if (!node.tags().isEmpty()) {
             document.put("tags", node.tags().values());
         }

@@ -5,7 +5,8 @@ import io.kumki.dcs.cluster.ClusterSettings.SynchronousMode;
 import io.kumki.dcs.cluster.ClusterView;
 import io.kumki.dcs.cluster.Member;
 import io.kumki.dcs.cluster.MemberName;
-import io.kumki.dcs.cluster.Tags;
+import io.kumki.dcs.cluster.Site;
+import io.kumki.dcs.cluster.SiteSwitchover;
 import io.kumki.restapi.NodeControl;
 import io.kumki.restapi.http.Answer;
 import io.kumki.restapi.http.LogText;
@@ -46,6 +47,7 @@ final class CandidateCheck {
         List<MemberName> members =
                 change.candidateName()
                         .map(candidate -> named(candidate, change, cluster, settings))
+                        .or(() -> change.site().map(site -> ofSite(site, cluster, settings)))
                         .orElseGet(() -> allCandidates(action, cluster, settings));
         return control.askCandidates(members)
                 .map(answers -> {
@@ -57,6 +59,17 @@ final class CandidateCheck {
                     }
                     return null;
                 });
+    }
+
+    /** The candidates of a site. Fails with a {@link Refusal} if it has none. */
+    static List<MemberName> ofSite(Site site, ClusterView cluster, ClusterSettings settings) {
+        SiteSwitchover switchover = new SiteSwitchover(cluster, settings, site);
+        switchover
+                .refusal()
+                .ifPresent(why -> {
+                    throw Refusal.text(412, "switchover is not possible: " + why);
+                });
+        return switchover.candidates().stream().map(Member::name).toList();
     }
 
     private static List<MemberName> named(
@@ -86,13 +99,7 @@ final class CandidateCheck {
     }
 
     private static Optional<String> neverSynchronous(Member member, ClusterView cluster) {
-        Tags tags = member.tags();
-        boolean cascades =
-                tags.replicatefrom()
-                        .filter(from -> !cluster.leadership().heldBy(from))
-                        .flatMap(cluster::member)
-                        .isPresent();
-        return tags.nosync() || tags.nostream() || cascades
+        return SiteSwitchover.isNeverSynchronous(member, cluster)
                 ? Optional.of(
                         member.name()
                                 + " can't become synchronous while it has the tag nosync, nostream or replicatefrom; remove the tag and reload it, or choose another candidate")

@@ -3,6 +3,7 @@ package io.kumki.restapi.routes;
 import io.kumki.dcs.cluster.FailoverRequest;
 import io.kumki.dcs.cluster.LenientValues;
 import io.kumki.dcs.cluster.MemberName;
+import io.kumki.dcs.cluster.Site;
 import io.kumki.dcs.cluster.WaitLimit;
 import io.kumki.restapi.documents.WireTime;
 import io.kumki.restapi.http.Answer;
@@ -17,13 +18,15 @@ import org.jspecify.annotations.Nullable;
  *
  * @param leader if present, the request is a switchover, whatever its path
  * @param scheduledAt as given; null or an empty text means now
+ * @param site empty if there is a candidate, which overrides it
  */
 record FailoverBody(
         Optional<String> leader,
         Optional<String> candidate,
         @Nullable Object scheduledAt,
         WaitLimit waitLimit,
-        boolean preparesCandidate) {
+        boolean preparesCandidate,
+        Optional<Site> site) {
 
     /** The two kinds of leader change, with the words that Patroni's answers use. */
     enum Kind {
@@ -44,14 +47,36 @@ record FailoverBody(
     }
 
     static FailoverBody parse(Map<String, @Nullable Object> body) {
-
-        return new FailoverBody(
-                FailoverHandler.string(body, "leader"),
+        Optional<String> leader = FailoverHandler.string(body, "leader");
+        Optional<String> candidate =
                 FailoverHandler.string(body, "candidate")
-                        .or(() -> FailoverHandler.string(body, "member")),
+                        .or(() -> FailoverHandler.string(body, "member"));
+        Optional<Site> site = candidate.isPresent() ? Optional.empty() : site(body.get("site"));
+        return new FailoverBody(
+                leader,
+                candidate,
                 body.get("scheduled_at"),
                 waitLimit(body),
-                preparesCandidate(body));
+                preparesCandidate(body) || site.isPresent(),
+                site);
+    }
+
+    /** An empty name is refused, because the switchover would otherwise go to any site. */
+    private static Optional<Site> site(@Nullable Object given) {
+        if (given == null) {
+            return Optional.empty();
+        }
+        Optional<Site> site = given instanceof String text ? Site.parse(text) : Optional.empty();
+        if (site.isEmpty()) {
+            throw Refusal.text(
+                    400,
+                    "site is \""
+                            + Answer.shown(given.toString())
+                            + "\", but must be "
+                            + Site.ALLOWED
+                            + " (in quotes if it looks like a number)");
+        }
+        return site;
     }
 
     static WaitLimit waitLimit(Map<String, @Nullable Object> body) {

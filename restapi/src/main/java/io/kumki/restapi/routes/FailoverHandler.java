@@ -80,14 +80,17 @@ final class FailoverHandler {
 
                     FailoverRequest request =
                             new FailoverRequest(
-                                    change.leaderName(),
-                                    change.candidateName(),
-                                    at,
-                                    0,
-                                    Optional.of(call.client()),
-                                    change.waitLimit(),
-                                    change.preparesCandidate());
+                                            change.leaderName(),
+                                            change.candidateName(),
+                                            at,
+                                            0,
+                                            Optional.of(call.client()),
+                                            change.waitLimit(),
+                                            change.preparesCandidate())
+                                    .withSite(change.site());
                     if (at.isPresent()) {
+                        change.site()
+                                .ifPresent(site -> CandidateCheck.ofSite(site, cluster, settings));
                         return schedule(request);
                     }
                     return candidates
@@ -127,6 +130,7 @@ final class FailoverHandler {
     private static boolean same(FailoverRequest one, FailoverRequest other) {
         return one.leader().equals(other.leader())
                 && one.candidate().equals(other.candidate())
+                && one.site().equals(other.site())
                 && one.scheduledAt().equals(other.scheduledAt());
     }
 
@@ -196,7 +200,9 @@ final class FailoverHandler {
         /** Empty while the outcome is open. */
         Optional<Answer> outcome(ClusterView seen) {
             if (hasNewLeader(seen)) {
-                return isPromoted(seen) ? seen.leader().map(this::changed) : Optional.empty();
+                return isPromoted(seen)
+                        ? seen.leader().map(leader -> changed(leader, seen))
+                        : Optional.empty();
             }
             return seen.failover().present() || !arrived(seen)
                     ? Optional.empty()
@@ -234,20 +240,22 @@ final class FailoverHandler {
                     : unconfirmed(change.kind());
         }
 
-        private Answer changed(MemberName leader) {
-            Optional<MemberName> wanted = change.candidateName();
+        private Answer changed(MemberName leader, ClusterView seen) {
+            Optional<String> missed =
+                    change.candidateName()
+                            .filter(wanted -> !wanted.equals(leader))
+                            .map(wanted -> "\"" + wanted + "\"")
+                            .or(() ->
+                                    change.site()
+                                            .filter(_ -> !change.site().equals(seen.siteOf(leader)))
+                                            .map(site -> "the site \"" + site + "\""));
             String done = change.kind().verb.toLowerCase(Locale.ROOT);
-            if (wanted.isEmpty() || wanted.get().equals(leader)) {
+            if (missed.isEmpty()) {
                 return Answer.text(200, "Successfully " + done + " over to \"" + leader + "\"");
             }
             return Answer.text(
                     200,
-                    change.kind().verb
-                            + " over to \""
-                            + leader
-                            + "\" instead of \""
-                            + wanted.get()
-                            + "\"");
+                    change.kind().verb + " over to \"" + leader + "\" instead of " + missed.get());
         }
 
         String name() {

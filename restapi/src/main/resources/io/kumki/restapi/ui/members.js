@@ -19,7 +19,7 @@ export function recordLag(verdict) {
 export function renderMembers(cluster, node, verdict) {
   const seen = new Map((verdict?.members ?? []).map((member) => [member.name, member]));
   const vanished = [...seen.values()].filter((one) => one.state === "vanished" && !cluster.members.some(({ name }) => name === one.name));
-  const members = [...cluster.members, ...vanished].sort((a, b) => (a.name < b.name ? -1 : 1));
+  const members = [...cluster.members, ...vanished].sort(bySiteAndName);
   $("no-members").hidden = members.length > 0;
   for (const member of members) {
     if (!rows.has(member.name)) rows.set(member.name, el("tr", {}, el("th", { scope: "row" }), ...[1, 2, 3, 4, 5].map(() => el("td"))));
@@ -28,7 +28,19 @@ export function renderMembers(cluster, node, verdict) {
   }
   const names = members.map((member) => member.name);
   for (const name of [...rows.keys()]) if (!names.includes(name)) rows.delete(name);
-  fill($("members"), names, () => names.map((name) => rows.get(name)));
+  const grouped = members.some((member) => member.site);
+  fill($("members"), members.map(({ name, site }) => [name, site]), () => members.flatMap(({ name, site }, index) =>
+    (grouped && (index === 0 || members[index - 1].site !== site) ? [siteRow(site), rows.get(name)] : [rows.get(name)])));
+}
+
+/** Members without a site come last. */
+function bySiteAndName(a, b) {
+  if (a.site === b.site) return a.name < b.name ? -1 : 1;
+  return !b.site || a.site < b.site ? -1 : 1;
+}
+
+function siteRow(site) {
+  return el("tr", { class: "site" }, el("th", { colSpan: 6 }, site ? `Site ${site}` : "Without a site"));
 }
 
 /** @param seen what its agent answered; its key in etcd can be one ttl old */

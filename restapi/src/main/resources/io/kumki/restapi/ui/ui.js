@@ -244,7 +244,8 @@ function renderNotices() {
   if (node?.failsafe_mode_is_active) warn("Failsafe mode is active because etcd is unreachable.");
   const planned = cluster?.scheduled_switchover;
   if (planned) {
-    warn("A switchover is scheduled", planned.from ? ` from ${planned.from}` : "", planned.to ? ` to ${planned.to}` : "", ": ", when(planned.at));
+    warn("A switchover is scheduled", planned.from ? ` from ${planned.from}` : "", planned.to ? ` to ${planned.to}` : "",
+      planned.site ? ` to the site ${planned.site}` : "", ": ", when(planned.at));
   }
   fill($("notices"), said, () => said.map(([kind, sentence], index) => {
     const notice = el("p", { class: `notice ${kind}` }, sentence);

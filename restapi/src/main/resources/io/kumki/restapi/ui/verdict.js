@@ -1,4 +1,4 @@
-// Shows GET /verdict: the three answers, the findings, the backups and the changes of leader.
+// Shows GET /verdict: the answers, the findings, the backups and the changes of leader.
 
 import { $, el, fill, text, when } from "./page.js";
 
@@ -21,7 +21,8 @@ export function renderVerdict(verdict) {
   $("verdict").className = `verdict ${kind}`;
   text($("status"), label);
   text($("checked"), verdict ? `checked at ${when(verdict.time).slice(11)}` : "this member has given no verdict");
-  const answers = Object.values(verdict?.answers ?? {});
+  const answers = Object.entries(verdict?.answers ?? {})
+    .filter(([key]) => key !== "site_loss" || verdict.members?.some((member) => member.site)).map(([, answer]) => answer);
   fill($("answers"), answers, () => answers.map(answerBox));
   const findings = verdict?.findings ?? [];
   const notes = findings.filter((one) => one.severity === "note");
