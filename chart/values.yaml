@@ -51,11 +51,20 @@ extensions:
 cluster:
   synchronous_mode: true
   synchronous_node_count: 1
-  # Replaces a dead primary within seconds. It needs three members; read docs/options/fast-failover.md first.
+  # Replaces a dead primary within seconds. Read docs/options/fast-failover.md first.
   fast_failover: false
   loop_wait: 10
+  # A new cluster on nodes with zones gets prefer_remote, and an existing one keeps its value. See docs/options/sites.md.
+  # synchronous_cross_site: prefer_remote
 # Merged into each member's local configuration, such as log: {type: json}.
 configuration: {}
+
+# A member's site is its node's label topology.kubernetes.io/zone.
+zones:
+  # Kubernetes before 1.35 doesn't tell a pod its zone. True adds a ClusterRole, with which the members read their nodes.
+  readNodes: false
+  # True spreads the members and etcd evenly over at least three zones. A pod that can't be placed so doesn't start.
+  requireSpread: false
 
 # The limits drive the tuning of PostgreSQL.
 resources:

@@ -18,6 +18,10 @@ spec:
   {{- include "kumki.placement" $member | nindent 2 }}
   serviceAccountName: {{ include "kumki.name" . }}-member
   terminationGracePeriodSeconds: {{ int .Values.terminationGracePeriodSeconds }}
+  {{- if include "kumki.readsNodes" . }}
+  initContainers:
+    - {{- include "kumki.zoneReader" . | nindent 6 }}
+  {{- end }}
   containers:
     - name: kumki
       {{- include "kumki.container" .Values.image | nindent 6 }}
@@ -51,6 +55,11 @@ spec:
         {{- if not .Values.standalone }}
         - {name: KUMKI_REPLICATION_NEXT_PASSWORD_FILE, value: /etc/kumki-keys/replication-next-password}
         - {name: KUMKI_SUPERUSER_NEXT_PASSWORD_FILE, value: /etc/kumki-keys/agent-next-password}
+        {{- end }}
+        {{- if include "kumki.readsNodes" . }}
+        - {name: DEFAULT_SITE_FILE, value: /etc/kumki-zone/zone}
+        {{- else if not .Values.standalone }}
+        - {name: DEFAULT_SITE, valueFrom: {{ include "kumki.podZone" . }}}
         {{- end }}
         {{- if (.Values.tls).existingSecret }}
         - {name: SSL_CERT_FILE, value: /etc/kumki-tls/tls.crt}
@@ -115,6 +124,9 @@ spec:
         - {name: backup-spool, mountPath: /var/spool/pgbackrest}
         - {name: passwords, mountPath: /etc/passwords, readOnly: true}
         - {name: kumki-keys, mountPath: /etc/kumki-keys, readOnly: true}
+        {{- if include "kumki.readsNodes" . }}
+        - {name: kumki-zone, mountPath: /etc/kumki-zone, readOnly: true}
+        {{- end }}
         {{- with $certificate.path }}
         - {name: kumki-tls, mountPath: {{ . }}, readOnly: true}
         {{- end }}
@@ -140,6 +152,9 @@ spec:
     - {name: tmp, emptyDir: {}}
     - {name: backup-log, emptyDir: {}}
     - {name: backup-spool, emptyDir: {}}
+    {{- if include "kumki.readsNodes" . }}
+    - {name: kumki-zone, emptyDir: {}}
+    {{- end }}
     {{- with .Values.database.existingSecret }}
     - {name: passwords, secret: {secretName: {{ quote . }}}}
     {{- else }}

@@ -81,7 +81,16 @@ affinity:
             matchLabels: {{ include "kumki.selector" $ }}
       {{- end }}
 {{- end }}
-{{- with $own.topologySpreadConstraints }}
+{{- $constraints := $own.topologySpreadConstraints | default list }}
+{{- if and ($all.zones).requireSpread (not $all.standalone) }}
+{{- range $constraints }}
+{{- if and (eq .topologyKey "topology.kubernetes.io/zone") (eq .whenUnsatisfiable "DoNotSchedule") }}
+{{- fail "zones.requireSpread = true: topologySpreadConstraints has such a rule too, and Kubernetes allows only one; remove one of them" }}
+{{- end }}
+{{- end }}
+{{- $constraints = append $constraints (include "kumki.zoneSpread" . | fromYaml) }}
+{{- end }}
+{{- with $constraints }}
 topologySpreadConstraints:
   {{- $selector := dict "matchLabels" (include "kumki.selector" $ | fromJson) }}
   {{- range . }}

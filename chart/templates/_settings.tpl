@@ -128,6 +128,9 @@ endpoint_slices:
   account_dir: /var/run/secrets/kubernetes.io/serviceaccount
   primary: {{ include "kumki.name" . }}-primary
   standbys: {{ include "kumki.name" . }}-standbys
+  {{- if include "kumki.keepsEtcdSites" . }}
+  etcd_selector: app.kubernetes.io/name=kumki,app.kubernetes.io/instance={{ include "kumki.name" . }},app.kubernetes.io/component=etcd
+  {{- end }}
 {{- end }}
 {{- if .Values.pgbouncer.enabled }}
 pgbouncer:

@@ -15,11 +15,32 @@ rules:
     resources: [endpointslices]
     resourceNames: [{{ include "kumki.name" . }}-primary, {{ include "kumki.name" . }}-standbys]
     verbs: [get, patch]
+  {{- if include "kumki.keepsEtcdSites" . }}
+  # The slices of etcd's Services have its pods' zones. Kubernetes chooses their names.
+  - {apiGroups: [discovery.k8s.io], resources: [endpointslices], verbs: [list]}
+  {{- end }}
 ---
 apiVersion: rbac.authorization.k8s.io/v1
 kind: RoleBinding
 metadata: {{- $metadata }}
 roleRef: {apiGroup: rbac.authorization.k8s.io, kind: Role, name: {{ include "kumki.name" . }}-member}
+subjects:
+  - {kind: ServiceAccount, name: {{ include "kumki.name" . }}-member, namespace: {{ quote .Release.Namespace }}}
+{{- end }}
+{{- if include "kumki.readsNodes" . }}
+{{- $reader := printf "kumki:%s:%s" .Release.Namespace (include "kumki.name" .) | quote }}
+{{- $clusterWide := printf "{name: %s, labels: %s}" $reader (include "kumki.selector" (list . "member")) }}
+---
+apiVersion: rbac.authorization.k8s.io/v1
+kind: ClusterRole
+metadata: {{ $clusterWide }}
+rules:
+  - {apiGroups: [""], resources: [nodes], verbs: [get]}
+---
+apiVersion: rbac.authorization.k8s.io/v1
+kind: ClusterRoleBinding
+metadata: {{ $clusterWide }}
+roleRef: {apiGroup: rbac.authorization.k8s.io, kind: ClusterRole, name: {{ $reader }}}
 subjects:
   - {kind: ServiceAccount, name: {{ include "kumki.name" . }}-member, namespace: {{ quote .Release.Namespace }}}
 {{- end }}

@@ -56,6 +56,26 @@ check_new_leader() { # OLD_LEADER
     [[ -n $delay && ${delay#-} -le 1000 ]] || fail "the slice must follow within a second; see $work/slice"
 }
 
+rest() { # POD PATH: the body of the answer
+    kubectl exec "$1" -c kumki -- bash -c 'exec 3<>/dev/tcp/127.0.0.1/8008 && printf "GET $0 HTTP/1.0\r\n\r\n" >&3 && sed "1,/^\r$/d" <&3' "$2"
+}
+zone_of() { field "node/$(field "pod/$1" .spec.nodeName)" '.metadata.labels.topology\.kubernetes\.io/zone'; } # POD
+etcd_sites_are_zones() {
+    local pod
+    for pod in shop-etcd-{0,1,2}; do
+        rest shop-0 /config | jq -e --arg pod "$pod" --arg zone "$(zone_of "$pod")" '.etcd_sites | ., .[$pod] == $zone' || return
+    done
+}
+check_zones() {
+    local pod
+    for pod in shop-{0,1,2}; do expect "the site of $pod" "$(rest "$pod" /patroni | jq .site)" "\"$(zone_of "$pod")\""; done
+    await 60 "etcd_sites has the zones of etcd's pods" etcd_sites_are_zones
+    expect "the list of etcd's zones" "$(rest shop-0 /config | jq -r '.etcd_sites[]' | sort | xargs)" "1 2 3"
+    expect synchronous_cross_site "$(rest shop-0 /config | jq -r .synchronous_cross_site)" prefer_remote
+    await 120 "the verdict says that the loss of a zone is survived" survives_site_loss
+}
+survives_site_loss() { rest shop-0 /verdict | jq -e '.answers.site_loss | ., .answer == "yes"'; }
+
 # Asks each port from a pod without credentials, with and without TLS.
 open_etcd_ports() {
     kubectl exec -i daemonset/writer -- bash <<'END' | xargs

@@ -6,9 +6,12 @@ upgrade() { helm upgrade shop ./chart --reset-then-reuse-values "$@"; }
 logs_in() { kubectl exec daemonset/writer -- env "PGPASSWORD=$2" psql -XAt -U "$1" -d app -c 'SELECT current_user'; }
 
 step_install() {
+    local zones=()
+    [ "$own" = no ] || zones=(--set 'zones.readNodes=true,zones.requireSpread=true')
     new_namespace
-    helm install shop ./chart "${images[@]}"
+    helm install shop ./chart "${images[@]}" "${zones[@]}"
     helm test shop
+    [ "$own" = no ] || check_zones
     create_tables
     start_writers
     expect "the list of etcd's ports that answer a stranger" "$(open_etcd_ports)" ""
@@ -120,7 +123,8 @@ step_lost_volumes() {
 # The worst case: both the leader and its synchronous standby go.
 step_scale() {
     upgrade --set replicas=4
-    ctl edit-config --force -s synchronous_node_count=3 >/dev/null
+    # These two may share a zone.
+    ctl edit-config --force -s synchronous_node_count=3 -s synchronous_cross_site=any >/dev/null
     await 60 "shop-3 leads" switch_to shop-3
     await 60 "the standbys follow" ctl wait --members 4
     ctl edit-config --force -s synchronous_node_count=1 >/dev/null

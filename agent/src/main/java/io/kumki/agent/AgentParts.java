@@ -24,6 +24,7 @@ import io.kumki.agent.host.RuntimeDirectory;
 import io.kumki.agent.image.ImageDuties;
 import io.kumki.agent.image.ImageVolume;
 import io.kumki.agent.kubernetes.EndpointSlices;
+import io.kumki.agent.kubernetes.EtcdZones;
 import io.kumki.agent.lease.Guard;
 import io.kumki.agent.lease.Guards;
 import io.kumki.agent.lease.LeaseFile;
@@ -185,6 +186,10 @@ final class AgentParts {
                 .ifPresent(keeper -> loop.accompany(keeper::afterTurn));
         slices.ifPresent(loop::accompany);
         slices.ifPresent(loop::onCutOff);
+        node.slices()
+                .filter(settings -> settings.etcdSelector().isPresent())
+                .map(settings -> new EtcdZones(vertx, settings, clock, store::putConfig))
+                .ifPresent(loop::accompany);
         citus.ifPresent(loop::accompany);
         loop.accompany(roles);
         loop.accompany(new NameWarnings());

@@ -10,6 +10,11 @@ import java.util.Optional;
  * @param account holds the files {@code token}, {@code ca.crt} and {@code namespace}
  * @param primary the name of the primary's EndpointSlice
  * @param standbys the name of the standbys' EndpointSlice
+ * @param etcdSelector the labels of the EndpointSlices that list etcd's pods
  */
 public record SliceSettings(
-        HostPort apiServer, Path account, String primary, Optional<String> standbys) {}
+        HostPort apiServer,
+        Path account,
+        String primary,
+        Optional<String> standbys,
+        Optional<String> etcdSelector) {}

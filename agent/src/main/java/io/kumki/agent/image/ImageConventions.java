@@ -126,6 +126,7 @@ public final class ImageConventions implements LocalConfigLoader.Conventions {
             Identity.apply(draft, container);
             upgrade = new Versions(draft).apply(modes);
             modes.apply();
+            Sites.apply(draft);
             modes.applyBackups(container);
             DumpVolume.apply(draft, container);
             modes.applyPooler();

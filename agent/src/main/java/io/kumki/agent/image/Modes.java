@@ -76,7 +76,7 @@ final class Modes {
         if (standalone) {
             draft.refuse(
                     Variable.FAST_FAILOVER,
-                    "needs a cluster of three members; set KUMKI_ETCD3_HOSTS and KUMKI_SCOPE");
+                    "needs a cluster; set KUMKI_ETCD3_HOSTS and KUMKI_SCOPE");
         }
         draft.set("bootstrap.dcs.fast_failover", true, "FAST_FAILOVER");
         draft.setDefault("bootstrap.dcs.synchronous_mode", true);

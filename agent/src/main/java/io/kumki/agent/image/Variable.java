@@ -90,6 +90,9 @@ enum Variable {
     FAST_FAILOVER(
             Family.MODES,
             "`true`: a new cluster gets [fast failover](../options/fast-failover.md) and synchronous replication. For an existing one, use `kumkictl edit-config`"),
+    DEFAULT_SITE(
+            Family.MODES,
+            "the member's [site](../options/sites.md) unless `KUMKI_SITE` or the file names one. It may be empty, and so may its `_FILE`"),
     SLEEP_MODE(Family.MODES, "`true`: the container idles and leaves the volume untouched"),
     LOG_LEVEL(Family.MODES, "the agent's log level"),
     TIMEOUT(Family.MODES, "seconds that PostgreSQL may take to start or stop (`pg_ctl_timeout`)"),

@@ -428,6 +428,11 @@ public final class Situations {
         return this;
     }
 
+    public Situations stored(DynamicConfig other) {
+        config = Optional.of(other);
+        return this;
+    }
+
     public Situations initialize(String text) {
         initialize = Optional.of(text);
         return this;

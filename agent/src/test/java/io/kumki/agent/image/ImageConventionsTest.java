@@ -333,6 +333,6 @@ class ImageConventionsTest {
                 .contains("fast_failover: true")
                 .containsPattern("synchronous_mode: .?(on|true)");
         assertThatThrownBy(() -> container.node("FAST_FAILOVER=true"))
-                .hasMessageContaining("needs a cluster of three members");
+                .hasMessageContaining("needs a cluster;");
     }
 }

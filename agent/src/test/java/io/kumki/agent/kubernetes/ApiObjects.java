@@ -1,5 +1,6 @@
 package io.kumki.agent.kubernetes;
 
+import io.vertx.core.json.JsonArray;
 import io.vertx.core.json.JsonObject;
 import java.util.Map;
 import java.util.Optional;
@@ -49,13 +50,24 @@ final class ApiObjects {
      * @param selector such as {@code a=1,b!=2}
      */
     synchronized void deleteAll(String collection, String selector) {
-        if (objects.entrySet()
-                .removeIf(object ->
-                        object.getKey().startsWith(collection + "/")
-                                && Stream.of(selector.split(",", -1))
-                                        .allMatch(term -> selects(term, object.getValue())))) {
+        if (objects.entrySet().removeIf(object -> isIn(collection, selector, object))) {
             version++;
         }
+    }
+
+    synchronized JsonObject list(String collection, String selector) {
+        JsonArray items = new JsonArray();
+        objects.entrySet().stream()
+                .filter(object -> isIn(collection, selector, object))
+                .forEach(object -> items.add(object.getValue().copy()));
+        return JsonObject.of("items", items);
+    }
+
+    private static boolean isIn(
+            String collection, String selector, Map.Entry<String, JsonObject> object) {
+        return object.getKey().startsWith(collection + "/")
+                && Stream.of(selector.split(",", -1))
+                        .allMatch(term -> selects(term, object.getValue()));
     }
 
     static String versionOf(JsonObject object) {

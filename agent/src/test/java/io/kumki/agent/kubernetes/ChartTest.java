@@ -25,7 +25,7 @@ class ChartTest {
     private static final String MEMBERS = "/StatefulSet/shop/spec/template";
     private static final String ETCD = "/StatefulSet/shop-etcd/spec/template";
     private static final String OPTIONS =
-            "pgbouncer.enabled=true,postgrest.enabled=true,monitoring.podMonitor=true,monitoring.exporter.enabled=true,database.version=17,"
+            "pgbouncer.enabled=true,postgrest.enabled=true,monitoring.podMonitor=true,monitoring.exporter.enabled=true,database.version=17,zones.readNodes=true,"
                     + "walg.enabled=true,walg.s3.bucket=safe,walg.s3.endpoint=s3.invalid,walg.existingSecret=keys,walg.caSecret=ca,walg.options.repo1-bundle=true";
 
     @Test
@@ -78,7 +78,7 @@ class ChartTest {
                     assertThat(text(pod, "/securityContext/fsGroup")).isEqualTo("999");
                     assertThat(text(pod, "/securityContext/seccompProfile/type"))
                             .isEqualTo("RuntimeDefault");
-                    for (JsonNode container : pod.path("containers")) {
+                    for (JsonNode container : pod.findParents("image")) {
                         assertThat(text(container, "/securityContext/readOnlyRootFilesystem"))
                                 .isEqualTo("true");
                         assertThat(text(container, "/securityContext/allowPrivilegeEscalation"))
@@ -299,7 +299,7 @@ class ChartTest {
     void newerValuesMayBeMissing() throws Exception {
         JsonNode all =
                 Helm.render(
-                        "tls=null,walPersistence=null,monitoring.exporter=null,database.roles=null,database.databases=null,database.passwordRotation=null,etcd.closeOldPorts=null");
+                        "zones=null,tls=null,walPersistence=null,monitoring.exporter=null,database.roles=null,database.databases=null,database.passwordRotation=null,etcd.closeOldPorts=null");
 
         assertThat(all).isEqualTo(Helm.render(""));
     }
@@ -340,6 +340,8 @@ class ChartTest {
             textBlock =
                     """
                     database.pasword=x                            | pasword
+                    cluster.synchronous_cross_site=prefer-remote  | prefer_remote
+                    zones.readNode=true                           | readNode
                     enabled=false                                 | condition: kumki.enabled
                     fullnameOverride=A.b                          | fullnameOverride = A.b
                     service.primary.nodePort=30432                | set service.primary.type

@@ -182,7 +182,11 @@ class EndpointSlicesTest {
     void aMissingSliceIsNamedWithItsUsualCause() {
         SliceSettings settings =
                 new SliceSettings(
-                        new HostPort("127.0.0.1", port), account, "dropped", Optional.empty());
+                        new HostPort("127.0.0.1", port),
+                        account,
+                        "dropped",
+                        Optional.empty(),
+                        Optional.empty());
 
         assertThatThrownBy(() ->
                         onLoop(() ->
@@ -225,7 +229,8 @@ class EndpointSlicesTest {
                         new HostPort("127.0.0.1", port),
                         account,
                         "primary",
-                        Optional.of("standbys")),
+                        Optional.of("standbys"),
+                        Optional.empty()),
                 address,
                 clock);
     }

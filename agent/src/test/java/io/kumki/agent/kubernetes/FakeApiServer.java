@@ -107,6 +107,12 @@ final class FakeApiServer {
             respond(request, 401);
         } else if (!allows.test(verb(request.method()), pathOf(request))) {
             respond(request, 403);
+        } else if (request.method().equals(HttpMethod.GET)
+                && request.params().contains("labelSelector")) {
+            request.response()
+                    .end(
+                            objects.list(pathOf(request), request.getParam("labelSelector", ""))
+                                    .encode());
         } else if (request.method().equals(HttpMethod.GET)) {
             respond(request, objects.get(pathOf(request)).isPresent() ? 200 : 404);
         } else {

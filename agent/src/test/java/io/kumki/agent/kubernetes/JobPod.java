@@ -60,6 +60,7 @@ public final class JobPod {
 
     private final Path root;
     private final FakeApiServer api;
+    private final String options;
     private final String script;
     private final Map<String, String> environment = new TreeMap<>();
     private final StringBuilder prelude = new StringBuilder(NETWORK);
@@ -74,6 +75,7 @@ public final class JobPod {
         this.root = root;
         this.api = release.api;
         JsonNode container = pod.requiredAt("/containers/0");
+        options = container.requiredAt("/args/1").asText();
         script = moved(expanded(container.requiredAt("/args/2")));
         variables(container).forEach((name, value) -> environment.put(name, moved(value)));
         environment.put("PATH", "/usr/bin:/bin");
@@ -160,7 +162,7 @@ public final class JobPod {
     Result run() throws IOException, InterruptedException {
         Path log = root.resolve("log");
         ProcessBuilder call =
-                new ProcessBuilder("bash", "-c", prelude + script)
+                new ProcessBuilder("bash", options, prelude + script)
                         .redirectErrorStream(true)
                         .redirectOutput(log.toFile());
         call.environment().clear();

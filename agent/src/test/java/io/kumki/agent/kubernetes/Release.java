@@ -4,6 +4,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.MissingNode;
+import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.vertx.core.Vertx;
 import io.vertx.core.json.JsonObject;
 import java.io.IOException;
@@ -68,6 +69,12 @@ public final class Release implements AutoCloseable {
                 this,
                 objects.requiredAt("/Job/shop-" + name + "/spec/template/spec"),
                 Files.createTempDirectory(home, name));
+    }
+
+    /** The members' init container, with its paths below that directory. */
+    JobPod zoneReader(Path root) throws IOException {
+        ObjectNode pod = objects.requiredAt("/StatefulSet/shop/spec/template/spec").deepCopy();
+        return new JobPod(this, pod.set("containers", pod.required("initContainers")), root);
     }
 
     /** The name of the Job "keys", with the checksum of the current values. */

@@ -24,7 +24,11 @@ public enum SliceKey implements Key {
     STANDBYS(
             key("endpoint_slices.standbys", Form.TEXT)
                     .means(
-                            "the EndpointSlice that gets the streaming standbys without the tag `noloadbalance`"));
+                            "the EndpointSlice that gets the streaming standbys without the tag `noloadbalance`")),
+    ETCD_SELECTOR(
+            key("endpoint_slices.etcd_selector", Form.TEXT)
+                    .means(
+                            "a label selector for the EndpointSlices of etcd's pods. A leader with a site writes their zones into `etcd_sites`, by the pods' names"));
 
     private final Setting setting;
 

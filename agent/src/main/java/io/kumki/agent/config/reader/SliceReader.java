@@ -21,6 +21,7 @@ final class SliceReader {
                                 server,
                                 SliceKey.ACCOUNT_DIR.path(section).orElseThrow(),
                                 SliceKey.PRIMARY.text(section).orElseThrow(),
-                                SliceKey.STANDBYS.text(section)));
+                                SliceKey.STANDBYS.text(section),
+                                SliceKey.ETCD_SELECTOR.text(section)));
     }
 }
