@@ -45,6 +45,7 @@ record InstalledFiles(Path root) {
         etcd_restart,
         etcd_start,
         etcd_sites,
+        lost_etcd_sites,
         cross_site
     }
 

@@ -71,7 +71,8 @@ record SiteSettings(InstalledFiles files, Bundle bundle, Console console) {
     void noteArrival(InstallRequest request) throws IOException {
         if (request.recover()) {
             noteSecondSite(List.of());
-            if (!etcdSites(layout(), group()).isEmpty()) {
+            if (bundle.machine().site().isPresent() && layout().externalEtcd().isEmpty()) {
+                files.note(InstalledFiles.Pending.lost_etcd_sites);
                 files.note(InstalledFiles.Pending.etcd_sites);
             }
         } else if (bundle.machine().added()) {
@@ -121,6 +122,7 @@ record SiteSettings(InstalledFiles files, Bundle bundle, Console console) {
                                         + YamlText.flow(Map.of(key, value)));
             }
         }
+        files.done(InstalledFiles.Pending.lost_etcd_sites);
         files.done(InstalledFiles.Pending.etcd_sites);
         files.done(InstalledFiles.Pending.cross_site);
     }
@@ -138,6 +140,9 @@ record SiteSettings(InstalledFiles files, Bundle bundle, Console console) {
         }
         Map<String, @Nullable Object> servers =
                 new TreeMap<>(Section.of(present).section(ETCD_SITES).values());
+        if (files.isPending(InstalledFiles.Pending.lost_etcd_sites)) {
+            servers.clear();
+        }
         layout().retired().forEach(machine -> servers.remove(machine.name()));
         layout().all().forEach(machine -> servers.remove(machine.name()));
         servers.putAll(etcdSites(layout(), group()));

@@ -86,6 +86,23 @@ class SiteSettingsTest {
     }
 
     @Test
+    void aRecoveryDropsTheEntriesOfTheLostServers() throws IOException {
+        SiteSettings settings = change(TWO_SITES, TWO_SITES);
+
+        settings.noteArrival(
+                new InstallRequest(
+                        Optional.empty(),
+                        Optional.empty(),
+                        Optional.empty(),
+                        InstallRequest.Occasion.RECOVERY,
+                        Optional.empty(),
+                        Optional.empty()));
+
+        assertThat(settings.updated(Map.of("etcd_sites", Map.of("lost", "q"))))
+                .isEqualTo(Map.of("etcd_sites", Map.of("w", "z")));
+    }
+
+    @Test
     void aRenewalNeedsNoEtcd() throws IOException {
         assertThat(change(TWO_SITES, TWO_SITES).isPending()).isFalse();
     }
