@@ -39,9 +39,7 @@ public record SiteChecks(SiteMap map, List<Report> reports) {
         List<Finding> findings = new ArrayList<>(etcdSites());
         if (off().isEmpty()) {
             findings.addAll(doubts());
-            if (map.membersWithoutSite().isEmpty()) {
-                map.sites().forEach(site -> findings.addAll(lossOf(site).findings()));
-            }
+            map.sites().forEach(site -> findings.addAll(lossOf(site).findings()));
         }
         return findings;
     }

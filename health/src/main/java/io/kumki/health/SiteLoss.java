@@ -33,8 +33,11 @@ import java.util.stream.Stream;
  */
 public record SiteLoss(Site site, SiteMap map, List<Report> reports) {
 
-    /** Why the group wouldn't survive. */
+    /** Why the group wouldn't survive. Nothing is certain while a member has no site. */
     public List<Finding> findings() {
+        if (!map.membersWithoutSite().isEmpty()) {
+            return List.of();
+        }
         return Stream.of(etcdMajority(), takeOver().or(this::strictMode))
                 .flatMap(Optional::stream)
                 .toList();
@@ -122,7 +125,6 @@ public record SiteLoss(Site site, SiteMap map, List<Report> reports) {
     private Optional<Finding> etcdMajority() {
         int voters = map.voters().size();
         long elsewhere = votersElsewhere().count();
-        // if etcd has no majority even now, no site is to blame
         if (elsewhere == voters || etcdLeft() > voters / 2) {
             return Optional.empty();
         }

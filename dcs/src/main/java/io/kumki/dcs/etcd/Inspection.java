@@ -101,6 +101,7 @@ record Inspection(
                                             Optional.empty(),
                                             answer.message().getMembersList().stream()
                                                     .map(member -> describe(member, all))
+                                                    .sorted(Comparator.comparing(EtcdMember::label))
                                                     .toList()));
                 });
     }
