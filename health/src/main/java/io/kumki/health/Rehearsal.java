@@ -77,6 +77,7 @@ public record Rehearsal(ClusterView view, List<Report> reports) {
             case MORE_WAL -> rival.name() + " has more WAL";
             case MORE_READY_SLOTS -> rival.name() + " has more logical slots ready";
             case BETTER_HEALTH -> standby.text("impaired").orElseThrow();
+            case LEADERS_SITE -> rival.name() + " is in the leader's site";
             case HIGHER_PRIORITY -> rival.name() + " has a higher failover_priority";
         };
     }
@@ -233,6 +234,7 @@ public record Rehearsal(ClusterView view, List<Report> reports) {
                 standby.member().tags().failoverPriority(),
                 standby.text("impaired").isPresent(),
                 standby.status().path("logical_slots_ready").size() - standby.unreadySlots().size(),
-                lastLeader.equals(Optional.of(standby.member().name())));
+                lastLeader.equals(Optional.of(standby.member().name())),
+                standby.member().site());
     }
 }

@@ -131,7 +131,7 @@ class VerdictTest {
         assertFound("synchronous_node_count is 2", "warning yes at_risk yes");
         scene.config("'ttl': 'soon'");
         assertFound("soon", "warning yes yes yes");
-        scene.config("'synchronous_mode_strict': true");
+        scene.config("'fast_failover': true, 'synchronous_mode_strict': true");
         scene.vanish(2);
         assertFound("the loss of either blocks commits", "warning yes no yes");
         scene.vanish(1);
@@ -355,7 +355,10 @@ class VerdictTest {
         assertThat(scene.verdict().findings().toString())
                 .contains("isn't supported by postgresql0, postgresql1");
         scene.vanish(2);
-        assertThat(scene.verdict().findings().toString()).contains("it needs three members");
+        assertThat(scene.verdict().findings().toString()).doesNotContain("it needs");
+        scene.config("'fast_failover': true, 'synchronous_mode_strict': true");
+        assertThat(scene.verdict().findings().toString())
+                .contains("in strict mode it needs three members");
         scene.config("'fast_failover': true, 'synchronous_mode': false");
         assertThat(scene.verdict().findings().toString())
                 .contains("because replication is asynchronous");

@@ -188,6 +188,8 @@ final class ActionPerformer {
                                     outcome instanceof WriteOutcome.Rejected
                                             ? DONE // another request took its place
                                             : outcome(outcome));
+            case Action.ReplaceRequest(FailoverRequest request) ->
+                    written(store.putFailover(request, OptionalLong.of(request.modRevision())));
             case Action.RefuseCommand(var refusal) -> {
                 commands.refused(refusal);
                 yield done();

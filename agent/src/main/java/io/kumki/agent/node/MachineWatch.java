@@ -3,6 +3,7 @@ package io.kumki.agent.node;
 import io.kumki.agent.ha.keys.OtherMembers;
 import io.kumki.agent.ha.model.Machines;
 import io.kumki.agent.ha.model.Situation;
+import io.kumki.agent.ha.standby.FastFailoverRules;
 import io.kumki.agent.peers.Peers.Pulse;
 import io.kumki.dcs.cluster.ClusterSettings;
 import io.kumki.dcs.cluster.FastFailover;
@@ -145,7 +146,8 @@ final class MachineWatch {
         if (!cutOff && !awaitsRenewal && couldBeReplaced(s)) {
             awaitsRenewal = true;
             doubtedLease = s.lease().leaderUntilNanos();
-            parts.clock().schedule(RENEWAL_LIMIT, this::renewalIsDue);
+            Duration extra = silent.size() > 1 ? Duration.ZERO : FastFailoverRules.ALONE_AFTER;
+            parts.clock().schedule(RENEWAL_LIMIT.plus(extra), this::renewalIsDue);
             wake.run();
         }
     }
@@ -153,7 +155,12 @@ final class MachineWatch {
     /** The silent standbys are enough for an election, so no commit is confirmed here anyway. */
     private boolean couldBeReplaced(Situation s) {
         SyncState sync = s.cluster().sync();
-        return silent.size() > 1
+        boolean mayAct =
+                silent.size() > 1
+                        || silent.stream()
+                                .anyMatch(one ->
+                                        FastFailover.mayActAlone(s.cluster(), s.settings(), one));
+        return mayAct
                 && s.leads()
                 && FastFailover.applies(s.cluster(), s.settings())
                 && silent.stream().filter(sync::namesStandby).count() > sync.syncQuorum();

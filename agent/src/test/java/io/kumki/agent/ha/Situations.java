@@ -40,6 +40,7 @@ import io.kumki.dcs.cluster.Leadership;
 import io.kumki.dcs.cluster.Lsn;
 import io.kumki.dcs.cluster.Member;
 import io.kumki.dcs.cluster.MemberName;
+import io.kumki.dcs.cluster.Site;
 import io.kumki.dcs.cluster.SyncState;
 import io.kumki.dcs.cluster.Tags;
 import io.kumki.dcs.cluster.TimelineHistory;
@@ -344,6 +345,27 @@ public final class Situations {
 
     public Situations change(String name, UnaryOperator<Member> change) {
         members.computeIfPresent(new MemberName(name), (_, old) -> change.apply(old));
+        return this;
+    }
+
+    /** One letter for the site of each member from n1 on, or a dash for none. */
+    public Situations sites(String letters) {
+        for (int i = 0; i < letters.length(); i++) {
+            Optional<Site> site =
+                    Optional.of(new Site(letters.substring(i, i + 1)))
+                            .filter(one -> !one.value().equals("-"));
+            change("n" + (i + 1), member -> member.withSite(site));
+        }
+        return this;
+    }
+
+    public Situations currentSite(String site) {
+        status = status.withCurrentSite(Site.parse(site));
+        return this;
+    }
+
+    public Situations requestedSite(String site) {
+        failover = failover.withSite(Site.parse(site));
         return this;
     }
 

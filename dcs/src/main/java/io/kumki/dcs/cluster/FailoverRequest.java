@@ -87,6 +87,19 @@ public record FailoverRequest(
                 other);
     }
 
+    /** Returns a copy with a candidate that the leader prepares. */
+    public FailoverRequest preparing(MemberName member) {
+        return new FailoverRequest(
+                leader,
+                Optional.of(member),
+                scheduledAt,
+                modRevision,
+                requestedBy,
+                waitLimit,
+                true,
+                site);
+    }
+
     /** Whether this is a request at all. It needs a leader or a candidate. */
     public boolean present() {
         return leader.isPresent() || candidate.isPresent();

@@ -6,8 +6,8 @@ import java.util.Optional;
 /** What a cluster needs for {@code fast_failover}. The rules and the verdict both use it. */
 public final class FastFailover {
 
-    /** The leader, its successor, and a witness. */
-    public static final int FEWEST_MEMBERS = 3;
+    /** The leader and its successor. */
+    public static final int FEWEST_MEMBERS = 2;
 
     private FastFailover() {}
 
@@ -20,6 +20,23 @@ public final class FastFailover {
                 && !settings.pause()
                 && cluster.procedure().isEmpty()
                 && obstacle(cluster, settings).isEmpty();
+    }
+
+    /**
+     * Whether a standby may free the leader key without another standby's confirmation. All others
+     * must share the leader's site, so that one fault can silence them too. In strict mode such a
+     * successor couldn't commit.
+     */
+    public static boolean mayActAlone(
+            ClusterView cluster, ClusterSettings settings, MemberName standby) {
+        Optional<MemberName> leader = cluster.sync().leader();
+        Optional<Site> site = leader.flatMap(cluster::siteOf);
+        return !settings.synchronousModeStrict()
+                && cluster.sync().syncQuorum() == 0
+                && cluster.members().values().stream()
+                        .filter(member -> !member.name().equals(standby))
+                        .filter(member -> !leader.equals(Optional.of(member.name())))
+                        .allMatch(member -> site.isPresent() && member.site().equals(site));
     }
 
     /**
@@ -46,10 +63,12 @@ public final class FastFailover {
                             "replication is asynchronous",
                             "Set synchronous_mode to on or quorum."));
         }
-        if (cluster.members().size() < FEWEST_MEMBERS) {
+        boolean strict = settings.synchronousModeStrict();
+        if (cluster.members().size() < FEWEST_MEMBERS + (strict ? 1 : 0)) {
             return Optional.of(
                     new Obstacle(
-                            "it needs three members, and the cluster has "
+                            (strict ? "in strict mode it needs three" : "it needs two")
+                                    + " members, and the cluster has "
                                     + cluster.members().size(),
                             "Start or add a member."));
         }

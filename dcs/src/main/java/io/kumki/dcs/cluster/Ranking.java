@@ -23,6 +23,7 @@ public record Ranking(ClusterView cluster, ClusterSettings settings) {
      * @param position the end of its WAL, as it reports it
      * @param readySlots how many permanent logical slots would lose nothing by its promotion
      * @param formerLeader such a member gets no preference among those with equal WAL
+     * @param site where it is
      */
     public record Standby(
             int timeline,
@@ -30,7 +31,8 @@ public record Ranking(ClusterView cluster, ClusterSettings settings) {
             int priority,
             boolean impaired,
             int readySlots,
-            boolean formerLeader) {}
+            boolean formerLeader,
+            Optional<Site> site) {}
 
     /** The reasons to defer to another standby, strongest first. */
     public enum Advantage {
@@ -38,6 +40,7 @@ public record Ranking(ClusterView cluster, ClusterSettings settings) {
         MORE_WAL,
         MORE_READY_SLOTS,
         BETTER_HEALTH,
+        LEADERS_SITE,
         HIGHER_PRIORITY
     }
 
@@ -69,13 +72,13 @@ public record Ranking(ClusterView cluster, ClusterSettings settings) {
 
     private Optional<Advantage> preference(Standby rival, Standby standby, Duration vacantFor) {
         boolean patient = vacantFor.compareTo(PATIENCE) < 0;
-        if (patient
-                && rival.priority() == standby.priority()
-                && rival.readySlots() > standby.readySlots()) {
-            return Optional.of(Advantage.MORE_READY_SLOTS);
+        if (patient && betterState(rival, standby).isPresent()) {
+            return betterState(rival, standby);
         }
-        if (patient && standby.impaired() && !rival.impaired()) {
-            return Optional.of(Advantage.BETTER_HEALTH);
+        if (patient
+                && isInLeadersSite(rival) != isInLeadersSite(standby)
+                && betterState(standby, rival).isEmpty()) {
+            return Optional.of(Advantage.LEADERS_SITE).filter(_ -> isInLeadersSite(rival));
         }
         // for one ttl only, because the rival may lack votes or be unable to reach etcd
         boolean priorityCounts = vacantFor.compareTo(settings.timing().ttl()) < 0;
@@ -83,6 +86,18 @@ public record Ranking(ClusterView cluster, ClusterSettings settings) {
         return priorityCounts && rival.priority() > standby.priority() && !lessHealthy
                 ? Optional.of(Advantage.HIGHER_PRIORITY)
                 : Optional.empty();
+    }
+
+    private static Optional<Advantage> betterState(Standby one, Standby other) {
+        if (one.priority() == other.priority() && one.readySlots() > other.readySlots()) {
+            return Optional.of(Advantage.MORE_READY_SLOTS);
+        }
+        return Optional.of(Advantage.BETTER_HEALTH)
+                .filter(_ -> other.impaired() && !one.impaired());
+    }
+
+    private boolean isInLeadersSite(Standby standby) {
+        return standby.site().isPresent() && standby.site().equals(cluster.status().currentSite());
     }
 
     /**

@@ -2,6 +2,7 @@ package io.kumki.dcs.cluster;
 
 import java.util.Collection;
 import java.util.Optional;
+import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 
 /**
@@ -13,6 +14,10 @@ import java.util.stream.Collectors;
 public record Site(String value) implements Comparable<Site> {
 
     private static final int LONGEST = 128;
+
+    /** No-break spaces and byte-order marks count as blanks. */
+    private static final Pattern BLANK_AT_END =
+            Pattern.compile("\\A[\\p{Z}\\p{Cf}]|[\\p{Z}\\p{Cf}]\\z");
 
     /** For messages about a wrong name. */
     public static final String ALLOWED =
@@ -42,11 +47,10 @@ public record Site(String value) implements Comparable<Site> {
                         .collect(Collectors.joining(", ", "The sites are ", ""));
     }
 
-    /** No-break spaces and byte-order marks count as blanks. */
     private static boolean isName(String text) {
         return !text.isEmpty()
                 && text.length() <= LONGEST
-                && !text.matches("(?s)[\\p{Z}\\p{Cf}].*|.*[\\p{Z}\\p{Cf}]")
+                && !BLANK_AT_END.matcher(text).find()
                 && text.chars().noneMatch(Character::isISOControl);
     }
 

@@ -56,7 +56,8 @@ final class RivalRules {
                 answer.tags().failoverPriority(),
                 answer.impaired().isPresent(),
                 logicalSlots(s, slot -> answer.readySlots().contains(slot)).size(),
-                formerLeader(s).filter(name::equals).isPresent());
+                formerLeader(s).filter(name::equals).isPresent(),
+                s.cluster().siteOf(name));
     }
 
     private static Ranking.Standby local(Situation s) {
@@ -66,7 +67,8 @@ final class RivalRules {
                 s.self().tags().failoverPriority(),
                 CrashLoop.impairment(s).isPresent(),
                 logicalSlots(s, slot -> isReady(s, slot)).size(),
-                formerLeader(s).filter(s.me()::equals).isPresent());
+                formerLeader(s).filter(s.me()::equals).isPresent(),
+                s.self().site());
     }
 
     private static Optional<Decision> defersTo(
@@ -106,6 +108,13 @@ final class RivalRules {
                             name
                                     + " has equally tolerable WAL position, and this member is unhealthy: "
                                     + CrashLoop.impairment(s).orElseThrow());
+            case LEADERS_SITE ->
+                    defers(
+                            s,
+                            "election.other-is-in-leaders-site",
+                            name
+                                    + " has as much WAL, and is in the last leader's site, "
+                                    + s.cluster().status().currentSite().orElseThrow());
             case HIGHER_PRIORITY ->
                     defers(
                             s,

@@ -60,9 +60,14 @@ final class StepDownRules {
                     "switchover.needs-candidate-in-pause",
                     "maintenance mode requires a named candidate");
         }
-        List<Member> asked = OtherMembers.toAsk(s, request.candidate());
+        List<Member> asked = SiteRequest.toAsk(s, request);
         if (asked.isEmpty()) {
-            return clear(s, "switchover.nobody-to-ask", "no suitable member has a REST address");
+            return clear(
+                    s,
+                    "switchover.nobody-to-ask",
+                    "no suitable member"
+                            + request.site().map(site -> " in the site " + site).orElse("")
+                            + " has a REST address");
         }
         if (s.peers().isEmpty()) {
             return Optional.of(
@@ -72,7 +77,8 @@ final class StepDownRules {
                             s.memory(),
                             new Action.AskMembers(asked)));
         }
-        return Optional.of(withAnswers(s, request, asked));
+        return SiteRequest.chooses(s, request, asked)
+                .or(() -> Optional.of(withAnswers(s, request, asked)));
     }
 
     private static Decision withAnswers(Situation s, FailoverRequest request, List<Member> asked) {

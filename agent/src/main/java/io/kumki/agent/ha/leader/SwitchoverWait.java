@@ -11,6 +11,7 @@ import io.kumki.agent.ha.model.LocalServer;
 import io.kumki.agent.ha.model.Moment;
 import io.kumki.agent.ha.model.PeerAnswer;
 import io.kumki.agent.ha.model.Situation;
+import io.kumki.agent.ha.sync.SyncChoice;
 import io.kumki.dcs.cluster.ApplicationNames;
 import io.kumki.dcs.cluster.FailoverRequest;
 import io.kumki.dcs.cluster.Lsn;
@@ -49,7 +50,8 @@ record SwitchoverWait(Situation s, FailoverRequest request) {
     Decision forCandidate(List<Member> asked, String why) {
         // a request that waits is checked many times, and one burst of writes must not end it
         boolean patient =
-                request.preparesCandidate() || request.leader().isPresent() && begun().isPresent();
+                SyncChoice.preparesCandidate(s, request)
+                        || request.leader().isPresent() && begun().isPresent();
         boolean mayBecomeReady = patient && asked.stream().anyMatch(this::onlyNeedsTime);
         return mayBecomeReady && waited().compareTo(budget()) < 0
                 ? waits("switchover.prepares-candidate", why)

@@ -1,6 +1,7 @@
 package io.kumki.agent.ha.model;
 
 import io.kumki.dcs.cluster.ClusterStatus;
+import io.kumki.dcs.cluster.FailoverRequest;
 import io.kumki.dcs.cluster.Leadership;
 import io.kumki.dcs.cluster.Lsn;
 import io.kumki.dcs.cluster.Member;
@@ -64,6 +65,9 @@ public sealed interface Action {
 
     /** Clear the failover request, if it still is the one of this revision. */
     record ClearRequest(OptionalLong revision) implements Action {}
+
+    /** Writes a changed request, if the key still has its revision. */
+    record ReplaceRequest(FailoverRequest request) implements Action {}
 
     /** Refuse the operator's command. */
     record RefuseCommand(CommandRefusal refusal) implements Action {}

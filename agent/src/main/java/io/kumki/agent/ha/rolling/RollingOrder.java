@@ -1,12 +1,16 @@
 package io.kumki.agent.ha.rolling;
 
+import io.kumki.agent.ha.keys.OtherMembers;
 import io.kumki.agent.ha.keys.SyncKey;
 import io.kumki.agent.ha.model.Situation;
 import io.kumki.agent.ha.procedure.JobFacts;
 import io.kumki.agent.ha.procedure.Runs;
+import io.kumki.dcs.cluster.Member;
 import io.kumki.dcs.cluster.MemberName;
 import io.kumki.dcs.cluster.ProcedureRun;
 import io.kumki.dcs.cluster.ProcedureRun.Phase;
+import io.kumki.dcs.cluster.Site;
+import io.kumki.dcs.cluster.SiteSwitchover;
 import java.time.Duration;
 import java.util.Comparator;
 import java.util.List;
@@ -76,6 +80,26 @@ final class RollingOrder {
                 canHandOver && !leader.lowers() && !s.followsRemote()
                         ? switchover(s, run)
                         : restart(leader.expectingLowerLimits(), s.me(), "leader"));
+    }
+
+    /**
+     * The first switchover keeps the leader in its site, near its clients, if all standbys there
+     * can lead. In a single site the usual choice is as good.
+     */
+    static Optional<Site> siteToStayIn(Situation s, ProcedureRun run) {
+        List<Member> standbys = OtherMembers.toAsk(s, Optional.empty());
+        List<Member> local =
+                standbys.stream().filter(member -> member.site().equals(s.self().site())).toList();
+        boolean stays =
+                Runs.number(run, SWITCHOVERS) == 1
+                        && !local.isEmpty()
+                        && local.size() < standbys.size()
+                        && local.stream()
+                                .allMatch(member ->
+                                        new MemberNeeds(run, member.name()).canLead()
+                                                && !SiteSwitchover.isNeverSynchronous(
+                                                        member, s.cluster()));
+        return s.self().site().filter(_ -> stays);
     }
 
     private static ProcedureRun restart(ProcedureRun run, MemberName member, String role) {

@@ -82,7 +82,8 @@ public record RollingSteps(Situation s, ProcedureRun run, JobFacts<String> jobs)
                                 s.cluster().failover().modRevision(),
                                 Optional.of(FailoverRequest.BY_ROLLING_RESTART),
                                 run.waitLimit(),
-                                false))
+                                false,
+                                RollingOrder.siteToStayIn(s, run)))
                 : Optional.empty();
     }
 

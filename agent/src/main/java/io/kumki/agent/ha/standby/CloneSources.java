@@ -7,6 +7,7 @@ import io.kumki.agent.ha.model.Upstream;
 import io.kumki.dcs.cluster.Member;
 import java.util.List;
 import java.util.Optional;
+import java.util.function.Predicate;
 
 /** The server from which a base backup is taken, and the one that it will follow. */
 public final class CloneSources {
@@ -32,10 +33,11 @@ public final class CloneSources {
     /**
      * A standby tagged {@code clonefrom}, a different one for each try, or else the leader. It must
      * stream on the leader's timeline, because a copy of a stranded standby is stranded too.
+     * Sources in this member's site come first.
      */
     public static Optional<Upstream> cloneSource(Situation s) {
         int timeline = s.cluster().leaderMember().map(leader -> leader.wal().timeline()).orElse(0);
-        List<Member> offering =
+        List<Member> tagged =
                 s.cluster().members().values().stream()
                         .filter(member -> member.tags().clonefrom())
                         .filter(member -> member.status().state().equals("running"))
@@ -45,6 +47,7 @@ public final class CloneSources {
                         .filter(member -> !s.cluster().leadership().heldBy(member.name()))
                         .filter(member -> Following.upstream(s.self(), member).isPresent())
                         .toList();
+        List<Member> offering = nearest(s, tagged);
         if (offering.isEmpty() || s.memory().rejoin().cloneFailures() > offering.size()) {
             return Following.leader(s.self(), s.cluster());
         }
@@ -52,5 +55,15 @@ public final class CloneSources {
                 Math.floorMod(
                         s.me().hashCode() + s.memory().rejoin().cloneFailures(), offering.size());
         return Following.upstream(s.self(), offering.get(spread));
+    }
+
+    /** The local ones; none if the leader is the only local source. */
+    private static List<Member> nearest(Situation s, List<Member> sources) {
+        Predicate<Member> isLocal =
+                member -> member.site().isPresent() && member.site().equals(s.self().site());
+        List<Member> local = sources.stream().filter(isLocal).toList();
+        return local.isEmpty() && s.cluster().leaderMember().filter(isLocal).isEmpty()
+                ? sources
+                : local;
     }
 }

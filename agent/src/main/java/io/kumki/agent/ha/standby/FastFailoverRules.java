@@ -39,6 +39,12 @@ public final class FastFailoverRules {
 
     private static final Duration LATER = Duration.ofSeconds(1);
 
+    /**
+     * How much longer a standby waits if no other can confirm the silence. A primary that lives and
+     * reaches etcd changes the sync key meanwhile, and that makes the freeing fail.
+     */
+    public static final Duration ALONE_AFTER = Duration.ofSeconds(1);
+
     /** WAL from a silent machine shows that only new connections fail. */
     private static final Duration QUIET_AFTER_WAL = Duration.ofSeconds(5);
 
@@ -124,11 +130,11 @@ public final class FastFailoverRules {
         if (quiet.isNegative()) {
             return Optional.of(waits(s, held, "its WAL may still arrive").after(quiet.negated()));
         }
-        if (s.peers().isEmpty()) {
-            List<Member> standbys =
-                    OtherMembers.toAsk(s, Optional.empty()).stream()
-                            .filter(member -> !member.name().equals(held.holder()))
-                            .toList();
+        List<Member> standbys =
+                OtherMembers.toAsk(s, Optional.empty()).stream()
+                        .filter(member -> !member.name().equals(held.holder()))
+                        .toList();
+        if (s.peers().isEmpty() && !standbys.isEmpty()) {
             return Optional.of(
                     Decision.of(
                             "follower.asks-about-leader",
@@ -138,7 +144,7 @@ public final class FastFailoverRules {
         }
         Duration again = quiet.compareTo(NOTICED_WITHIN) < 0 ? AGAIN : LATER;
         return Optional.of(
-                objection(s, held.holder())
+                objection(s, held.holder(), quiet)
                         .map(why -> waits(s, held, why).after(again))
                         .orElseGet(() -> frees(s, held)));
     }
@@ -166,7 +172,7 @@ public final class FastFailoverRules {
                 .isPresent();
     }
 
-    private static Optional<String> objection(Situation s, MemberName leader) {
+    private static Optional<String> objection(Situation s, MemberName leader, Duration quiet) {
         List<MemberName> witnesses = new ArrayList<>();
         for (Map.Entry<MemberName, PeerAnswer> answer : OtherMembers.answers(s).entrySet()) {
             if (answer.getValue() instanceof PeerAnswer.Reached other) {
@@ -177,8 +183,13 @@ public final class FastFailoverRules {
             }
         }
         long voters = witnesses.stream().filter(s.cluster().sync()::namesStandby).count();
-        return witnesses.isEmpty() || voters < s.cluster().sync().syncQuorum()
-                ? Optional.of("too few other standbys answer")
+        boolean alone = witnesses.isEmpty();
+        if (alone && !FastFailover.mayActAlone(s.cluster(), s.settings(), s.me())
+                || voters < s.cluster().sync().syncQuorum()) {
+            return Optional.of("too few other standbys answer");
+        }
+        return alone && quiet.compareTo(ALONE_AFTER) < 0
+                ? Optional.of("it may still show in etcd that it runs")
                 : FailsafeRules.barsLeadership(s).map(Decision::reason);
     }
 
@@ -188,9 +199,15 @@ public final class FastFailoverRules {
 
     private static Decision frees(Situation s, Leadership.Held held) {
         Optional<Freed> freed = Optional.of(new Freed(s.timeline(), s.nowNanos()));
+        boolean confirmed =
+                OtherMembers.answers(s).values().stream()
+                        .anyMatch(PeerAnswer.Reached.class::isInstance);
         return Decision.of(
                         "follower.frees-leader-key",
-                        isSilent(held) + ", and the other standbys confirm that",
+                        isSilent(held)
+                                + (confirmed
+                                        ? ", and the other standbys confirm that"
+                                        : ", and it hasn't changed the key \"sync\" since"),
                         s.memory()
                                 .inStandby(it ->
                                         it.withFastFailover(it.fastFailover().withFreed(freed))),

@@ -68,13 +68,14 @@ public final class SyncPlan {
         if (others || EtcdRollback.commitsInDoubt(s)) {
             return new Next(memory, Optional.of(claim(s)), Optional.of(AGAIN));
         }
-        SyncDemand wanted = SyncStandbys.wanted(s.withMemory(memory), primary);
+        SyncDemand wanted = SyncChoice.wanted(s.withMemory(memory), primary);
         SyncSteps.Step step =
                 SyncSteps.next(
                         SyncSteps.Key.of(stored.syncQuorum(), SyncDemand.texts(stored.standbys())),
                         inForce,
                         proof.settled(),
-                        wanted);
+                        wanted,
+                        kept -> namesRemote(s, kept) || !namesRemote(s, wanted.names()));
         if (inFlight && step instanceof SyncSteps.Step.Demand) {
             // only one of the two writes can succeed, and the next read shows which
             return new Next(
@@ -100,8 +101,31 @@ public final class SyncPlan {
                     new Next(
                             memory,
                             asWritten(primary, SyncStandbys.setting(s, wanted)),
-                            Optional.of(UNTIL_STREAMING).filter(_ -> awaitsSuccessor(s, primary)));
+                            Optional.of(UNTIL_STREAMING)
+                                    .filter(_ ->
+                                            awaitsSuccessor(s, primary) || awaitsPreferred(s)));
         };
+    }
+
+    private static boolean namesRemote(Situation s, SortedSet<String> names) {
+        return SiteChoice.of(s).filter(sites -> sites.namesRemote(s, names)).isPresent();
+    }
+
+    /**
+     * Whether only substitutes are in the sync key, although a preferred member may soon stream.
+     */
+    private static boolean awaitsPreferred(Situation s) {
+        List<MemberName> preferred =
+                s.cluster().members().values().stream()
+                        .filter(member -> !member.name().equals(s.me()) && !member.tags().nosync())
+                        .filter(member ->
+                                SiteChoice.of(s)
+                                        .filter(sites -> sites.prefers(member.site()))
+                                        .isPresent())
+                        .map(Member::name)
+                        .toList();
+        return !preferred.isEmpty()
+                && preferred.stream().noneMatch(s.cluster().sync()::namesStandby);
     }
 
     /** Whether the sync key names no streaming standby, although a member may soon become one. */
@@ -113,11 +137,14 @@ public final class SyncPlan {
         SyncState key = s.cluster().sync();
         boolean chosen =
                 key.leader().equals(Optional.of(s.me()))
-                        && members(s, SyncStandbys.wanted(s, primary).names()).stream()
+                        && members(s, SyncChoice.wanted(s, primary).names()).stream()
                                 .anyMatch(key::namesStandby);
         return !chosen
                 && s.cluster().members().values().stream()
                         .filter(member -> !member.name().equals(s.me()))
+                        .filter(member ->
+                                SiteChoice.of(s).stream()
+                                        .allMatch(sites -> sites.allows(member.site())))
                         .filter(member ->
                                 !s.endingAsked()
                                         || List.of("running", "starting")

@@ -1,26 +1,20 @@
 package io.kumki.agent.ha.sync;
 
-import io.kumki.agent.ha.keys.Requests;
 import io.kumki.agent.ha.model.LocalServer.Answer;
 import io.kumki.agent.ha.model.LocalServer.Sender;
 import io.kumki.agent.ha.model.Situation;
-import io.kumki.agent.ha.model.SyncSilence;
 import io.kumki.dcs.cluster.ApplicationNames;
 import io.kumki.dcs.cluster.ClusterSettings.SynchronousMode;
-import io.kumki.dcs.cluster.FailoverRequest;
 import io.kumki.dcs.cluster.Lsn;
 import io.kumki.dcs.cluster.Member;
 import io.kumki.dcs.cluster.MemberName;
 import io.kumki.dcs.cluster.SlotNames;
-import java.time.Duration;
 import java.util.ArrayList;
-import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;
-import java.util.Set;
 
 /**
- * Whose confirmation commits should wait for.
+ * Which members are connected to this primary, and could confirm its commits.
  *
  * <p>PostgreSQL identifies a standby only by {@code application_name}, which any client can set. So
  * a member counts only while exactly one connection has its name. That connection must use the
@@ -28,98 +22,12 @@ import java.util.Set;
  */
 public final class SyncStandbys {
 
-    /** A stream that works has advanced within this time. */
-    private static final Duration STREAM_STANDS = Duration.ofMillis(200);
-
     private SyncStandbys() {}
 
     /**
      * @param confirmed up to where commits don't wait for it
      */
-    private record Candidate(Member member, Sender sender, Lsn confirmed) {}
-
-    /** What the server should demand. */
-    static SyncDemand wanted(Situation s, Answer.Primary primary) {
-        boolean votes = s.synchronousMode() == SynchronousMode.QUORUM;
-        SyncDemand.Kind kind = votes ? SyncDemand.Kind.ANY : SyncDemand.Kind.FIRST;
-        int count = s.settings().synchronousNodeCount();
-        List<Candidate> eligible =
-                count > 0 ? withoutLostMachines(s, primary, eligible(s, primary)) : List.of();
-        List<String> names = new ArrayList<>();
-        Optional<Candidate> successor = votes ? Optional.empty() : successor(s, primary, eligible);
-        if (successor.isPresent()) {
-            // It joins the others, because an exchange would leave no standby to fail over to
-            // meanwhile.
-            String name = successor.get().member().name().value();
-            long others =
-                    inForce(s, primary).names().stream()
-                            .filter(other -> !other.equalsIgnoreCase(name))
-                            .count();
-            count += others >= count ? 1 : 0;
-            names.add(name);
-            eligible = eligible.stream().filter(one -> !one.equals(successor.get())).toList();
-        }
-        for (Candidate candidate : eligible) {
-            boolean enough = names.size() >= count;
-            if (votes ? !enough || !candidate.member().tags().nofailover() : !enough) {
-                names.add(candidate.member().name().value());
-            }
-        }
-        if (!names.isEmpty()) {
-            return SyncDemand.of(kind, Math.min(count, names.size()), names);
-        }
-        return s.settings().synchronousModeStrict()
-                ? SyncDemand.anyStandby(kind)
-                : SyncDemand.NOBODY;
-    }
-
-    /**
-     * A silent machine leaves if enough others remain. With {@code fast_failover} it also leaves
-     * without a replacement, unless its stream works. In strict mode the last one stays, because
-     * commits would wait anyway, and it may have to take over.
-     */
-    private static List<Candidate> withoutLostMachines(
-            Situation s, Answer.Primary primary, List<Candidate> eligible) {
-        Set<MemberName> silent = s.machines().silent();
-        if (silent.isEmpty()) {
-            return eligible;
-        }
-        List<Candidate> answering =
-                eligible.stream().filter(one -> !silent.contains(one.member().name())).toList();
-        if (answering.size() >= s.settings().synchronousNodeCount()) {
-            return answering;
-        }
-        if (!s.settings().fastFailover()
-                || answering.isEmpty() && s.settings().synchronousModeStrict()) {
-            return eligible;
-        }
-        SyncDemand demand = inForce(s, primary);
-        SyncSilence silence = s.memory().sync().progress().silence();
-        return eligible.stream()
-                .filter(one ->
-                        answering.contains(one)
-                                || demand.names(one.member().name())
-                                        && !silence.behindFor(
-                                                STREAM_STANDS, one.sender(), s.nowNanos()))
-                .toList();
-    }
-
-    /** The candidate of a switchover, once it is so close that commits won't wait long for it. */
-    private static Optional<Candidate> successor(
-            Situation s, Answer.Primary primary, List<Candidate> eligible) {
-        return Requests.dueRequest(s)
-                .filter(FailoverRequest::preparesCandidate)
-                .flatMap(FailoverRequest::candidate)
-                .flatMap(name ->
-                        eligible.stream()
-                                .filter(one -> one.member().name().equals(name))
-                                .findFirst())
-                .filter(one -> !isSilent(s, one, eligible))
-                .filter(one ->
-                        one.sender().syncPriority() > 0
-                                || primary.flushedLsn().bytesBeyond(one.confirmed())
-                                        <= s.settings().maximumLagOnFailover());
-    }
+    record Candidate(Member member, Sender sender, Lsn confirmed) {}
 
     /** The value of {@code synchronous_standby_names} for a demand. */
     static String setting(Situation s, SyncDemand demand) {
@@ -191,6 +99,9 @@ public final class SyncStandbys {
             names.removeIf(name -> !doubtful(s, primary, name).isEmpty());
         }
         names.removeIf(name -> same(name, s.me().value()));
+        SiteChoice.of(s)
+                .ifPresent(
+                        sites -> names.removeIf(name -> !sites.allows(s.cluster().siteOf(name))));
         return names;
     }
 
@@ -217,11 +128,8 @@ public final class SyncStandbys {
                 : Optional.empty();
     }
 
-    /**
-     * Best first. A synchronous standby keeps its place, unless it has stopped confirming and
-     * another confirms.
-     */
-    private static List<Candidate> eligible(Situation s, Answer.Primary primary) {
+    /** The members that stream from here, may be synchronous, and don't lag too much. */
+    static List<Candidate> eligible(Situation s, Answer.Primary primary) {
         List<Candidate> connected = new ArrayList<>();
         for (Member member : s.cluster().members().values()) {
             candidate(s, member, primary).ifPresent(connected::add);
@@ -234,35 +142,11 @@ public final class SyncStandbys {
                                 .max(Lsn::compareTo)
                                 .orElse(Lsn.ZERO);
         long limit = s.settings().maximumLagOnSyncnode();
-        List<Candidate> eligible =
-                connected.stream()
-                        .filter(one -> !cascades(one.member(), connected))
-                        .filter(one -> limit <= 0 || best.bytesBeyond(one.confirmed()) <= limit)
-                        .toList();
-        return eligible.stream()
-                .sorted(
-                        Comparator.comparing((Candidate one) -> isSilent(s, one, eligible))
-                                .thenComparing(ORDER))
+        return connected.stream()
+                .filter(one -> !cascades(one.member(), connected))
+                .filter(one -> limit <= 0 || best.bytesBeyond(one.confirmed()) <= limit)
                 .toList();
     }
-
-    /** Another one must have as much, or commits would wait for that one instead. */
-    private static boolean isSilent(Situation s, Candidate one, List<Candidate> eligible) {
-        SyncSilence silence = s.memory().sync().progress().silence();
-        return silence.silent(one.sender(), s.nowNanos())
-                && eligible.stream()
-                        .filter(other -> !silence.silent(other.sender(), s.nowNanos()))
-                        .anyMatch(other -> other.confirmed().compareTo(one.confirmed()) >= 0);
-    }
-
-    /** The states sort in reverse alphabetical order: sync, quorum, potential, async. */
-    private static final Comparator<Candidate> ORDER =
-            Comparator.comparing((Candidate one) -> one.member().tags().nofailover())
-                    .thenComparing(
-                            one -> one.member().tags().syncPriority(), Comparator.reverseOrder())
-                    .thenComparing(one -> one.sender().syncState(), Comparator.reverseOrder())
-                    .thenComparing(Candidate::confirmed, Comparator.reverseOrder())
-                    .thenComparing(one -> one.member().name());
 
     private static Optional<Candidate> candidate(
             Situation s, Member member, Answer.Primary primary) {

@@ -4,6 +4,7 @@ import java.util.Collection;
 import java.util.List;
 import java.util.SortedSet;
 import java.util.TreeSet;
+import java.util.function.Predicate;
 
 /**
  * Moves the sync key and the server's setting to the desired state, one safe step at a time.
@@ -68,12 +69,18 @@ final class SyncSteps {
      * @param settled whether {@code inForce.count()} of its names have everything that was written
      *     before it came into force
      * @param wanted where to go
+     * @param suffice whether commits may wait for only these standbys on the way
      */
-    static Step next(Key key, SyncDemand inForce, boolean settled, SyncDemand wanted) {
+    static Step next(
+            Key key,
+            SyncDemand inForce,
+            boolean settled,
+            SyncDemand wanted,
+            Predicate<SortedSet<String>> suffice) {
         if (!backs(inForce, key)) {
             return new Step.WriteKey(narrowed(key, inForce));
         }
-        SyncDemand stage = stage(inForce, wanted);
+        SyncDemand stage = stage(inForce, wanted, suffice);
         if (stage.equals(inForce)) {
             Key target = Key.of(stage.names().size() - stage.count(), stage.names());
             if (key.equals(target)) {
@@ -99,11 +106,13 @@ final class SyncSteps {
     }
 
     /** Removes lost standbys before it adds new ones, so that the key stays larger meanwhile. */
-    private static SyncDemand stage(SyncDemand inForce, SyncDemand wanted) {
+    private static SyncDemand stage(
+            SyncDemand inForce, SyncDemand wanted, Predicate<SortedSet<String>> suffice) {
         SortedSet<String> kept = common(inForce.names(), wanted.names());
         if (kept.isEmpty()
                 || kept.size() == inForce.names().size()
-                || kept.size() == wanted.names().size()) {
+                || kept.size() == wanted.names().size()
+                || !suffice.test(kept)) {
             return wanted;
         }
         int count =

@@ -114,6 +114,38 @@ public final class VoteRows {
                         cutOff().set("failsafe_mode", true),
                         "store.reader-goes-on"),
                 row(
+                        "a member in the last leader's site has as much WAL",
+                        standby()
+                                .vacantFor(ofSeconds(4))
+                                .sites("aba")
+                                .currentSite("a")
+                                .heard("n3", peer(1000)),
+                        "election.other-is-in-leaders-site"),
+                row(
+                        "that member has less WAL",
+                        standby()
+                                .vacantFor(ofSeconds(4))
+                                .sites("aba")
+                                .currentSite("a")
+                                .heard("n3", peer(999)),
+                        "election.wins"),
+                row(
+                        "that member hasn't taken the key in time",
+                        standby()
+                                .vacantFor(ofSeconds(5))
+                                .sites("aba")
+                                .currentSite("a")
+                                .heard("n3", peer(1000)),
+                        "election.wins"),
+                row(
+                        "the last leader's site outranks a priority",
+                        standby()
+                                .vacantFor(ofSeconds(4))
+                                .sites("aab")
+                                .currentSite("a")
+                                .heard("n3", preferred),
+                        "election.wins"),
+                row(
                         "a member with priority hasn't taken the key yet",
                         standby().vacantFor(ofSeconds(29)).heard("n3", preferred),
                         "election.other-has-priority"),

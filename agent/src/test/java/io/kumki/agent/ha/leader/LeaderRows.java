@@ -172,6 +172,24 @@ public final class LeaderRows {
                         "another leader named",
                         leader().request("n2", "", ""),
                         "switchover.names-another-leader"),
+                row(
+                        "a site",
+                        leader().sites("aab")
+                                .request("n1", "", "")
+                                .requestedSite("b")
+                                .heard("n3", peer(1000)),
+                        "switchover.chooses-candidate"),
+                row(
+                        "a site whose member is down",
+                        leader().sites("aab")
+                                .request("n1", "", "")
+                                .requestedSite("b")
+                                .heard("n2", peer(1000)),
+                        "switchover.refused"),
+                row(
+                        "a site without members",
+                        leader().sites("aab").request("n1", "", "").requestedSite("c"),
+                        "switchover.nobody-to-ask"),
                 row("itself named", leader().request("", "n1", ""), "switchover.names-the-leader"),
                 row(
                         "pause, no candidate",

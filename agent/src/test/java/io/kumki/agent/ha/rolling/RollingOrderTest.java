@@ -13,6 +13,7 @@ import io.kumki.dcs.cluster.ProcedureKind;
 import io.kumki.dcs.cluster.ProcedureRun;
 import io.kumki.dcs.cluster.ProcedureRun.Phase;
 import io.kumki.dcs.cluster.RoutinePlans;
+import io.kumki.dcs.cluster.Site;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -87,6 +88,31 @@ class RollingOrderTest {
                         .next();
 
         assertThat(next.map(ProcedureRun::detail).orElse("waits")).startsWith(expected);
+    }
+
+    @ParameterizedTest
+    @CsvSource({
+        "aab, plain, 1, a",
+        "aab, plain, 2, ''",
+        "aab, nofailover, 1, ''",
+        "abb, plain, 1, ''",
+        "aaa, plain, 1, ''"
+    })
+    void theFirstSwitchoverStaysInTheSiteIfItCan(
+            String sites, String second, String attempt, String expected) {
+        ProcedureRun run =
+                new ProcedureRun(
+                        ProcedureKind.ROLLING_RESTART,
+                        1,
+                        Phase.RUNNING,
+                        "SWITCHOVER 1",
+                        new TreeMap<>(Map.of("switchovers", attempt)),
+                        new TreeMap<>(),
+                        "");
+        run = reported(reported(run, new MemberName("n2"), second), new MemberName("n3"), "plain");
+
+        assertThat(RollingOrder.siteToStayIn(Situations.leader().sites(sites).get(), run))
+                .isEqualTo(Site.parse(expected));
     }
 
     private static ProcedureRun reported(ProcedureRun run, MemberName name, String words) {

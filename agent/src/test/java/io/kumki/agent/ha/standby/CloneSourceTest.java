@@ -38,6 +38,19 @@ class CloneSourceTest {
     }
 
     @Test
+    void aSourceInTheSameSiteComesFirst() {
+        Situations two =
+                Situations.standby()
+                        .member("n3", "replica", OFFERS)
+                        .member("n4", "replica", OFFERS);
+
+        assertThat(source(two.sites("aaab"))).contains("n3");
+        assertThat(source(two.sites("abab"))).contains("n4");
+        assertThat(source(two.sites("aabb"))).contains("n1");
+        assertThat(source(two.without("n4").sites("abc"))).contains("n3");
+    }
+
+    @Test
     void neverThisMemberItself() {
         assertThat(source(Situations.standby().member("n2", "replica", OFFERS))).contains("n1");
     }

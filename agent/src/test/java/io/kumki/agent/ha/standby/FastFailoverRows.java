@@ -26,7 +26,7 @@ public final class FastFailoverRows {
     private FastFailoverRows() {}
 
     public static Stream<Arguments> all() {
-        return Stream.concat(freeing(), votes());
+        return Stream.of(freeing(), alone(), votes()).flatMap(rows -> rows);
     }
 
     private static Stream<Arguments> freeing() {
@@ -56,6 +56,40 @@ public final class FastFailoverRows {
                         "its successor is silent too",
                         suspects(Optional.of(new Freed(1, NOW))),
                         "follower.asks-about-leader"));
+    }
+
+    private static Stream<Arguments> alone() {
+        return Stream.of(
+                row("two members, at first", quietFor(999).without("n3"), WAITS),
+                row("two members, a second later", quietFor(1000).without("n3"), FREES),
+                row(
+                        "two members in strict mode",
+                        quietFor(1000).without("n3").set("synchronous_mode_strict", true),
+                        STREAMS),
+                row("the other standby shares the leader's site", unanswered().sites("aba"), FREES),
+                row(
+                        "it shares that site and objects",
+                        unanswered().sites("aba").heard("n3", peer(1000)),
+                        WAITS),
+                row(
+                        "it shares that site, in strict mode",
+                        unanswered().sites("aba").set("synchronous_mode_strict", true),
+                        WAITS),
+                row("it is in a third site", unanswered().sites("abc"), WAITS),
+                row("no member has a site", unanswered(), WAITS));
+    }
+
+    private static Situations unanswered() {
+        return quietFor(1000).heard("n3", new PeerAnswer.Unreachable(""));
+    }
+
+    private static Situations quietFor(long millis) {
+        Silence silence = new Silence(new Lsn(1000), NOW - millis * 1_000_000);
+        return suspects(Optional.empty())
+                .memory(m ->
+                        m.inStandby(it ->
+                                it.withFastFailover(
+                                        it.fastFailover().withSilence(Optional.of(silence)))));
     }
 
     private static Stream<Arguments> votes() {

@@ -116,7 +116,7 @@ class StrictNamesTest {
         var primary = primary(shown, sender(shown, SlotNames.of(new MemberName(name))));
         Situation s = Situations.leader().member(name, "replica", Tags.NONE).answers(primary).get();
 
-        SyncDemand wanted = SyncStandbys.wanted(s, primary);
+        SyncDemand wanted = SyncChoice.wanted(s, primary);
 
         assertThat(wanted.names()).containsExactly(name);
         assertThat(SyncStandbys.setting(s, wanted)).isEqualTo(shown);
@@ -135,7 +135,7 @@ class StrictNamesTest {
                         .member(shown + "2", "replica", Tags.NONE)
                         .get();
 
-        assertThat(SyncStandbys.wanted(s, primary)).isEqualTo(SyncDemand.NOBODY);
+        assertThat(SyncChoice.wanted(s, primary)).isEqualTo(SyncDemand.NOBODY);
         assertThat(SyncStandbys.nameProblems(s, primary))
                 .singleElement()
                 .asString()

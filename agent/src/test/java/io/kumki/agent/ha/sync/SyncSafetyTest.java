@@ -71,7 +71,7 @@ class SyncSafetyTest {
     void to_let_go_of_a_standby_that_the_key_still_names_would_be_found() {
         assertFound((s, primary) -> {
             SyncPlan.Next right = SyncPlan.next(s, primary);
-            SyncDemand wanted = SyncStandbys.wanted(s, primary);
+            SyncDemand wanted = SyncChoice.wanted(s, primary);
             boolean differs = !wanted.equals(SyncDemand.parse(primary.info().sync().inForce()));
             boolean keyFirst =
                     right.action().filter(Action.WriteSync.class::isInstance).isPresent();

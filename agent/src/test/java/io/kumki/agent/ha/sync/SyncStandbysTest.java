@@ -232,7 +232,7 @@ class SyncStandbysTest {
     private static String wanted(UnaryOperator<Situations> setting, Answer.Primary primary) {
         Situations s =
                 setting.apply(Situations.leader().set("synchronous_mode", true).answers(primary));
-        return SyncStandbys.wanted(s.get(), primary).text();
+        return SyncChoice.wanted(s.get(), primary).text();
     }
 
     @Test
@@ -276,7 +276,7 @@ class SyncStandbysTest {
     }
 
     /** For so many seconds it hasn't confirmed anything beyond. */
-    private static UnaryOperator<Situations> silent(String member, int seconds) {
+    static UnaryOperator<Situations> silent(String member, int seconds) {
         return s ->
                 s.memory(m -> {
                     SortedMap<String, SyncSilence.Heard> heard =
@@ -306,7 +306,7 @@ class SyncStandbysTest {
         return sender("n3");
     }
 
-    private static SenderBuilder sender(String name) {
+    static SenderBuilder sender(String name) {
         return new SenderBuilder(name, name, 1000, 1000, "async", "streaming");
     }
 
@@ -349,7 +349,7 @@ class SyncStandbysTest {
         }
     }
 
-    private static Answer.Primary primary(List<SenderBuilder> senders) {
+    static Answer.Primary primary(List<SenderBuilder> senders) {
         return primary(senders, Confirmation.FLUSHED, false);
     }
 
