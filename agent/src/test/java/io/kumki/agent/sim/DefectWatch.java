@@ -57,7 +57,9 @@ final class DefectWatch implements AutoCloseable {
                                 || mode == Simulation.Mode.UNFENCED
                                 || mode == Simulation.Mode.FAST
                                 || mode == Simulation.Mode.FAST_QUORUM
-                                || mode == Simulation.Mode.SICK)
+                                || mode == Simulation.Mode.SICK
+                                || mode == Simulation.Mode.SITES
+                                || mode == Simulation.Mode.SITES_QUORUM)
                         && message.contains("more than one primary takes writes");
     }
 

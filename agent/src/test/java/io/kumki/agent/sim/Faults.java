@@ -92,7 +92,9 @@ final class Faults {
         /** The leader key is freed without a reason, often at the worst moment. */
         KEY_FREED,
         /** See {@link SickMachines}. */
-        MACHINE_SICK
+        MACHINE_SICK,
+        /** See {@link SiteFaults}. */
+        SITE_FAILS
     }
 
     private final Cluster cluster;
@@ -101,6 +103,7 @@ final class Faults {
     private final Snapshots snapshots;
     private final PlannedStops stops;
     private final SickMachines sick;
+    private final SiteFaults sites;
     private final List<Runnable> cures = new ArrayList<>();
     private long endsAt;
     private long quietUntil;
@@ -117,6 +120,7 @@ final class Faults {
         this.snapshots = new Snapshots(cluster, chance);
         this.stops = new PlannedStops(cluster, chance);
         this.sick = new SickMachines(cluster, chance);
+        this.sites = new SiteFaults(cluster, chance);
         this.remembers =
                 cluster.scenario().has(Kind.STORE_RESTORED)
                         || cluster.scenario().has(Kind.STORE_EMPTIED);
@@ -134,6 +138,13 @@ final class Faults {
                                                     () -> freeKeyOf(leader)));
                         }
                     });
+        }
+        if (cluster.scenario().has(Kind.SITE_FAILS)) {
+            sites.whileSyncChanges(() -> {
+                if (!over && world.now() >= quietUntil) {
+                    happen(Kind.SITE_FAILS);
+                }
+            });
         }
         endsAt = world.now() + cluster.scenario().faultPhase();
         if (cluster.scenario().upgrades() || cluster.scenario().rolls()) {
@@ -335,6 +346,8 @@ final class Faults {
             case KEY_FREED -> cluster.leader().ifPresent(this::freeKeyOf);
             case STORE_EMPTIED -> emptyStore();
             case MACHINE_SICK -> sick.begin().ifPresent(heal -> cure(2_000, 70_000, heal));
+            case SITE_FAILS ->
+                    sites.begin(node).ifPresent(heal -> cure(sites.shortestMillis(), 70_000, heal));
             case CLUSTER_STOPPED -> stops.stopAndStart(() -> {});
             case STORE_REVOKES_LEASES -> revoke();
             case NETWORK_DISTURBED -> {
@@ -644,7 +657,8 @@ final class Faults {
                                 switchover
                                         && candidate
                                                 .filter(name -> name.value().hashCode() % 2 == 0)
-                                                .isPresent()),
+                                                .isPresent(),
+                                sites.ofRequest()),
                         0);
     }
 

@@ -45,6 +45,7 @@ public final class GrowthBench {
                     List.of("n1", "n2", "n3"),
                     Map.of("ttl", 20, "loop_wait", 2, "retry_timeout", 5),
                     new TreeMap<>(),
+                    new TreeMap<>(),
                     true,
                     true,
                     true,

@@ -61,6 +61,7 @@ final class Invariants {
     private final Contenders contenders;
     private final KeylessPrimaries keyless;
     private final CommitFlow flow;
+    private final RemoteCommits remoteCommits;
     private final SortedMap<String, Commit> lastCommit = new TreeMap<>();
     private @Nullable Branch newest;
     private @Nullable Branch told;
@@ -98,6 +99,7 @@ final class Invariants {
         this.contenders = new Contenders(cluster);
         this.keyless = new KeylessPrimaries(cluster);
         this.flow = new CommitFlow(cluster);
+        this.remoteCommits = new RemoteCommits(cluster);
     }
 
     CommitFlow flow() {
@@ -172,6 +174,7 @@ final class Invariants {
                 && (!keyless.isSecondPrimary(server) || keyless.missedTheEnd(server))) {
             acknowledged++;
             relied.add(server.branch(), at);
+            remoteCommits.acknowledged(server, at);
         }
     }
 

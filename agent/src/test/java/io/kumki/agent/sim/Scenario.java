@@ -4,6 +4,7 @@ import static java.util.Objects.requireNonNull;
 
 import io.kumki.agent.ha.rolling.RollingSteps;
 import io.kumki.dcs.cluster.ClusterSettings;
+import io.kumki.dcs.cluster.Site;
 import io.kumki.dcs.cluster.Tags;
 import java.time.Duration;
 import java.util.EnumSet;
@@ -18,6 +19,7 @@ import java.util.TreeMap;
  *
  * @param dynamic the dynamic configuration
  * @param tags by member name
+ * @param sites by member name
  * @param supervisorPause nanoseconds until an agent that ended by itself is started again
  * @param faultPhase nanoseconds in which faults happen
  * @param faultPause mean nanoseconds between two faults
@@ -27,6 +29,7 @@ record Scenario(
         List<String> nodes,
         Map<String, Object> dynamic,
         SortedMap<String, Tags> tags,
+        SortedMap<String, Site> sites,
         boolean canRewind,
         boolean cloneAfterFailedRewind,
         boolean cloneWhenDiverged,
@@ -72,6 +75,7 @@ record Scenario(
                                 Faults.Kind.ROLLING_CANCELLED,
                                 Faults.Kind.MACHINE_SICK,
                                 Faults.Kind.KEY_FREED,
+                                Faults.Kind.SITE_FAILS,
                                 Faults.Kind.COPY_PROMOTED))) {
             weights.put(kind, chance.happens(0.3) ? 0.0 : chance.between(0.1, 1.0));
         }
@@ -81,6 +85,7 @@ record Scenario(
                 nodes,
                 dynamic(chance),
                 tags,
+                new TreeMap<>(),
                 rewinds,
                 mayClone && chance.happens(0.8),
                 mayClone,
@@ -211,6 +216,7 @@ record Scenario(
                 nodes,
                 dynamic,
                 tags,
+                sites,
                 canRewind,
                 cloneAfterFailedRewind,
                 cloneWhenDiverged,
@@ -241,6 +247,7 @@ record Scenario(
                 nodes,
                 settings,
                 tags,
+                sites,
                 canRewind,
                 cloneAfterFailedRewind,
                 cloneWhenDiverged,
@@ -264,6 +271,7 @@ record Scenario(
                 three,
                 settings,
                 plain,
+                sites,
                 canRewind,
                 cloneAfterFailedRewind,
                 cloneWhenDiverged,
@@ -283,6 +291,7 @@ record Scenario(
                 nodes,
                 more,
                 tags,
+                sites,
                 canRewind,
                 cloneAfterFailedRewind,
                 cloneWhenDiverged,
@@ -308,6 +317,25 @@ record Scenario(
         };
     }
 
+    /** The same in sites that fail, with other settings. */
+    Scenario inSites(SortedMap<String, Site> layout, Map<String, Object> settings) {
+        Map<String, Object> more = new LinkedHashMap<>(dynamic);
+        more.putAll(settings);
+        return new Scenario(
+                        nodes,
+                        more,
+                        tags,
+                        layout,
+                        canRewind,
+                        cloneAfterFailedRewind,
+                        cloneWhenDiverged,
+                        supervisorPause,
+                        faultPhase,
+                        faultPause,
+                        weights)
+                .withMore(Faults.Kind.SITE_FAILS);
+    }
+
     /** The same in failsafe mode. */
     Scenario withFailsafe() {
         Map<String, Object> more = new LinkedHashMap<>(dynamic);
@@ -316,6 +344,7 @@ record Scenario(
                 nodes,
                 more,
                 tags,
+                sites,
                 canRewind,
                 cloneAfterFailedRewind,
                 cloneWhenDiverged,

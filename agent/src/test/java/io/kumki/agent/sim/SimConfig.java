@@ -34,16 +34,19 @@ final class SimConfig implements ConfigurationSource {
 
     private Self configured(boolean canRewind) {
         return new Self(
-                new MemberName(name),
-                new Member.Addresses(
-                        Optional.of("postgres://" + name + ":5432/postgres"),
-                        Optional.of("http://" + name + ":8008/patroni"),
-                        Optional.empty()),
-                scenario.tags().getOrDefault(name, Tags.NONE),
-                true,
-                new Self.RejoinPolicy(
-                        canRewind, scenario.cloneAfterFailedRewind(), scenario.cloneWhenDiverged()),
-                Self.SlotPolicy.MEMBERS);
+                        new MemberName(name),
+                        new Member.Addresses(
+                                Optional.of("postgres://" + name + ":5432/postgres"),
+                                Optional.of("http://" + name + ":8008/patroni"),
+                                Optional.empty()),
+                        scenario.tags().getOrDefault(name, Tags.NONE),
+                        true,
+                        new Self.RejoinPolicy(
+                                canRewind,
+                                scenario.cloneAfterFailedRewind(),
+                                scenario.cloneWhenDiverged()),
+                        Self.SlotPolicy.MEMBERS)
+                .withSite(Optional.ofNullable(scenario.sites().get(name)));
     }
 
     @Override

@@ -93,6 +93,7 @@ final class SimPeers implements Peers {
         return other == null
                         || !node.parts().scenario().has(Faults.Kind.KEY_FREED)
                                 && !node.parts().scenario().has(Faults.Kind.MACHINE_SICK)
+                                && !node.parts().scenario().has(Faults.Kind.SITE_FAILS)
                 ? () -> {}
                 : new SimProbe(node, other, clock, listener).start();
     }

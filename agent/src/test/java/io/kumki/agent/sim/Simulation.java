@@ -99,12 +99,18 @@ final class Simulation {
         /** The same in quorum mode. */
         FAST_QUORUM,
         /** Machines that answer, but can't commit or have damaged WAL. */
-        SICK;
+        SICK,
+        /** Whole sites die or are cut off, with {@code synchronous_mode: on}. */
+        SITES,
+        /** The same in quorum mode. */
+        SITES_QUORUM;
 
         private Scenario of(Scenario drawn, long seed) {
             return switch (this) {
                 case PLAIN -> drawn;
                 case SICK -> drawn.withSickMachines(seed);
+                case SITES -> SiteFaults.scenario(drawn, "on", seed);
+                case SITES_QUORUM -> SiteFaults.scenario(drawn, "quorum", seed);
                 case FAST -> drawn.withFastFailover("on", seed);
                 case FAST_QUORUM -> drawn.withFastFailover("quorum", seed);
                 case PITR -> drawn.withProcedures(Faults.Kind.RESTORE_CANCELLED, seed);
@@ -177,6 +183,9 @@ final class Simulation {
             if (mode == Mode.SICK && scenario.weights().size() == 1) {
                 cluster.invariants().flow().limitTo(SICKNESS_ENDS_WITHIN);
             }
+            if (SiteFaults.areTheOnlyFaults(scenario)) {
+                cluster.invariants().flow().limitTo(SiteFaults.WRITES_RESUME_WITHIN);
+            }
             world.runUntil(world.now() + scenario.faultPhase());
             if (world.violation().isEmpty()) {
                 faults.end();
@@ -197,6 +206,7 @@ final class Simulation {
                         || mode == Mode.UNFENCED
                         || mode == Mode.SICK
                         || scenario.has(Faults.Kind.KEY_FREED)
+                        || scenario.has(Faults.Kind.SITE_FAILS)
                         || mode == Mode.PITR
                         || mode == Mode.UPGRADE
                         || mode == Mode.ROLLING

@@ -46,6 +46,8 @@ class SimulationTest {
         "FAST, 100",
         "FAST_QUORUM, 100",
         "SICK, 150",
+        "SITES, 100",
+        "SITES_QUORUM, 100",
         "BULK, 10",
         "REINIT, 40",
         "NAMESAKE, 10",
