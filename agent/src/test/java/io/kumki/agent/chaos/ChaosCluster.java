@@ -14,6 +14,8 @@ import java.sql.SQLException;
 import java.sql.Statement;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.Collections;
+import java.util.Comparator;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -22,7 +24,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.BooleanSupplier;
 
-/** Three nodes and three etcd members, each on its host. */
+/** The nodes of a {@link Layout} and three etcd members, each on its host. */
 final class ChaosCluster {
 
     private static final ObjectMapper JSON = new ObjectMapper();
@@ -32,6 +34,7 @@ final class ChaosCluster {
     private static final int DECISIONS_SHOWN = 1500;
 
     final Hosts hosts;
+    final Sites sites;
     final List<ChaosNode> nodes = new ArrayList<>();
     final List<ChaosEtcd> etcd = new ArrayList<>();
 
@@ -41,9 +44,10 @@ final class ChaosCluster {
         this.options = options;
         Path home = options.home();
         hosts = new Hosts(options.slot());
+        sites = new Sites(this, options);
         options.etcdHosts()
                 .forEach(name -> etcd.add(new ChaosEtcd(name, options.etcdHosts(), hosts, home)));
-        for (String name : List.of("n1", "n2", "n3")) {
+        for (String name : options.layout().members) {
             nodes.add(new ChaosNode(name, hosts, options));
         }
         Hosts.giveToPostgres(home);
@@ -51,6 +55,7 @@ final class ChaosCluster {
     }
 
     void start() {
+        sites.moveApart();
         etcd.forEach(ChaosEtcd::start);
         require(
                 "an etcd leader",
@@ -58,7 +63,7 @@ final class ChaosCluster {
                 () -> etcd.stream().anyMatch(ChaosEtcd::leads));
         nodes.forEach(ChaosNode::start);
         require(
-                "a leader and two streaming standbys",
+                "a leader and streaming standbys",
                 TimeLimit.scaled(Duration.ofSeconds(90)),
                 this::healthy);
     }
@@ -80,11 +85,15 @@ final class ChaosCluster {
         return table(awaitComplete());
     }
 
-    /** Where each node's host has an etcd member. */
-    void moveEtcdLeaderTo(ChaosNode node) {
-        ChaosEtcd local = etcd.get(nodes.indexOf(node));
+    /** To this host, or else to another in its site. */
+    void moveEtcdLeaderTo(String host) {
+        ChaosEtcd local =
+                etcd.stream()
+                        .filter(member -> options.layout().beside(host).contains(member.name))
+                        .min(Comparator.comparing(member -> !member.name.equals(host)))
+                        .orElseThrow();
         require(
-                "etcd's leader on " + node.name,
+                "etcd's leader on " + local.name,
                 Duration.ofSeconds(120),
                 () -> {
                     etcd.stream()
@@ -158,7 +167,7 @@ final class ChaosCluster {
         return nodes.stream().filter(other -> other != node).toList();
     }
 
-    /** One leads, the two others stream from it. */
+    /** One leads, the others stream from it. */
     boolean healthy() {
         Optional<ChaosNode> leader = leader();
         return leader.isPresent()
@@ -239,7 +248,7 @@ final class ChaosCluster {
         }
     }
 
-    /** Waits until two standbys stream and one of them may take over; returns the leader. */
+    /** Waits until all standbys stream and one of them may take over; returns the leader. */
     ChaosNode awaitComplete() {
         AtomicReference<Optional<ChaosNode>> found = new AtomicReference<>(Optional.empty());
         require(
@@ -249,7 +258,7 @@ final class ChaosCluster {
                     found.set(
                             leader().filter(_ -> healthy())
                                     .filter(this::hasSuccessor)
-                                    .filter(ChaosCluster::feedsBoth)
+                                    .filter(this::feedsAll)
                                     .filter(this::hasAllVoters));
                     return found.get().isPresent();
                 });
@@ -257,11 +266,11 @@ final class ChaosCluster {
     }
 
     /** The member keys may be older than the last fault. */
-    private static boolean feedsBoth(ChaosNode leader) {
+    private boolean feedsAll(ChaosNode leader) {
         return ChaosEtcd.parse(leader.body("/patroni?fresh=true"))
                 .path("replication")
                 .findValuesAsText("state")
-                .equals(List.of("streaming", "streaming"));
+                .equals(Collections.nCopies(nodes.size() - 1, "streaming"));
     }
 
     static void pause(Duration time) {
@@ -275,6 +284,7 @@ final class ChaosCluster {
 
     private boolean hasAllVoters(ChaosNode leader) {
         return !options.mode().isQuorum()
+                || options.layout() == Layout.TWO_AND_ONE
                 || ChaosEtcd.parse(leader.body("/cluster")).findValuesAsText("role").stream()
                         .noneMatch("replica"::equals);
     }

@@ -1,5 +1,7 @@
 package io.kumki.agent.chaos;
 
+import com.fasterxml.jackson.databind.JsonNode;
+import com.fasterxml.jackson.databind.node.MissingNode;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.net.URI;
@@ -119,7 +121,9 @@ final class ChaosNode {
                         .formatted(
                                 name,
                                 address(),
-                                mode.settings.indent(4).stripTrailing(),
+                                (mode.settings + options.layout().settings())
+                                        .indent(4)
+                                        .stripTrailing(),
                                 data,
                                 binDir(),
                                 directory,
@@ -131,6 +135,7 @@ final class ChaosNode {
                                         options.etcdHosts().stream()
                                                 .map(host -> Hosts.address(host) + ":2379")
                                                 .toList()))
+                + options.layout().site(name).map(site -> "site: " + site + "\n").orElse("")
                 + logVolume.map(volume -> "log: {dir: " + volume.path + "}\n").orElse("")
                 + options.table()
                         .map(table ->
@@ -229,10 +234,10 @@ final class ChaosNode {
     }
 
     /** Empty if the agent doesn't answer. */
-    String verdictOnWrites() {
+    JsonNode verdict() {
         return get("http://" + address() + ":8008/verdict", Duration.ofSeconds(20))
-                .map(answer -> ChaosEtcd.parse(answer.body()).at("/answers/write/answer").asText())
-                .orElse("");
+                .map(answer -> ChaosEtcd.parse(answer.body()))
+                .orElse(MissingNode.getInstance());
     }
 
     boolean agentLives() {

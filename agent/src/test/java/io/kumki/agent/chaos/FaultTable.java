@@ -19,8 +19,9 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /**
- * Applies each {@link TableFault} to three machines, and prints the table of docs/bench.md. Kumki
- * gets several samples in one cluster, and Patroni one sample in a new cluster.
+ * Applies each {@link TableFault} to a cluster of its layout, and prints the table of
+ * docs/bench.md. Kumki gets several samples in one cluster, and Patroni one sample in a new
+ * cluster.
  */
 final class FaultTable {
 
@@ -40,20 +41,25 @@ final class FaultTable {
 
     void run() throws SQLException, IOException {
         Options.Table table = options.table().orElseThrow();
-        if (table.samples() > 0) {
-            measure(
-                    options.with(options.home(), Optional.empty()),
-                    table.faults(),
-                    table.samples(),
-                    kumki);
+        for (Layout layout : Layout.values()) {
+            List<TableFault> faults =
+                    table.faults().stream().filter(fault -> fault.layout == layout).toList();
+            if (table.samples() > 0 && !faults.isEmpty()) {
+                measure(
+                        options.with(home(layout.name()), Optional.empty(), faults),
+                        table.samples(),
+                        kumki);
+            }
         }
-        for (TableFault fault :
-                options.patroni().isPresent() ? table.faults() : List.<TableFault>of()) {
-            Path home = Files.createDirectories(options.home().resolve("patroni-" + fault.name()));
-            Path logs =
-                    Files.createDirectories(options.home().resolve("logs/patroni-" + fault.name()));
-            Files.createSymbolicLink(home.resolve("logs"), logs);
-            measure(options.with(home, options.patroni()), List.of(fault), 1, patroni);
+        for (TableFault fault : table.faults()) {
+            // Patroni ignores sites, so chance would decide whether it survives that layout
+            if (options.patroni().isPresent() && fault.layout != Layout.TWO_AND_ONE) {
+                measure(
+                        options.with(
+                                home("patroni-" + fault.name()), options.patroni(), List.of(fault)),
+                        1,
+                        patroni);
+            }
         }
         print();
         if (kumki.values().stream()
@@ -63,16 +69,20 @@ final class FaultTable {
         }
     }
 
-    private void measure(
-            Options with,
-            List<TableFault> faults,
-            int samples,
-            Map<Row, List<TableTrial.Sample>> results)
+    private Path home(String name) throws IOException {
+        Path home = Files.createDirectories(options.home().resolve(name));
+        Files.createSymbolicLink(
+                home.resolve("logs"),
+                Files.createDirectories(options.home().resolve("logs/" + name)));
+        return home;
+    }
+
+    private void measure(Options with, int samples, Map<Row, List<TableTrial.Sample>> results)
             throws SQLException, IOException {
         ChaosCluster cluster = new ChaosCluster(with);
         try {
             cluster.startForClients();
-            for (TableFault fault : faults) {
+            for (TableFault fault : with.table().orElseThrow().faults()) {
                 for (int i = 0; i < samples; i++) {
                     String began = "%tT".formatted(LocalTime.now(ZoneId.systemDefault()));
                     System.out.printf("%s %s begins%n", began, fault);
@@ -93,13 +103,16 @@ final class FaultTable {
         } finally {
             cluster.nodes.forEach(ChaosNode::saveLog);
         }
-        cluster.nodes.forEach(node -> cluster.hosts.powerOff(node.name));
+        cluster.sites.clear();
     }
 
     private List<TableTrial.Sample> trial(ChaosCluster cluster, TableFault fault)
             throws SQLException, IOException {
         cluster.awaitComplete()
                 .configure("\"synchronous_mode_strict\": " + (fault == TableFault.OTHER_AHEAD));
+        if (!cluster.nodes.getFirst().runsPatroni()) {
+            cluster.sites.prepare();
+        }
         TableFault.Cast cast = TableFault.Cast.of(cluster);
         fault.dying(cast).ifPresent(cluster::moveEtcdLeaderTo);
         return new TableTrial(fault, cast, urls)

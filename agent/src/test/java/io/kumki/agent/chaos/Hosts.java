@@ -71,6 +71,24 @@ final class Hosts {
         }
     }
 
+    /** Starts a program whose output goes to this one's. */
+    void startAsRoot(String host, List<String> command) {
+        try {
+            new ProcessBuilder(Stream.concat(inside(host).stream(), command.stream()).toList())
+                    .inheritIO()
+                    .start();
+        } catch (IOException e) {
+            throw new UncheckedIOException(e);
+        }
+    }
+
+    /** Sends the packets for these peers through netfilter's queue 0. Returns what ends that. */
+    Runnable queue(String host, List<String> peers) {
+        String addresses = String.join(",", peers.stream().map(Hosts::address).toList());
+        iptables(host, "-A", "OUTPUT", "-d", addresses, "-j", "NFQUEUE");
+        return () -> iptables(host, "-D", "OUTPUT", "-d", addresses, "-j", "NFQUEUE");
+    }
+
     void cut(String host, List<String> peers, Direction direction) {
         rules(host, "-I", peers, direction);
     }

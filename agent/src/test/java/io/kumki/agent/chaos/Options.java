@@ -124,12 +124,15 @@ record Options(
     }
 
     private static Table table(Map<String, String> values) {
+        String names = values.getOrDefault("--faults", "machines");
         List<TableFault> faults =
-                values.containsKey("--faults")
-                        ? Arrays.stream(values.get("--faults").split(",", -1))
-                                .map(name -> named("--faults", name, TableFault.values()))
+                names.matches("machines|sites")
+                        ? Arrays.stream(TableFault.values())
+                                .filter(fault -> fault.hitsSite() == names.equals("sites"))
                                 .toList()
-                        : List.of(TableFault.values());
+                        : Arrays.stream(names.split(",", -1))
+                                .map(name -> named("--faults", name, TableFault.values()))
+                                .toList();
         return new Table(
                 count(values, "--table"), faults, values.getOrDefault("--pgbouncer", "pgbouncer"));
     }
@@ -165,12 +168,18 @@ record Options(
         return table.isPresent() || strain.isPresent();
     }
 
-    /** In a trial, each node's host has its own etcd member. */
+    /** In a trial, etcd's members share the nodes' hosts. */
     List<String> etcdHosts() {
-        return isTrial() ? List.of("n1", "n2", "n3") : ChaosEtcd.NAMES;
+        return isTrial() ? layout().etcdHosts : ChaosEtcd.NAMES;
     }
 
-    Options with(Path otherHome, Optional<Path> otherPatroni) {
+    /** That of the table's first fault. */
+    Layout layout() {
+        return table.map(one -> one.faults().getFirst().layout).orElse(Layout.NO_SITES);
+    }
+
+    /** For one cluster of the table. */
+    Options with(Path otherHome, Optional<Path> otherPatroni, List<TableFault> faults) {
         return new Options(
                 time,
                 seed,
@@ -180,7 +189,7 @@ record Options(
                 distribution,
                 incidentEvery,
                 otherPatroni,
-                table,
+                table.map(one -> new Table(one.samples(), faults, one.pgbouncer())),
                 strain,
                 harmless);
     }

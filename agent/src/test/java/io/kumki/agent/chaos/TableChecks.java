@@ -91,7 +91,14 @@ final class TableChecks implements AutoCloseable {
                     DISK_FULL,
                     READ_ONLY,
                     LOG_HANGS,
-                    REBOOT -> {}
+                    REBOOT,
+                    LEADERS_ZONE,
+                    STANDBYS_ZONE,
+                    THIRD_ZONE,
+                    LEADERS_CENTRE,
+                    STANDBYS_CENTRE,
+                    WITNESS,
+                    CENTRE_OF_TWO -> {}
         }
     }
 
@@ -102,7 +109,7 @@ final class TableChecks implements AutoCloseable {
                     require(
                             cast.other().postmaster().equals(otherPostmaster),
                             "the other standby was rewound");
-            case STANDBY_DIES, LOG_HANGS ->
+            case STANDBY_DIES, LOG_HANGS, STANDBYS_ZONE, THIRD_ZONE, STANDBYS_CENTRE, WITNESS ->
                     require(
                             cast.primary().postmaster().equals(postmaster)
                                     && cast.primary().status("/primary", PROBE) == 200,
@@ -114,7 +121,15 @@ final class TableChecks implements AutoCloseable {
                                             .indexOf("checkpoint before stop failed", primaryLogged)
                                     < 0,
                             "the agent's checkpoint crashed the server");
-            case NO_STANDBY, CUT_OFF, DISK_HANGS, READ_ONLY, NO_SESSIONS, REBOOT -> {}
+            case NO_STANDBY,
+                    CUT_OFF,
+                    DISK_HANGS,
+                    READ_ONLY,
+                    NO_SESSIONS,
+                    REBOOT,
+                    LEADERS_ZONE,
+                    LEADERS_CENTRE,
+                    CENTRE_OF_TWO -> {}
         }
     }
 

@@ -4,6 +4,7 @@ import io.kumki.dcs.TimeLimit;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
+import java.util.stream.Stream;
 
 /** The faults of {@link FaultTable}. Each hits a complete cluster. */
 enum TableFault {
@@ -17,18 +18,39 @@ enum TableFault {
     READ_ONLY("the primary's disk turns read-only"),
     NO_SESSIONS("the primary can't start new sessions"),
     LOG_HANGS("only the volume of the agent's log hangs"),
-    REBOOT("the leader reboots cleanly");
+    REBOOT("the leader reboots cleanly"),
+    LEADERS_ZONE("three zones: the leader's dies", Layout.THREE_ZONES),
+    STANDBYS_ZONE("three zones: the synchronous standby's dies", Layout.THREE_ZONES),
+    THIRD_ZONE("three zones: the third dies", Layout.THREE_ZONES),
+    LEADERS_CENTRE("two servers and a witness: the leader's site dies", Layout.TWO_SERVERS),
+    STANDBYS_CENTRE("two servers and a witness: the standby's site dies", Layout.TWO_SERVERS),
+    WITNESS("two servers and a witness: the witness dies", Layout.TWO_SERVERS),
+    CENTRE_OF_TWO(
+            "three servers and a witness: the site of the leader and a standby dies",
+            Layout.TWO_AND_ONE);
 
     /** How long systemd waits for the last processes. */
     private static final Duration SHUTDOWN_LIMIT = Duration.ofSeconds(90);
 
     final String title;
+    final Layout layout;
 
     TableFault(String title) {
-        this.title = title;
+        this(title, Layout.NO_SITES);
     }
 
-    /** The members' roles before the fault. */
+    TableFault(String title, Layout layout) {
+        this.title = title;
+        this.layout = layout;
+    }
+
+    boolean hitsSite() {
+        return layout != Layout.NO_SITES;
+    }
+
+    /**
+     * The members' roles before the fault. Of two members, the other one is the synchronous one.
+     */
     record Cast(ChaosCluster cluster, ChaosNode primary, ChaosNode synchronous, ChaosNode other) {
 
         static Cast of(ChaosCluster cluster) {
@@ -41,19 +63,32 @@ enum TableFault {
                     cluster.others(primary).stream()
                             .filter(node -> node != synchronous)
                             .findFirst()
-                            .orElseThrow());
+                            .orElse(synchronous));
         }
 
         List<ChaosNode> primaryFirst() {
-            return List.of(primary, synchronous, other);
+            return Stream.of(primary, synchronous, other).distinct().toList();
         }
     }
 
-    /** The machine that dies, and so gets etcd's leader first. */
-    Optional<ChaosNode> dying(Cast cast) {
+    /** A member that outlives the fault, and is the primary only if no other one does. */
+    ChaosNode survivor(Cast cast) {
+        List<String> dying = hitsSite() ? layout.beside(dying(cast).orElseThrow()) : List.of();
+        return cast.primaryFirst().reversed().stream()
+                .filter(node -> !dying.contains(node.name))
+                .findFirst()
+                .orElseThrow();
+    }
+
+    /** The host that dies, and so gets etcd's leader first. */
+    Optional<String> dying(Cast cast) {
         return switch (this) {
-            case PRIMARY_DIES, OTHER_AHEAD, CUT_OFF -> Optional.of(cast.primary());
-            case STANDBY_DIES -> Optional.of(cast.synchronous());
+            case PRIMARY_DIES, OTHER_AHEAD, CUT_OFF, LEADERS_ZONE, LEADERS_CENTRE, CENTRE_OF_TWO ->
+                    Optional.of(cast.primary().name);
+            case STANDBY_DIES, STANDBYS_ZONE, STANDBYS_CENTRE ->
+                    Optional.of(cast.synchronous().name);
+            case THIRD_ZONE -> Optional.of(cast.other().name);
+            case WITNESS -> Optional.of(Layout.WITNESS);
             case NO_STANDBY, DISK_HANGS, DISK_FULL, READ_ONLY, NO_SESSIONS, LOG_HANGS, REBOOT ->
                     Optional.empty();
         };
@@ -61,7 +96,13 @@ enum TableFault {
 
     /** How long the fault is watched even if writes go on. A blocked loop would lose its lease. */
     Duration shortestWatch() {
-        return Duration.ofSeconds(this == LOG_HANGS ? 30 : 3);
+        // a primary that goes on must also find another etcd server
+        return Duration.ofSeconds(
+                switch (this) {
+                    case LOG_HANGS -> 30;
+                    case THIRD_ZONE, WITNESS -> 10;
+                    default -> 3;
+                });
     }
 
     /** Returns what undoes the fault. Agents and etcd are started again afterwards. */
@@ -99,6 +140,14 @@ enum TableFault {
                 yield thaw;
             }
             case REBOOT -> reboot(hosts, primary);
+            case LEADERS_ZONE,
+                    STANDBYS_ZONE,
+                    THIRD_ZONE,
+                    LEADERS_CENTRE,
+                    STANDBYS_CENTRE,
+                    WITNESS,
+                    CENTRE_OF_TWO ->
+                    cast.cluster().sites.kill(dying(cast).orElseThrow());
         };
     }
 

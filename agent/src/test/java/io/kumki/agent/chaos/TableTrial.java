@@ -74,10 +74,10 @@ final class TableTrial {
                                         ? Client::jdbcWithNewSessions
                                         : Client::jdbc)
                         .toList());
-        if (fault == TableFault.PRIMARY_DIES && kumki) {
+        if ((fault == TableFault.PRIMARY_DIES || fault.hitsSite()) && kumki) {
             groups.put(
                     "a pooler that survives",
-                    List.of(Client.jdbc(Client.url(cast.other(), POOLER_PORT))));
+                    List.of(Client.jdbc(Client.url(fault.survivor(cast), POOLER_PORT))));
         }
         if (fault == TableFault.PRIMARY_DIES || fault == TableFault.REBOOT) {
             String way = kumki ? "POOLER" : "DIRECT";
@@ -101,7 +101,12 @@ final class TableTrial {
         if (kumki) {
             keepAsking(
                     verdicts,
-                    () -> cast.other().verdictOnWrites().matches("yes|at_risk"),
+                    () ->
+                            fault.survivor(cast)
+                                    .verdict()
+                                    .at("/answers/write/answer")
+                                    .asText()
+                                    .matches("yes|at_risk"),
                     Duration.ofMillis(500));
         }
         Runnable undo = fault.inject(cast);
