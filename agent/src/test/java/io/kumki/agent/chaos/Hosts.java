@@ -82,11 +82,14 @@ final class Hosts {
         }
     }
 
-    /** Sends the packets for these peers through netfilter's queue 0. Returns what ends that. */
+    /**
+     * Sends the packets from these peers through netfilter's queue 0, and returns what ends that.
+     * On the sender, TCP would count them as unsent, and slow down.
+     */
     Runnable queue(String host, List<String> peers) {
         String addresses = String.join(",", peers.stream().map(Hosts::address).toList());
-        iptables(host, "-A", "OUTPUT", "-d", addresses, "-j", "NFQUEUE");
-        return () -> iptables(host, "-D", "OUTPUT", "-d", addresses, "-j", "NFQUEUE");
+        iptables(host, "-A", "INPUT", "-s", addresses, "-j", "NFQUEUE");
+        return () -> iptables(host, "-D", "INPUT", "-s", addresses, "-j", "NFQUEUE");
     }
 
     void cut(String host, List<String> peers, Direction direction) {
