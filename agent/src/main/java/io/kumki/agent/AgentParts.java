@@ -180,12 +180,12 @@ final class AgentParts {
         keepCrashes();
         keepLeases();
         loop.accompany(pooler);
-        loop.onCutOff(pooler);
+        loop.tellAtOnce(pooler);
         node.citus()
                 .map(settings -> new CommitKeeper(settings, configuration::postgres))
                 .ifPresent(keeper -> loop.accompany(keeper::afterTurn));
         slices.ifPresent(loop::accompany);
-        slices.ifPresent(loop::onCutOff);
+        slices.ifPresent(loop::tellAtOnce);
         node.slices()
                 .filter(settings -> settings.etcdSelector().isPresent())
                 .map(settings -> new EtcdZones(vertx, settings, clock, store::putConfig))

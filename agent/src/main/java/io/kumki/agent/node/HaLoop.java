@@ -53,7 +53,7 @@ public final class HaLoop {
     private final TurnPace pace;
     private final LeaseAlarm alarm;
     private final MachineWatch machines;
-    private final List<Companion> cutOffListeners = new ArrayList<>();
+    private final List<Companion> urgent = new ArrayList<>();
     private final QuietView quiet = new QuietView();
     private final List<Companion> companions = new ArrayList<>();
 
@@ -101,7 +101,8 @@ public final class HaLoop {
                                 this::wake,
                                 () -> wokenMeanwhile = true,
                                 this::tellGuards,
-                                this::setLeaseAlarm));
+                                this::setLeaseAlarm,
+                                this::runUrgent));
         this.machines = new MachineWatch(parts, knowledge, this::wake, this::cutOffChanged);
         companions.add(this::reportEndOfLeadership);
         companions.add(this::saveConfiguration);
@@ -122,16 +123,20 @@ public final class HaLoop {
     }
 
     /**
-     * Before {@link #start}: also runs this companion as soon as the primary is cut off, because
-     * that turn waits for etcd.
+     * Before {@link #start}: also runs this companion as soon as the primary is cut off or has been
+     * promoted, because those turns wait for etcd.
      */
-    public void onCutOff(Companion companion) {
-        cutOffListeners.add(whileRunning(companion));
+    public void tellAtOnce(Companion companion) {
+        urgent.add(whileRunning(companion));
     }
 
     private void cutOffChanged() {
         publisher.publish();
-        cutOffListeners.forEach(companion -> run(companion, knowledge.now()));
+        runUrgent();
+    }
+
+    private void runUrgent() {
+        urgent.forEach(companion -> run(companion, knowledge.now()));
     }
 
     /** A failure must keep neither the other companions nor the next turn from running. */

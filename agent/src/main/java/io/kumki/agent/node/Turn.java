@@ -66,9 +66,14 @@ final class Turn {
      *
      * @param wake starts a turn, with a fresh read of etcd
      * @param turnAgain starts the next turn as soon as this one ends
+     * @param routeClients shows a new primary to the work that leads clients to it
      */
     record Signals(
-            Runnable wake, Runnable turnAgain, Runnable tellGuards, Runnable setLeaseAlarm) {}
+            Runnable wake,
+            Runnable turnAgain,
+            Runnable tellGuards,
+            Runnable setLeaseAlarm,
+            Runnable routeClients) {}
 
     private final LoopParts parts;
     private final LoopClock clock;
@@ -82,6 +87,7 @@ final class Turn {
     private final StoreExchange etcd;
     private final ActionPerformer performer;
     private final Signals loop;
+    private boolean justPromoted;
 
     Turn(MemberName me, LoopParts parts, Shared shared, Signals loop) {
         this.parts = parts;
@@ -209,6 +215,10 @@ final class Turn {
                     String leader = knowledge.view().leader().map(MemberName::value).orElse("");
                     publisher.note(s, decision, outcome, leader);
                     publisher.publish();
+                    if (justPromoted) {
+                        justPromoted = false;
+                        loop.routeClients().run(); // the upkeep takes several round trips to etcd
+                    }
                     if (!QuietView.isIdle(decision)) {
                         quiet.disturbed();
                     }
@@ -292,6 +302,7 @@ final class Turn {
                     if (operation instanceof Operation.Promote
                             && ended.outcome() instanceof OperationOutcome.Done) {
                         meter.promoted();
+                        justPromoted = true;
                     }
                     own.commands().ended(operation, ended.outcome());
                 });
