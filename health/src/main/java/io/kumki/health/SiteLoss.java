@@ -100,7 +100,7 @@ public record SiteLoss(Site site, SiteMap map, List<Report> reports) {
 
     private String commitsMayWait() {
         long left = view().sync().standbys().stream().filter(name -> !isLost(name)).count();
-        long needed = view().sync().standbys().size() - view().sync().syncQuorum();
+        int needed = view().sync().standbys().size() - view().sync().syncQuorum();
         if (!isSynchronous(settings()) || left >= needed) {
             return "";
         }

@@ -56,7 +56,7 @@ final class SiteRequest {
                         .max(
                                 Comparator.comparing((Member one) ->
                                                 StepDownRules.streamsFromHere(s, one))
-                                        .thenComparing(one -> one.tags().failoverPriority())
+                                        .thenComparingInt(one -> one.tags().failoverPriority())
                                         .thenComparing(
                                                 one -> s.cluster().sync().namesStandby(one.name()))
                                         .thenComparing(one -> position(s, one)));

@@ -7,8 +7,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.kumki.agent.ha.Situations;
 import io.kumki.agent.ha.model.LocalServer;
 import io.kumki.agent.ha.model.LocalServer.Answer;
-import io.kumki.agent.ha.sync.SyncDemand.Kind;
-import io.kumki.agent.ha.sync.SyncSteps.Key;
 import io.kumki.agent.ha.sync.SyncSteps.Step;
 import io.kumki.dcs.cluster.Tags;
 import io.kumki.dcs.cluster.WaitLimit;
@@ -107,12 +105,12 @@ class SiteChoiceTest {
 
     @Test
     void theExchangeOfARemoteStandbyNeverLeavesOnlyTheLocalOne() {
-        SyncDemand inForce = SyncDemand.of(Kind.FIRST, 2, List.of("local", "lost"));
-        SyncDemand wanted = SyncDemand.of(Kind.FIRST, 2, List.of("local", "remote"));
+        SyncDemand inForce = SyncDemand.of(SyncDemand.Kind.FIRST, 2, List.of("local", "lost"));
+        SyncDemand wanted = SyncDemand.of(SyncDemand.Kind.FIRST, 2, List.of("local", "remote"));
 
         assertThat(
                         SyncSteps.next(
-                                Key.of(0, List.of("local")),
+                                SyncSteps.Key.of(0, List.of("local")),
                                 inForce,
                                 true,
                                 wanted,
