@@ -94,14 +94,14 @@ final class Sites {
             cluster.awaitComplete().configure("\"synchronous_cross_site\": \"prefer_remote\"");
         }
         if (layout != Layout.NO_SITES) {
-            awaitAnswer("yes");
+            awaitAnswer("yes|at_risk"); // the small volumes can be a risk
         }
     }
 
     private void awaitAnswer(String expected) {
         ChaosNode node = cluster.nodes.getFirst();
         if (!ChaosCluster.await(
-                LIMIT, () -> answer(node).path("answer").asText().equals(expected))) {
+                LIMIT, () -> answer(node).path("answer").asText().matches(expected))) {
             throw new IllegalStateException(
                     "the verdict on the loss of a site isn't " + expected + ": " + node.verdict());
         }
