@@ -175,7 +175,12 @@ final class GroupChecks {
                                 view.sync().namesStandby(report.member().name())
                                         && report.streams(reports))
                         .count();
-        String remedy = "Start more standbys, and check their nosync tags.";
+        String remedy =
+                rehearsal.standbys().stream().map(Report::member).allMatch(view::siteMayConfirm)
+                        ? "Start more standbys, and check their nosync tags."
+                        : "Start more standbys in a site that synchronous_cross_site: "
+                                + settings.synchronousCrossSite().word()
+                                + " allows, or choose another value.";
         if (streaming == 0) {
             findings.add(
                     Check.sync

@@ -3,6 +3,7 @@ package io.kumki.health;
 import io.kumki.dcs.cluster.ClusterSettings;
 import io.kumki.dcs.cluster.ClusterSettings.SynchronousMode;
 import io.kumki.dcs.cluster.ClusterView;
+import io.kumki.dcs.cluster.Member;
 import java.util.List;
 import java.util.Optional;
 
@@ -95,7 +96,9 @@ public enum Readiness {
         boolean expected =
                 settings.synchronousModeStrict()
                         || standbys.stream()
-                                .map(report -> report.member().tags())
+                                .map(Report::member)
+                                .filter(view::siteMayConfirm)
+                                .map(Member::tags)
                                 .anyMatch(tags ->
                                         !tags.nosync()
                                                 && !tags.nostream()

@@ -226,13 +226,10 @@ public record SiteLoss(Site site, SiteMap map, List<Report> reports) {
     }
 
     private boolean confirms(Report standby, Report leader) {
-        boolean local = standby.member().site().equals(leader.member().site());
         return mayConfirm(standby, leader.member().name())
-                && switch (settings().synchronousCrossSite()) {
-                    case LOCAL_ONLY -> local;
-                    case REMOTE_ONLY -> !local;
-                    case ANY, PREFER_LOCAL, PREFER_REMOTE, BALANCED -> true;
-                };
+                && settings()
+                        .synchronousCrossSite()
+                        .allows(leader.member().site(), standby.member().site());
     }
 
     /** Whether it could be that leader's synchronous standby, wherever it is. */

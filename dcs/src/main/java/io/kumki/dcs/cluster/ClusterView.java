@@ -128,6 +128,13 @@ public record ClusterView(
         return member(name).flatMap(Member::site);
     }
 
+    /** Whether {@code synchronous_cross_site} lets this standby confirm the leader's commits. */
+    public boolean siteMayConfirm(Member standby) {
+        return settings()
+                .synchronousCrossSite()
+                .allows(leader().flatMap(this::siteOf), standby.site());
+    }
+
     /**
      * The cluster's system identifier, if {@link #initialize} holds a valid one: at least 10
      * characters, all digits.

@@ -35,6 +35,16 @@ public enum CrossSite {
         return Stream.of(values()).filter(one -> one.word().equalsIgnoreCase(word)).findFirst();
     }
 
+    /** Whether a standby may be synchronous at all. A leader without a site allows any. */
+    public boolean allows(Optional<Site> leader, Optional<Site> standby) {
+        return leader.isEmpty()
+                || switch (this) {
+                    case LOCAL_ONLY -> standby.equals(leader);
+                    case REMOTE_ONLY -> standby.isPresent() && !standby.equals(leader);
+                    case ANY, PREFER_LOCAL, PREFER_REMOTE, BALANCED -> true;
+                };
+    }
+
     /** Whether every commit waits for a remote standby while one is healthy. */
     public boolean confirmsRemotely() {
         return this == REMOTE_ONLY || this == PREFER_REMOTE || this == BALANCED;

@@ -52,11 +52,15 @@ public final class RoutinePlans {
         boolean commitsWait =
                 settings.synchronousMode() != ClusterSettings.SynchronousMode.OFF
                         && settings.synchronousModeStrict()
-                        && view.members().size() == 2;
+                        && view.members().values().stream()
+                                        .filter(member -> !member.name().equals(leader))
+                                        .filter(view::siteMayConfirm)
+                                        .count()
+                                == 1;
         return standbys
                 + " hands over, and restarts as a standby.\nIt restarts as the leader if no standby can take over, or if a limit such as max_connections was lowered."
                 + (commitsWait
-                        ? "\nWith synchronous_mode_strict, commits wait while the only standby restarts."
+                        ? "\nWith synchronous_mode_strict, commits wait while the only standby that may confirm them restarts."
                         : "");
     }
 

@@ -99,6 +99,7 @@ public final class UpgradePlans {
                 standbys.stream()
                         .anyMatch(member ->
                                 !member.name().equals(reserve)
+                                        && view.siteMayConfirm(member)
                                         && !member.tags().nosync()
                                         && !member.tags().nofailover());
         refuseIf(

@@ -34,7 +34,7 @@ record SiteChoice(Site here, CrossSite value) {
 
     /** Whether a member in this site may confirm commits at all. */
     boolean allows(Optional<Site> site) {
-        return value != CrossSite.LOCAL_ONLY && value != CrossSite.REMOTE_ONLY || prefers(site);
+        return value.allows(Optional.of(here), site);
     }
 
     /** A member without a site is neither local nor remote. */
