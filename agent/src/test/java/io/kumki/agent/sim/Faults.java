@@ -346,8 +346,7 @@ final class Faults {
             case KEY_FREED -> cluster.leader().ifPresent(this::freeKeyOf);
             case STORE_EMPTIED -> emptyStore();
             case MACHINE_SICK -> sick.begin().ifPresent(heal -> cure(2_000, 70_000, heal));
-            case SITE_FAILS ->
-                    sites.begin(node).ifPresent(heal -> cure(sites.shortestMillis(), 70_000, heal));
+            case SITE_FAILS -> failSiteOf(node);
             case CLUSTER_STOPPED -> stops.stopAndStart(() -> {});
             case STORE_REVOKES_LEASES -> revoke();
             case NETWORK_DISTURBED -> {
@@ -418,6 +417,12 @@ final class Faults {
                                     server.branch().timeline()
                                             == cluster.etcd().view().history().clusterTimeline())
                             .ifPresent(cluster.archive()::restoredFrom);
+        }
+    }
+
+    private void failSiteOf(SimNode node) {
+        if (world.now() + sites.shortestMillis() * SimWorld.MILLI < endsAt) {
+            sites.begin(node).ifPresent(heal -> cure(sites.shortestMillis(), 70_000, heal));
         }
     }
 
