@@ -9,7 +9,6 @@ import io.kumki.health.Question.Answer;
 import io.kumki.health.Verdict.Reply;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Locale;
 import java.util.Map;
 import java.util.Optional;
 import java.util.TreeMap;
@@ -123,10 +122,11 @@ public record SiteChecks(SiteMap map, List<Report> reports) {
     private List<Finding> lookalikes() {
         Map<String, List<String>> alike =
                 map.sites().stream()
-                        .map(Site::value)
                         .collect(
                                 Collectors.groupingBy(
-                                        SiteChecks::essence, TreeMap::new, Collectors.toList()));
+                                        Site::essence,
+                                        TreeMap::new,
+                                        Collectors.mapping(Site::value, Collectors.toList())));
         return alike.values().stream()
                 .filter(names -> names.size() > 1)
                 .map(names ->
@@ -139,13 +139,6 @@ public record SiteChecks(SiteMap map, List<Report> reports) {
                                 .answers(Answer.unknown, Question.site_loss))
                 .map(SiteChecks::forAllGroups)
                 .toList();
-    }
-
-    /** A separator between digits counts, because 1-11 isn't 11-1. */
-    private static String essence(String name) {
-        return name.toLowerCase(Locale.ROOT)
-                .replaceAll("[-_. ]+", "-")
-                .replaceAll("(?<![0-9])-|-(?![0-9])", "");
     }
 
     /** The entries of {@code etcd_sites} that have no effect. */

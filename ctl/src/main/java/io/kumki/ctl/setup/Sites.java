@@ -39,9 +39,9 @@ public final class Sites {
         }
         for (Site site : sites) {
             for (Site other : sites) {
-                if (!site.equals(other) && site.value().equalsIgnoreCase(other.value())) {
+                if (!site.equals(other) && site.essence().equals(other.essence())) {
                     throw new CtlException(
-                            "the sites '%s' and '%s' differ only in case, and would count as two. Spell each site in one way"
+                            "the sites '%s' and '%s' differ only in case or separators, and would count as two. Spell each site in one way"
                                     .formatted(site, other));
                 }
             }

@@ -87,6 +87,7 @@ class SitesTest {
                     a=1@x b=2 c=3 | missing for b, c
                     a=1@x b=2@y --witness w=3 | missing for w
                     a=1@east b=2@East | differ only in case
+                    a=1@dc1 b=2@dc-1 | differ only in case or separators
                     a=fd00::1@x | 'fd00::1', but must be a machine's IPv4 address
                     a=1 --witness w=3 | needs two other machines
                     a=1 b=2 --witness a=3 | name or address of another machine

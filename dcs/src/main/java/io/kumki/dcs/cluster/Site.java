@@ -1,6 +1,7 @@
 package io.kumki.dcs.cluster;
 
 import java.util.Collection;
+import java.util.Locale;
 import java.util.Optional;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
@@ -45,6 +46,16 @@ public record Site(String value) implements Comparable<Site> {
                         .sorted()
                         .map(site -> "\"" + site + "\"")
                         .collect(Collectors.joining(", ", "The sites are ", ""));
+    }
+
+    /**
+     * Equal for names that differ only in case or separators, such as dc1 and DC-1. A separator
+     * between digits counts, because 1-11 isn't 11-1.
+     */
+    public String essence() {
+        return value.toLowerCase(Locale.ROOT)
+                .replaceAll("[-_. ]+", "-")
+                .replaceAll("(?<![0-9])-|-(?![0-9])", "");
     }
 
     private static boolean isName(String text) {
