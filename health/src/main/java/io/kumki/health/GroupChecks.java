@@ -140,7 +140,30 @@ final class GroupChecks {
                                     "no standby could take over",
                                     "kumkictl rehearse shows the reason for each.")
                             .answers(Answer.no, Question.failover));
+        } else if (settings.synchronousModeStrict()) {
+            rehearsal.winners().stream()
+                    .filter(this::hasNoAllowedStandby)
+                    .findFirst()
+                    .ifPresent(next ->
+                            findings.add(
+                                    Check.sync
+                                            .warning(
+                                                    "after a failover to %s, strict mode would block commits, because %s allows none of the other standbys"
+                                                            .formatted(
+                                                                    next.name(),
+                                                                    settings.synchronousCrossSite()
+                                                                            .word()),
+                                                    "Add a standby in a site that it allows, or set synchronous_cross_site to prefer_remote.")
+                                            .answers(Answer.no, Question.failover)));
         }
+    }
+
+    private boolean hasNoAllowedStandby(Report next) {
+        return rehearsal.standbys().stream()
+                .filter(other -> !other.name().equals(next.name()))
+                .noneMatch(other ->
+                        settings.synchronousCrossSite()
+                                .allows(next.member().site(), other.member().site()));
     }
 
     private void unconfirmed(MajorUpgrade upgrade) {

@@ -109,7 +109,8 @@ class SiteLossTest {
                 .extracting(Finding::problem)
                 .contains(
                         "without the site a, strict mode would block commits, because postgresql1 would have no synchronous standby that remote_only allows",
-                        "without the site b, strict mode would block commits, because postgresql0 would have no synchronous standby that remote_only allows");
+                        "without the site b, strict mode would block commits, because postgresql0 would have no synchronous standby that remote_only allows",
+                        "after a failover to postgresql1, strict mode would block commits, because remote_only allows none of the other standbys");
     }
 
     @Test
