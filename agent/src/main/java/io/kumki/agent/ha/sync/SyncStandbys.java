@@ -134,18 +134,30 @@ public final class SyncStandbys {
         for (Member member : s.cluster().members().values()) {
             candidate(s, member, primary).ifPresent(connected::add);
         }
-        Lsn best =
-                connected.size() == 1
-                        ? primary.flushedLsn()
-                        : connected.stream()
-                                .map(Candidate::confirmed)
-                                .max(Lsn::compareTo)
-                                .orElse(Lsn.ZERO);
+        Lsn best = connected.size() == 1 ? primary.flushedLsn() : furthest(connected);
+        // distance must not cost a remote standby its place, so it is compared only with preferred
+        // ones
+        List<Candidate> preferred =
+                connected.stream()
+                        .filter(one ->
+                                SiteChoice.of(s)
+                                        .filter(sites -> sites.prefers(one.member().site()))
+                                        .isPresent())
+                        .toList();
+        Lsn bestPreferred = furthest(preferred);
         long limit = s.settings().maximumLagOnSyncnode();
         return connected.stream()
                 .filter(one -> !cascades(one.member(), connected))
-                .filter(one -> limit <= 0 || best.bytesBeyond(one.confirmed()) <= limit)
+                .filter(one ->
+                        limit <= 0
+                                || (preferred.contains(one) ? bestPreferred : best)
+                                                .bytesBeyond(one.confirmed())
+                                        <= limit)
                 .toList();
+    }
+
+    private static Lsn furthest(List<Candidate> candidates) {
+        return candidates.stream().map(Candidate::confirmed).max(Lsn::compareTo).orElse(Lsn.ZERO);
     }
 
     private static Optional<Candidate> candidate(

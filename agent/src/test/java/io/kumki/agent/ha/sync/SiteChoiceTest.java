@@ -75,6 +75,15 @@ class SiteChoiceTest {
     }
 
     @Test
+    void theLagOfARemoteStandbyCountsOnlyAgainstOtherRemoteOnes() {
+        Situations s = remoteInKey("prefer_remote").set("maximum_lag_on_syncnode", 10);
+        Answer.Primary behind = primary(List.of(sender("n2"), sender("n3").at(900).state("sync")));
+
+        assertThat(wanted(s, behind)).isEqualTo("n3");
+        assertThat(wanted(s.sites("abb"), behind)).isEqualTo("n2");
+    }
+
+    @Test
     void aLocalStandbyStaysUntilTheRemoteOneCanTakeOver() {
         Situations s = five("prefer_remote").sites("aab");
 
