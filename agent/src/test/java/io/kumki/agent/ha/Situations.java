@@ -427,6 +427,7 @@ public final class Situations {
                                 new TreeMap<>(),
                                 Optional.empty(),
                                 false,
+                                true,
                                 true),
                         old.wal(),
                         old.tags(),

@@ -32,6 +32,9 @@ public final class FastFailover {
         Optional<MemberName> leader = cluster.sync().leader();
         Optional<Site> site = leader.flatMap(cluster::siteOf);
         return !settings.synchronousModeStrict()
+                && leader.flatMap(cluster::member)
+                        .filter(member -> member.status().fastFailoverAlone())
+                        .isPresent()
                 && cluster.sync().syncQuorum() == 0
                 && cluster.members().values().stream()
                         .filter(member -> !member.name().equals(standby))
@@ -74,7 +77,10 @@ public final class FastFailover {
         }
         List<String> without =
                 cluster.members().values().stream()
-                        .filter(member -> !member.status().fastFailover())
+                        .filter(member ->
+                                cluster.members().size() > FEWEST_MEMBERS
+                                        ? !member.status().fastFailover()
+                                        : !member.status().fastFailoverAlone())
                         .map(member -> member.name().value())
                         .toList();
         if (!without.isEmpty()) {

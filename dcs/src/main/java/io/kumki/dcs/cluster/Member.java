@@ -72,6 +72,8 @@ public record Member(
      * @param pause whether this member has entered maintenance mode
      * @param fastFailover whether this member supports {@code fast_failover}, and has read that it
      *     is on
+     * @param fastFailoverAlone whether, as the leader, it is also prepared for a standby that frees
+     *     its key alone. Release 0.4 isn't
      */
     public record Status(
             String state,
@@ -82,7 +84,8 @@ public record Member(
             SortedMap<String, ParameterChange> pendingRestart,
             Optional<ScheduledRestart> scheduledRestart,
             boolean pause,
-            boolean fastFailover) {
+            boolean fastFailover,
+            boolean fastFailoverAlone) {
 
         /** Of a member that takes no part in fast failovers. */
         public Status(
@@ -103,6 +106,7 @@ public record Member(
                     pendingRestart,
                     scheduledRestart,
                     pause,
+                    false,
                     false);
         }
 

@@ -66,6 +66,9 @@ public final class MemberJson {
         if (status.fastFailover()) {
             fields.put("fast_failover", true);
         }
+        if (status.fastFailoverAlone()) {
+            fields.put("fast_failover_alone", true);
+        }
         if (member.volumes().known()) {
             fields.put("volumes", volumesTree(member.volumes()));
         }
@@ -144,7 +147,8 @@ public final class MemberJson {
                 fields.map("scheduled_restart")
                         .flatMap(restart -> restart(new Fields(restart, fields.problems()))),
                 fields.isTrue("pause"),
-                fields.isTrue("fast_failover"));
+                fields.isTrue("fast_failover"),
+                fields.isTrue("fast_failover_alone"));
     }
 
     private static WalProgress progress(Fields fields) {

@@ -153,6 +153,7 @@ public final class Published {
                         s.server().pendingRestart(),
                         scheduledRestart,
                         s.paused(),
+                        s.settings().fastFailover(),
                         s.settings().fastFailover());
         return new Member(
                 s.me(),

@@ -11,7 +11,9 @@ import io.kumki.agent.ha.model.FastFailoverMemory.Freed;
 import io.kumki.agent.ha.model.FastFailoverMemory.Silence;
 import io.kumki.agent.ha.model.PeerAnswer;
 import io.kumki.dcs.cluster.Lsn;
+import io.kumki.dcs.cluster.Member;
 import io.kumki.dcs.cluster.Tags;
+import io.kumki.dcs.json.MemberJson;
 import java.util.Optional;
 import java.util.stream.Stream;
 import org.junit.jupiter.params.provider.Arguments;
@@ -75,8 +77,17 @@ public final class FastFailoverRows {
                         "it shares that site, in strict mode",
                         unanswered().sites("aba").set("synchronous_mode_strict", true),
                         WAITS),
+                row(
+                        "two members, and the leader runs release 0.4",
+                        quietFor(1000).without("n3").change("n1", FastFailoverRows::ofOlderRelease),
+                        STREAMS),
                 row("it is in a third site", unanswered().sites("abc"), WAITS),
                 row("no member has a site", unanswered(), WAITS));
+    }
+
+    private static Member ofOlderRelease(Member member) {
+        String key = MemberJson.write(member).replace("fast_failover_alone", "unknown");
+        return MemberJson.read(member.name(), key, member.leaseId()).value();
     }
 
     private static Situations unanswered() {
