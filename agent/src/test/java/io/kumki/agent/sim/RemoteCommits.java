@@ -78,7 +78,7 @@ final class RemoteCommits {
                 healthySince.remove(pair);
             }
         }
-        return found;
+        return found && primary.server().changedAt() < since;
     }
 
     private boolean isHealthy(SimNode primary, SimNode standby) {
