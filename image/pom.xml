@@ -54,9 +54,9 @@
         <configuration>
           <!-- as whoever calls: the engine's socket is root's, and nothing here starts PostgreSQL outside of a container -->
           <jvm>${java.home}/bin/java</jvm>
-          <!-- BackupContainersIT and HaClusterIT take longest. In this order they start at once, and the others run beside them. -->
+          <!-- HaClusterIT takes longest and mostly waits. In this order it starts at once, and the others run beside it. -->
           <runOrder>alphabetical</runOrder>
-          <forkCount>4</forkCount>
+          <forkCount>3</forkCount>
           <argLine>${test.jvm.args} -Dapi.version=${docker.api} -Djava.util.logging.config.file=${project.basedir}/src/test/resources/logging.properties</argLine>
           <environmentVariables>
             <!-- both would need images from a registry: the one that cleans up (tools/test/run-containers does), the one that finds the gateway -->
