@@ -189,7 +189,7 @@ public final class FastFailoverRules {
             return Optional.of("too few other standbys answer");
         }
         return alone && quiet.compareTo(ALONE_AFTER) < 0
-                ? Optional.of("it may still show in etcd that it runs")
+                ? Optional.of("its agent may still reach etcd")
                 : FailsafeRules.barsLeadership(s).map(Decision::reason);
     }
 
