@@ -61,8 +61,8 @@ bench: build ## Kumki beside Patroni 4.1 on this machine; ARGS= chooses parts, s
 	bench/run $(ARGS)
 
 pages: ## write the manual's generated pages
-	$(MVN) -Dquick -pl agent -am test '-Dtest=*DocumentTest,RuleMapTest,ImageConventionsTest' -Dsurefire.failIfNoSpecifiedTests=false \
-	    -Dkumki.write-rules=true -Dkumki.write-settings=true -Dkumki.write-variables=true -Dkumki.write-files=true
+	$(MVN) -Dquick -pl agent -am test '-Dtest=*DocumentTest,ImageConventionsTest' -Dsurefire.failIfNoSpecifiedTests=false \
+	    -Dkumki.write-routes=true -Dkumki.write-settings=true -Dkumki.write-variables=true -Dkumki.write-files=true
 
 format: ## google-java-format over all sources
 	$(MVN) spotless:apply

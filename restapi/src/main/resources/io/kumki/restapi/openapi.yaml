@@ -5,7 +5,7 @@ info:
   summary: Health checks, status, control and events of one member of a PostgreSQL cluster
   description: >-
     Every member serves it, on port 8008 by default. Paths, parameters, status codes and texts are those of Patroni 4.1, whose version
-    is given above. Extensions are marked as Kumki's. Objects may get more fields, so ignore unknown ones. A path that isn't
+    is given above. Extensions are marked "Kumki only". Objects may get more fields, so ignore unknown ones. A path that isn't
     here answers GET, HEAD and OPTIONS as a health check that fails, with 503.
 servers:
   - url: http://localhost:8008
@@ -14,32 +14,32 @@ tags:
     description: >-
       For load balancers. GET answers with the status document, HEAD and OPTIONS with the status code alone. Answered from memory.
   - name: status
-    description: What this member and its cluster are doing. Open to everybody who reaches the port.
+    description: What this member and its cluster are doing. Open to every client that reaches the port.
   - name: control
     description: >-
-      Changes something. In this order the allowlist (403), the client certificate (403), name and password (401) are checked, where
+      Protected calls. The member checks the allowlist (403), the client certificate (403) and the password (401) in this order, if
       they are configured.
   - name: members
-    description: What members ask each other.
+    description: Calls between members.
 paths:
   /:
     get:
       tags: [health]
-      summary: 200 on the member that leads and may take writes
+      summary: 200 on the leader, unless its lease has ended or its server can't commit
       responses:
         '200': {$ref: '#/components/responses/Healthy'}
         '503': {$ref: '#/components/responses/Unhealthy'}
         default: {$ref: '#/components/responses/Refused'}
     head:
       tags: [health]
-      summary: 200 on the member that leads and may take writes
+      summary: 200 on the leader, unless its lease has ended or its server can't commit
       responses:
         '200': {$ref: '#/components/responses/Bare200'}
         '503': {$ref: '#/components/responses/Bare503'}
         default: {$ref: '#/components/responses/Refused'}
     options:
       tags: [health]
-      summary: 200 on the member that leads and may take writes
+      summary: 200 on the leader, unless its lease has ended or its server can't commit
       responses:
         '200': {$ref: '#/components/responses/Bare200'}
         '503': {$ref: '#/components/responses/Bare503'}
@@ -47,21 +47,21 @@ paths:
   /primary:
     get:
       tags: [health]
-      summary: 200 on the member that leads and may take writes
+      summary: 200 on the leader, unless its lease has ended or its server can't commit
       responses:
         '200': {$ref: '#/components/responses/Healthy'}
         '503': {$ref: '#/components/responses/Unhealthy'}
         default: {$ref: '#/components/responses/Refused'}
     head:
       tags: [health]
-      summary: 200 on the member that leads and may take writes
+      summary: 200 on the leader, unless its lease has ended or its server can't commit
       responses:
         '200': {$ref: '#/components/responses/Bare200'}
         '503': {$ref: '#/components/responses/Bare503'}
         default: {$ref: '#/components/responses/Refused'}
     options:
       tags: [health]
-      summary: 200 on the member that leads and may take writes
+      summary: 200 on the leader, unless its lease has ended or its server can't commit
       responses:
         '200': {$ref: '#/components/responses/Bare200'}
         '503': {$ref: '#/components/responses/Bare503'}
@@ -69,21 +69,21 @@ paths:
   /master:
     get:
       tags: [health]
-      summary: 200 on the member that leads and may take writes
+      summary: 200 on the leader, unless its lease has ended or its server can't commit
       responses:
         '200': {$ref: '#/components/responses/Healthy'}
         '503': {$ref: '#/components/responses/Unhealthy'}
         default: {$ref: '#/components/responses/Refused'}
     head:
       tags: [health]
-      summary: 200 on the member that leads and may take writes
+      summary: 200 on the leader, unless its lease has ended or its server can't commit
       responses:
         '200': {$ref: '#/components/responses/Bare200'}
         '503': {$ref: '#/components/responses/Bare503'}
         default: {$ref: '#/components/responses/Refused'}
     options:
       tags: [health]
-      summary: 200 on the member that leads and may take writes
+      summary: 200 on the leader, unless its lease has ended or its server can't commit
       responses:
         '200': {$ref: '#/components/responses/Bare200'}
         '503': {$ref: '#/components/responses/Bare503'}
@@ -91,21 +91,21 @@ paths:
   /read-write:
     get:
       tags: [health]
-      summary: 200 on the member that leads and may take writes
+      summary: 200 on the leader, unless its lease has ended or its server can't commit
       responses:
         '200': {$ref: '#/components/responses/Healthy'}
         '503': {$ref: '#/components/responses/Unhealthy'}
         default: {$ref: '#/components/responses/Refused'}
     head:
       tags: [health]
-      summary: 200 on the member that leads and may take writes
+      summary: 200 on the leader, unless its lease has ended or its server can't commit
       responses:
         '200': {$ref: '#/components/responses/Bare200'}
         '503': {$ref: '#/components/responses/Bare503'}
         default: {$ref: '#/components/responses/Refused'}
     options:
       tags: [health]
-      summary: 200 on the member that leads and may take writes
+      summary: 200 on the leader, unless its lease has ended or its server can't commit
       responses:
         '200': {$ref: '#/components/responses/Bare200'}
         '503': {$ref: '#/components/responses/Bare503'}
@@ -113,21 +113,21 @@ paths:
   /leader:
     get:
       tags: [health]
-      summary: 200 on the member that holds the leader key
+      summary: 200 on the leader until its lease ends, also in a standby cluster
       responses:
         '200': {$ref: '#/components/responses/Healthy'}
         '503': {$ref: '#/components/responses/Unhealthy'}
         default: {$ref: '#/components/responses/Refused'}
     head:
       tags: [health]
-      summary: 200 on the member that holds the leader key
+      summary: 200 on the leader until its lease ends, also in a standby cluster
       responses:
         '200': {$ref: '#/components/responses/Bare200'}
         '503': {$ref: '#/components/responses/Bare503'}
         default: {$ref: '#/components/responses/Refused'}
     options:
       tags: [health]
-      summary: 200 on the member that holds the leader key
+      summary: 200 on the leader until its lease ends, also in a standby cluster
       responses:
         '200': {$ref: '#/components/responses/Bare200'}
         '503': {$ref: '#/components/responses/Bare503'}
@@ -185,7 +185,7 @@ paths:
       - $ref: '#/components/parameters/Tag'
     get:
       tags: [health]
-      summary: 200 on a running standby that may be read from
+      summary: 200 on a running standby without the tag `noloadbalance`
       responses:
         '200': {$ref: '#/components/responses/Healthy'}
         '400': {$ref: '#/components/responses/BadPosition'}
@@ -193,7 +193,7 @@ paths:
         default: {$ref: '#/components/responses/Refused'}
     head:
       tags: [health]
-      summary: 200 on a running standby that may be read from
+      summary: 200 on a running standby without the tag `noloadbalance`
       responses:
         '200': {$ref: '#/components/responses/Bare200'}
         '400': {$ref: '#/components/responses/Bare400'}
@@ -201,7 +201,7 @@ paths:
         default: {$ref: '#/components/responses/Refused'}
     options:
       tags: [health]
-      summary: 200 on a running standby that may be read from
+      summary: 200 on a running standby without the tag `noloadbalance`
       responses:
         '200': {$ref: '#/components/responses/Bare200'}
         '400': {$ref: '#/components/responses/Bare400'}
@@ -216,7 +216,7 @@ paths:
       - $ref: '#/components/parameters/Tag'
     get:
       tags: [health]
-      summary: 200 on the leader, and where /replica is 200
+      summary: 200 on the leader, and where `/replica` is 200
       responses:
         '200': {$ref: '#/components/responses/Healthy'}
         '400': {$ref: '#/components/responses/BadPosition'}
@@ -224,7 +224,7 @@ paths:
         default: {$ref: '#/components/responses/Refused'}
     head:
       tags: [health]
-      summary: 200 on the leader, and where /replica is 200
+      summary: 200 on the leader, and where `/replica` is 200
       responses:
         '200': {$ref: '#/components/responses/Bare200'}
         '400': {$ref: '#/components/responses/Bare400'}
@@ -232,7 +232,7 @@ paths:
         default: {$ref: '#/components/responses/Refused'}
     options:
       tags: [health]
-      summary: 200 on the leader, and where /replica is 200
+      summary: 200 on the leader, and where `/replica` is 200
       responses:
         '200': {$ref: '#/components/responses/Bare200'}
         '400': {$ref: '#/components/responses/Bare400'}
@@ -271,7 +271,7 @@ paths:
       - $ref: '#/components/parameters/Tag'
     get:
       tags: [health]
-      summary: 200 on a standby that commits wait for
+      summary: 200 on a synchronous standby, if `/replica` is 200 there
       responses:
         '200': {$ref: '#/components/responses/Healthy'}
         '400': {$ref: '#/components/responses/BadPosition'}
@@ -279,7 +279,7 @@ paths:
         default: {$ref: '#/components/responses/Refused'}
     head:
       tags: [health]
-      summary: 200 on a standby that commits wait for
+      summary: 200 on a synchronous standby, if `/replica` is 200 there
       responses:
         '200': {$ref: '#/components/responses/Bare200'}
         '400': {$ref: '#/components/responses/Bare400'}
@@ -287,7 +287,7 @@ paths:
         default: {$ref: '#/components/responses/Refused'}
     options:
       tags: [health]
-      summary: 200 on a standby that commits wait for
+      summary: 200 on a synchronous standby, if `/replica` is 200 there
       responses:
         '200': {$ref: '#/components/responses/Bare200'}
         '400': {$ref: '#/components/responses/Bare400'}
@@ -302,7 +302,7 @@ paths:
       - $ref: '#/components/parameters/Tag'
     get:
       tags: [health]
-      summary: 200 on a standby that commits wait for
+      summary: 200 on a synchronous standby, if `/replica` is 200 there
       responses:
         '200': {$ref: '#/components/responses/Healthy'}
         '400': {$ref: '#/components/responses/BadPosition'}
@@ -310,7 +310,7 @@ paths:
         default: {$ref: '#/components/responses/Refused'}
     head:
       tags: [health]
-      summary: 200 on a standby that commits wait for
+      summary: 200 on a synchronous standby, if `/replica` is 200 there
       responses:
         '200': {$ref: '#/components/responses/Bare200'}
         '400': {$ref: '#/components/responses/Bare400'}
@@ -318,7 +318,7 @@ paths:
         default: {$ref: '#/components/responses/Refused'}
     options:
       tags: [health]
-      summary: 200 on a standby that commits wait for
+      summary: 200 on a synchronous standby, if `/replica` is 200 there
       responses:
         '200': {$ref: '#/components/responses/Bare200'}
         '400': {$ref: '#/components/responses/Bare400'}
@@ -333,7 +333,7 @@ paths:
       - $ref: '#/components/parameters/Tag'
     get:
       tags: [health]
-      summary: 200 on a standby that counts for the quorum of commits
+      summary: 200 on a standby that counts for the quorum of commits, if `/replica` is 200 there
       responses:
         '200': {$ref: '#/components/responses/Healthy'}
         '400': {$ref: '#/components/responses/BadPosition'}
@@ -341,7 +341,7 @@ paths:
         default: {$ref: '#/components/responses/Refused'}
     head:
       tags: [health]
-      summary: 200 on a standby that counts for the quorum of commits
+      summary: 200 on a standby that counts for the quorum of commits, if `/replica` is 200 there
       responses:
         '200': {$ref: '#/components/responses/Bare200'}
         '400': {$ref: '#/components/responses/Bare400'}
@@ -349,7 +349,7 @@ paths:
         default: {$ref: '#/components/responses/Refused'}
     options:
       tags: [health]
-      summary: 200 on a standby that counts for the quorum of commits
+      summary: 200 on a standby that counts for the quorum of commits, if `/replica` is 200 there
       responses:
         '200': {$ref: '#/components/responses/Bare200'}
         '400': {$ref: '#/components/responses/Bare400'}
@@ -364,7 +364,7 @@ paths:
       - $ref: '#/components/parameters/Tag'
     get:
       tags: [health]
-      summary: 200 on a standby that no commit waits for
+      summary: 200 on a standby that no commit waits for, if `/replica` is 200 there
       responses:
         '200': {$ref: '#/components/responses/Healthy'}
         '400': {$ref: '#/components/responses/BadPosition'}
@@ -372,7 +372,7 @@ paths:
         default: {$ref: '#/components/responses/Refused'}
     head:
       tags: [health]
-      summary: 200 on a standby that no commit waits for
+      summary: 200 on a standby that no commit waits for, if `/replica` is 200 there
       responses:
         '200': {$ref: '#/components/responses/Bare200'}
         '400': {$ref: '#/components/responses/Bare400'}
@@ -380,7 +380,7 @@ paths:
         default: {$ref: '#/components/responses/Refused'}
     options:
       tags: [health]
-      summary: 200 on a standby that no commit waits for
+      summary: 200 on a standby that no commit waits for, if `/replica` is 200 there
       responses:
         '200': {$ref: '#/components/responses/Bare200'}
         '400': {$ref: '#/components/responses/Bare400'}
@@ -395,7 +395,7 @@ paths:
       - $ref: '#/components/parameters/Tag'
     get:
       tags: [health]
-      summary: 200 on a standby that no commit waits for
+      summary: 200 on a standby that no commit waits for, if `/replica` is 200 there
       responses:
         '200': {$ref: '#/components/responses/Healthy'}
         '400': {$ref: '#/components/responses/BadPosition'}
@@ -403,7 +403,7 @@ paths:
         default: {$ref: '#/components/responses/Refused'}
     head:
       tags: [health]
-      summary: 200 on a standby that no commit waits for
+      summary: 200 on a standby that no commit waits for, if `/replica` is 200 there
       responses:
         '200': {$ref: '#/components/responses/Bare200'}
         '400': {$ref: '#/components/responses/Bare400'}
@@ -411,7 +411,7 @@ paths:
         default: {$ref: '#/components/responses/Refused'}
     options:
       tags: [health]
-      summary: 200 on a standby that no commit waits for
+      summary: 200 on a standby that no commit waits for, if `/replica` is 200 there
       responses:
         '200': {$ref: '#/components/responses/Bare200'}
         '400': {$ref: '#/components/responses/Bare400'}
@@ -426,7 +426,7 @@ paths:
       - $ref: '#/components/parameters/Tag'
     get:
       tags: [health]
-      summary: 200 on the leader, and where /sync is 200
+      summary: 200 on the leader, and where `/sync` is 200
       responses:
         '200': {$ref: '#/components/responses/Healthy'}
         '400': {$ref: '#/components/responses/BadPosition'}
@@ -434,7 +434,7 @@ paths:
         default: {$ref: '#/components/responses/Refused'}
     head:
       tags: [health]
-      summary: 200 on the leader, and where /sync is 200
+      summary: 200 on the leader, and where `/sync` is 200
       responses:
         '200': {$ref: '#/components/responses/Bare200'}
         '400': {$ref: '#/components/responses/Bare400'}
@@ -442,7 +442,7 @@ paths:
         default: {$ref: '#/components/responses/Refused'}
     options:
       tags: [health]
-      summary: 200 on the leader, and where /sync is 200
+      summary: 200 on the leader, and where `/sync` is 200
       responses:
         '200': {$ref: '#/components/responses/Bare200'}
         '400': {$ref: '#/components/responses/Bare400'}
@@ -457,7 +457,7 @@ paths:
       - $ref: '#/components/parameters/Tag'
     get:
       tags: [health]
-      summary: 200 on the leader, and where /sync is 200
+      summary: 200 on the leader, and where `/sync` is 200
       responses:
         '200': {$ref: '#/components/responses/Healthy'}
         '400': {$ref: '#/components/responses/BadPosition'}
@@ -465,7 +465,7 @@ paths:
         default: {$ref: '#/components/responses/Refused'}
     head:
       tags: [health]
-      summary: 200 on the leader, and where /sync is 200
+      summary: 200 on the leader, and where `/sync` is 200
       responses:
         '200': {$ref: '#/components/responses/Bare200'}
         '400': {$ref: '#/components/responses/Bare400'}
@@ -473,7 +473,7 @@ paths:
         default: {$ref: '#/components/responses/Refused'}
     options:
       tags: [health]
-      summary: 200 on the leader, and where /sync is 200
+      summary: 200 on the leader, and where `/sync` is 200
       responses:
         '200': {$ref: '#/components/responses/Bare200'}
         '400': {$ref: '#/components/responses/Bare400'}
@@ -488,7 +488,7 @@ paths:
       - $ref: '#/components/parameters/Tag'
     get:
       tags: [health]
-      summary: 200 on the leader, and where /quorum is 200
+      summary: 200 on the leader, and where `/quorum` is 200
       responses:
         '200': {$ref: '#/components/responses/Healthy'}
         '400': {$ref: '#/components/responses/BadPosition'}
@@ -496,7 +496,7 @@ paths:
         default: {$ref: '#/components/responses/Refused'}
     head:
       tags: [health]
-      summary: 200 on the leader, and where /quorum is 200
+      summary: 200 on the leader, and where `/quorum` is 200
       responses:
         '200': {$ref: '#/components/responses/Bare200'}
         '400': {$ref: '#/components/responses/Bare400'}
@@ -504,7 +504,7 @@ paths:
         default: {$ref: '#/components/responses/Refused'}
     options:
       tags: [health]
-      summary: 200 on the leader, and where /quorum is 200
+      summary: 200 on the leader, and where `/quorum` is 200
       responses:
         '200': {$ref: '#/components/responses/Bare200'}
         '400': {$ref: '#/components/responses/Bare400'}
@@ -573,7 +573,7 @@ paths:
   /decisions:
     get:
       tags: [status]
-      summary: "Kumki's: the last 100 decisions of the loop, newest first"
+      summary: "Kumki only: the last 100 decisions since the agent started, newest first"
       responses:
         '200':
           description: what was decided, why, and the outcome
@@ -584,9 +584,9 @@ paths:
   /events:
     get:
       tags: [status]
-      summary: "Kumki's: what changes, as server-sent events"
+      summary: "Kumki only: changes of this member and its cluster, as server-sent events"
       description: >-
-        See docs/reference/rest.md, Events. What stands in data is described by the schema Event.
+        See docs/reference/rest.md, Events. The schema Event describes the field data.
       parameters:
         - $ref: '#/components/parameters/LastEventId'
       responses:
@@ -615,7 +615,7 @@ paths:
   /openapi.yaml:
     get:
       tags: [status]
-      summary: "Kumki's: this document"
+      summary: "Kumki only: the description of this API for programs"
       responses:
         '200':
           description: OpenAPI 3.1
@@ -626,7 +626,7 @@ paths:
   /ui:
     get:
       tags: [status]
-      summary: "Kumki's: the dashboard"
+      summary: "Kumki only: the dashboard"
       responses:
         '200':
           description: a file of the page
@@ -638,7 +638,7 @@ paths:
   /ui/ui.css:
     get:
       tags: [status]
-      summary: "Kumki's: the dashboard"
+      summary: "Kumki only: the dashboard"
       responses:
         '200':
           description: a file of the page
@@ -650,7 +650,7 @@ paths:
   /ui/ui.js:
     get:
       tags: [status]
-      summary: "Kumki's: the dashboard"
+      summary: "Kumki only: the dashboard"
       responses:
         '200':
           description: a file of the page
@@ -662,7 +662,7 @@ paths:
   /ui/page.js:
     get:
       tags: [status]
-      summary: "Kumki's: the dashboard"
+      summary: "Kumki only: the dashboard"
       responses:
         '200':
           description: a file of the page
@@ -674,7 +674,7 @@ paths:
   /ui/actions.js:
     get:
       tags: [status]
-      summary: "Kumki's: the dashboard"
+      summary: "Kumki only: the dashboard"
       responses:
         '200':
           description: a file of the page
@@ -686,7 +686,7 @@ paths:
   /ui/members.js:
     get:
       tags: [status]
-      summary: "Kumki's: the dashboard"
+      summary: "Kumki only: the dashboard"
       responses:
         '200':
           description: a file of the page
@@ -698,7 +698,7 @@ paths:
   /ui/verdict.js:
     get:
       tags: [status]
-      summary: "Kumki's: the dashboard"
+      summary: "Kumki only: the dashboard"
       responses:
         '200':
           description: a file of the page
@@ -710,7 +710,7 @@ paths:
   /ui/dialogs.js:
     get:
       tags: [status]
-      summary: "Kumki's: the dashboard"
+      summary: "Kumki only: the dashboard"
       responses:
         '200':
           description: a file of the page
@@ -860,7 +860,7 @@ paths:
   /failover:
     post:
       tags: [control]
-      summary: Make a member leader, without a healthy leader
+      summary: Make a member the leader, even if there is no healthy leader
       security: [{basic: []}, {}]
       requestBody:
         required: true
@@ -912,7 +912,7 @@ paths:
   /restart:
     post:
       tags: [control]
-      summary: Restart the server of this member, now or later, if conditions hold
+      summary: Restart the server of this member, now or later, if the request's conditions hold
       security: [{basic: []}, {}]
       requestBody:
         required: false
@@ -978,7 +978,7 @@ paths:
   /reinitialize:
     post:
       tags: [control]
-      summary: Copy the data of this member again
+      summary: Replace this member's data with a new base backup
       security: [{basic: []}, {}]
       requestBody:
         required: false
@@ -1006,7 +1006,7 @@ paths:
   /verdict:
     get:
       tags: [status]
-      summary: "Kumki's: the verdict on the cluster's health"
+      summary: "Kumki only: the verdict on the cluster's health"
       responses:
         '200':
           description: also if the cluster is unhealthy
@@ -1017,7 +1017,7 @@ paths:
   /facts:
     get:
       tags: [control]
-      summary: "Kumki's: what this member contributes to the verdict"
+      summary: "Kumki only: what this member contributes to the verdict"
       security: [{basic: []}, {}]
       parameters:
         - {name: fresh, in: query, description: With any value the member repeats its self-tests, schema: {type: string}}
@@ -1045,7 +1045,7 @@ paths:
   /transactions:
     get:
       tags: [control]
-      summary: The long transactions on this member, and those that its planned stops ended
+      summary: "Kumki only: the long transactions on this member, and those that its planned stops ended"
       security: [{basic: []}, {}]
       parameters:
         - {$ref: '#/components/parameters/Within'}
@@ -1067,7 +1067,7 @@ paths:
   /backup:
     get:
       tags: [control]
-      summary: The state of the backups and of the last request
+      summary: "Kumki only: the state of the backups and of the last request"
       security: [{basic: []}, {}]
       responses:
         '200':
@@ -1081,7 +1081,7 @@ paths:
         default: {$ref: '#/components/responses/Refused'}
     post:
       tags: [control]
-      summary: Take a backup on this member
+      summary: "Kumki only: take a backup on this member"
       security: [{basic: []}, {}]
       requestBody:
         required: false
@@ -1105,7 +1105,7 @@ paths:
   /dumps:
     get:
       tags: [control]
-      summary: The dumps in this member's directory
+      summary: "Kumki only: the dumps in this member's directory"
       security: [{basic: []}, {}]
       responses:
         '200':
@@ -1127,7 +1127,7 @@ paths:
   /dump:
     get:
       tags: [control]
-      summary: The last requested dump or load
+      summary: "Kumki only: the last requested dump or load"
       security: [{basic: []}, {}]
       responses:
         '200':
@@ -1141,7 +1141,7 @@ paths:
         default: {$ref: '#/components/responses/Refused'}
     post:
       tags: [control]
-      summary: Take dumps on this member
+      summary: "Kumki only: take dumps on this member"
       security: [{basic: []}, {}]
       requestBody:
         required: false
@@ -1165,7 +1165,7 @@ paths:
   /loaddump:
     post:
       tags: [control]
-      summary: Load one of this member's dumps into a database on the leader
+      summary: "Kumki only: load one of this member's dumps into a database on the leader"
       security: [{basic: []}, {}]
       requestBody:
         required: true
@@ -1189,7 +1189,7 @@ paths:
   /procedure:
     get:
       tags: [control]
-      summary: The last procedure, with its progress and the reports of the members
+      summary: "Kumki only: the last procedure, with its progress and the reports of the members"
       security: [{basic: []}, {}]
       responses:
         '200': {$ref: '#/components/responses/Procedure'}
@@ -1198,7 +1198,7 @@ paths:
         default: {$ref: '#/components/responses/Refused'}
     post:
       tags: [control]
-      summary: Ask the members to check a procedure; the other fields are its arguments
+      summary: "Kumki only: ask the members to check a procedure"
       security: [{basic: []}, {}]
       requestBody:
         required: true
@@ -1218,7 +1218,7 @@ paths:
         default: {$ref: '#/components/responses/Refused'}
     patch:
       tags: [control]
-      summary: Start the checked procedure with this number
+      summary: "Kumki only: start a checked procedure"
       security: [{basic: []}, {}]
       requestBody:
         required: true
@@ -1238,7 +1238,7 @@ paths:
         default: {$ref: '#/components/responses/Refused'}
     delete:
       tags: [control]
-      summary: Cancel a procedure before its point of no return
+      summary: "Kumki only: cancel a procedure before its point of no return"
       security: [{basic: []}, {}]
       responses:
         '202': {$ref: '#/components/responses/Procedure'}
@@ -1250,7 +1250,7 @@ paths:
   /restore:
     get:
       tags: [control]
-      summary: The state of the last restore
+      summary: "Kumki only: the state of the last restore"
       security: [{basic: []}, {}]
       responses:
         '200': {$ref: '#/components/responses/Restores'}
@@ -1260,7 +1260,7 @@ paths:
         default: {$ref: '#/components/responses/Refused'}
     post:
       tags: [control]
-      summary: Ask the members to check a restore or its undo
+      summary: "Kumki only: ask the members to check a restore or its undo"
       security: [{basic: []}, {}]
       requestBody:
         required: true
@@ -1280,7 +1280,7 @@ paths:
         default: {$ref: '#/components/responses/Refused'}
     patch:
       tags: [control]
-      summary: Start the checked request with this generation, or delete the replaced data
+      summary: "Kumki only: start a checked restore, or delete the replaced data"
       security: [{basic: []}, {}]
       requestBody:
         required: true
@@ -1300,7 +1300,7 @@ paths:
         default: {$ref: '#/components/responses/Refused'}
     delete:
       tags: [control]
-      summary: Cancel a restore that has replaced no data yet
+      summary: "Kumki only: cancel a restore that has replaced no data yet"
       security: [{basic: []}, {}]
       responses:
         '202': {$ref: '#/components/responses/Restores'}
@@ -1312,7 +1312,7 @@ paths:
   /restorepoints:
     get:
       tags: [control]
-      summary: The times that a Citus cluster can be restored to
+      summary: "Kumki only: the times that a Citus cluster can be restored to"
       security: [{basic: []}, {}]
       responses:
         '200': {$ref: '#/components/responses/RestorePoints'}
@@ -1322,7 +1322,7 @@ paths:
         default: {$ref: '#/components/responses/Refused'}
     post:
       tags: [control]
-      summary: Create a restore point in all Citus groups
+      summary: "Kumki only: create a restore point in all Citus groups"
       security: [{basic: []}, {}]
       responses:
         '200': {$ref: '#/components/responses/RestorePoints'}
@@ -1333,7 +1333,7 @@ paths:
   /upgradefiles:
     get:
       tags: [control]
-      summary: The encrypted catalogs of a running major upgrade, for the standbys
+      summary: "Kumki only: the encrypted catalogs of a running major upgrade, for the standbys"
       security: [{basic: []}, {}]
       parameters:
         - $ref: '#/components/parameters/Offset'
@@ -1349,7 +1349,7 @@ paths:
   /backups:
     get:
       tags: [control]
-      summary: The complete backups in the repository
+      summary: "Kumki only: the complete backups in the repository"
       security: [{basic: []}, {}]
       responses:
         '200':
@@ -1365,7 +1365,7 @@ paths:
   /verifybackup:
     get:
       tags: [control]
-      summary: This member's running and last verification of a backup
+      summary: "Kumki only: this member's running and last verification of a backup"
       security: [{basic: []}, {}]
       responses:
         '200':
@@ -1379,7 +1379,7 @@ paths:
         default: {$ref: '#/components/responses/Refused'}
     post:
       tags: [control]
-      summary: Restore the newest backup into a scratch directory on this member, and check it
+      summary: "Kumki only: restore the newest backup into a scratch directory on this member, and check it"
       security: [{basic: []}, {}]
       responses:
         '202':
@@ -1393,7 +1393,7 @@ paths:
         default: {$ref: '#/components/responses/Refused'}
     delete:
       tags: [control]
-      summary: Stop this member's verification
+      summary: "Kumki only: stop this member's verification"
       security: [{basic: []}, {}]
       responses:
         '200':
@@ -1408,7 +1408,7 @@ paths:
   /checkbackup:
     post:
       tags: [control]
-      summary: Test what this member needs for backups
+      summary: "Kumki only: test what this member needs for backups"
       security: [{basic: []}, {}]
       responses:
         '200':
@@ -1431,7 +1431,7 @@ paths:
   /pooler:
     post:
       tags: [members]
-      summary: Hold the pooler's clients until a member serves as the primary, wait up to a second for this member to do so, or replace the server connections
+      summary: "Kumki only: hold the pooler's clients, wait until this member is the primary, or replace the server connections"
       security: [{basic: []}, {}]
       requestBody:
         required: true
@@ -1470,7 +1470,7 @@ paths:
   /sigterm:
     post:
       tags: [control]
-      summary: Without effect
+      summary: Accepted, but has no effect
       security: [{basic: []}, {}]
       responses:
         '202':
@@ -1489,7 +1489,7 @@ paths:
   /citus:
     get:
       tags: [health]
-      summary: 200 if every Citus group has a running, registered primary
+      summary: 200 if every Citus group has a running, registered primary (Kumki only)
       responses:
         '200':
           description: healthy
@@ -1504,14 +1504,14 @@ paths:
         default: {$ref: '#/components/responses/Refused'}
     head:
       tags: [health]
-      summary: 200 if every Citus group has a running, registered primary
+      summary: 200 if every Citus group has a running, registered primary (Kumki only)
       responses:
         '200': {$ref: '#/components/responses/Bare200'}
         '503': {$ref: '#/components/responses/Bare503'}
         default: {$ref: '#/components/responses/Refused'}
     options:
       tags: [health]
-      summary: 200 if every Citus group has a running, registered primary
+      summary: 200 if every Citus group has a running, registered primary (Kumki only)
       responses:
         '200': {$ref: '#/components/responses/Bare200'}
         '503': {$ref: '#/components/responses/Bare503'}
@@ -1564,7 +1564,7 @@ paths:
   /failsafe:
     get:
       tags: [members]
-      summary: The members that a leader asks while etcd is silent
+      summary: The members that a leader asks while etcd is unreachable
       responses:
         '200':
           description: "name and address of each, as last read; also while the mode is off"
@@ -1609,7 +1609,7 @@ components:
       name: lag
       in: query
       description: >-
-        503 if this member is further behind the leader than that. Bytes, or a number with B, kB, MB, GB, TB; what cannot be read is no limit.
+        503 if this member is further behind the leader than that. Bytes, or a number with B, kB, MB, GB, TB. An unreadable value sets no limit.
       schema: {type: string}
       example: 10MB
     ReplicationState:
@@ -1628,13 +1628,13 @@ components:
     MinLsn:
       name: min_lsn
       in: query
-      description: Kumki's. 200 only when this position is replayed here; waited for up to timeout
+      description: Kumki only. 200 only when this position is replayed here; waited for up to timeout
       schema: {type: string, pattern: '^[0-9A-Fa-f]{1,8}/[0-9A-Fa-f]{1,8}$'}
       example: 0/5A3F1C8
     Timeout:
       name: timeout
       in: query
-      description: Kumki's. How long to wait for min_lsn, 10s at most; 0ms looks into memory only
+      description: Kumki only. How long to wait for min_lsn, 10s at most; 0ms looks into memory only
       schema: {type: string, pattern: '^[0-9]{1,6}(ms|s)$', default: 1s}
       example: 200ms
     Mode:
@@ -1645,12 +1645,12 @@ components:
     Lease:
       name: lease
       in: query
-      description: Kumki's. With any value the leader is asked what is left of its lease
+      description: Kumki only. With any value the leader is asked what is left of its lease
       schema: {type: string}
     Fresh:
       name: fresh
       in: query
-      description: Kumki's. With any value the server is queried for this answer; otherwise the status may be a second old
+      description: Kumki only. With any value the server is queried for this answer; otherwise the status may be a second old
       schema: {type: string}
     LastEventId:
       name: Last-Event-ID

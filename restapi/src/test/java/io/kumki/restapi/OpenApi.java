@@ -58,6 +58,34 @@ public final class OpenApi {
         return found;
     }
 
+    /** One method of one path. {@code isProtected} means that the access checks apply to it. */
+    public record Route(
+            String method,
+            String path,
+            String summary,
+            boolean isHealthCheck,
+            boolean isProtected) {}
+
+    /** All routes, in the order of the document. */
+    public List<Route> routes() {
+        List<Route> found = new ArrayList<>();
+        paths().forEach((path, item) ->
+                METHODS.stream()
+                        .filter(object(item)::containsKey)
+                        .map(method -> route(method, path, object(object(item).get(method))))
+                        .forEach(found::add));
+        return found;
+    }
+
+    private static Route route(String method, String path, Map<String, Object> operation) {
+        return new Route(
+                method.toUpperCase(Locale.ROOT),
+                path,
+                (String) Objects.requireNonNull(operation.get("summary"), path),
+                List.of("health").equals(operation.get("tags")),
+                operation.containsKey("security"));
+    }
+
     public Map<String, Object> paths() {
         return object(root.get("paths"));
     }

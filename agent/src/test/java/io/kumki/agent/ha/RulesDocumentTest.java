@@ -25,8 +25,7 @@ class RulesDocumentTest {
     @Test
     void theDocumentExplainsExactlyTheRules() throws IOException {
         SortedSet<String> possible = new TreeSet<>();
-        RuleSources.in("ha")
-                .keySet()
+        RuleSources.names()
                 .forEach(rule -> RuleSources.ENDINGS.forEach(end -> possible.add(rule + end)));
 
         assertThat(
@@ -43,7 +42,7 @@ class RulesDocumentTest {
     @Test
     void everyRuleOfTheCodeHasARow() throws IOException {
         SortedSet<String> tested = tested();
-        SortedSet<String> missing = new TreeSet<>(RuleSources.in("ha").keySet());
+        SortedSet<String> missing = RuleSources.names();
         missing.removeIf(
                 rule -> RuleSources.ENDINGS.stream().anyMatch(end -> tested.contains(rule + end)));
 

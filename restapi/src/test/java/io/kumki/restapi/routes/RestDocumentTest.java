@@ -13,9 +13,11 @@ import java.util.regex.Pattern;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
-/** {@code docs/reference/rest.md} shows each call with curl, and what it answers. */
+/** {@code docs/reference/rest.md} lists each route, and shows each call with its answer. */
 @Timeout(60)
 class RestDocumentTest {
+
+    private static final Path PAGE = Path.of("../docs/reference/rest.md");
 
     private static final Pattern CURL =
             Pattern.compile("\\$ curl (?<options>.*)'?https?://[^/ ]+/(?<segment>[a-z.]+)");
@@ -23,8 +25,18 @@ class RestDocumentTest {
     private static final Pattern METHOD = Pattern.compile("-X ([A-Z]+)");
 
     @Test
+    void theRouteTablesAreThoseOfOpenApi() throws IOException {
+        String current = RestPage.regenerated(Files.readString(PAGE));
+
+        if (Boolean.getBoolean("kumki.write-routes")) {
+            Files.writeString(PAGE, current);
+        }
+        assertThat(PAGE).as("outdated: run \"make pages\"").hasContent(current);
+    }
+
+    @Test
     void eachCallIsShownWithItsAnswer() throws IOException {
-        List<String> lines = Files.readAllLines(Path.of("..", "docs", "reference/rest.md"));
+        List<String> lines = Files.readAllLines(PAGE);
         Set<String> shown = new TreeSet<>();
         for (int i = 0; i + 1 < lines.size(); i++) {
             Matcher call = CURL.matcher(lines.get(i));
