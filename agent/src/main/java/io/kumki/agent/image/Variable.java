@@ -122,7 +122,7 @@ enum Variable {
             Family.MODES, "the member that verifies. Default: the first streaming standby by name"),
     BACKUPS(
             Family.MODES,
-            "hourly [dumps](../tasks/backup.md#dumps) into a volume at `/usr/local/openerp/backups`. Default: `true` with that volume or a filter"),
+            "hourly [dumps](../tasks/dumps.md) into a volume at `/usr/local/openerp/backups`. Default: `true` with that volume or a filter"),
     BACKUP_ONLY_FILTER(Family.MODES, "dump only the databases whose names contain this text"),
     PGBOUNCER_ENABLED(
             Family.MODES,

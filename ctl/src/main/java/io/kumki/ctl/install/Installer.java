@@ -67,7 +67,7 @@ public record Installer(Session session, Bundle bundle, InstallRequest request)
             FirstInstallation.printDefaults(files, session.console());
         }
         print(
-                "Wrote the files of %s below %s, and started nothing. docs/tasks/machines.md lists their owners."
+                "Wrote the files of %s below %s, and started nothing. docs/reference/machines.md lists their owners."
                         .formatted(bundle.machine().name(), root));
     }
 

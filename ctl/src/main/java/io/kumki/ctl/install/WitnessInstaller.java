@@ -43,7 +43,7 @@ record WitnessInstaller(Session session, WitnessBundle bundle, InstallRequest re
                             request));
         }
         print(
-                "Wrote the files of the witness %s below %s, and started nothing. docs/tasks/machines.md lists their owners."
+                "Wrote the files of the witness %s below %s, and started nothing. docs/reference/machines.md lists their owners."
                         .formatted(bundle.machine().name(), root));
     }
 
