@@ -36,6 +36,22 @@ final class AdminConsole implements AutoCloseable {
     /** What follows a column's name in a row description. */
     private static final int TYPE_BYTES = 18;
 
+    /**
+     * The columns that the agent reads. Rows have no others, so this list stays complete, and a
+     * test compares it with real programs. Only 1.24 and newer have {@code id}.
+     */
+    static final Map<String, Set<String>> COLUMNS =
+            Map.of(
+                    "SHOW POOLS",
+                    names(
+                            "database user cl_active cl_waiting sv_active sv_idle sv_used sv_tested sv_login maxwait maxwait_us"),
+                    "SHOW SERVERS",
+                    names("database user state close_needed link application_name"),
+                    "SHOW CLIENTS",
+                    names("database user addr ptr application_name id"),
+                    "SHOW DATABASES",
+                    names("name host port paused"));
+
     private final Socket socket;
     private final DataInputStream in;
 
@@ -62,7 +78,12 @@ final class AdminConsole implements AutoCloseable {
      * closes the console.
      */
     List<Map<String, String>> run(String command) throws IOException {
-        return run(command, command);
+        List<Map<String, String>> rows = run(command, command);
+        Set<String> read = COLUMNS.get(command);
+        if (read != null) {
+            rows.forEach(row -> row.keySet().retainAll(read));
+        }
+        return rows;
     }
 
     /** For a command that is too long for an error message. */
@@ -100,7 +121,7 @@ final class AdminConsole implements AutoCloseable {
         return new PoolerStatus.Counts(pools, clients, waiting, servers, longest);
     }
 
-    /** Of a row of {@code SHOW POOLS}, without those that are logging in. */
+    /** Counts the server connections in a row of {@code SHOW POOLS} that have logged in. */
     static long servers(Map<String, String> pool) {
         return sum(pool, "sv_active", "sv_idle", "sv_used", "sv_tested");
     }
@@ -134,6 +155,10 @@ final class AdminConsole implements AutoCloseable {
     @Override
     public void close() throws IOException {
         socket.close();
+    }
+
+    private static Set<String> names(String words) {
+        return Set.of(words.split(" "));
     }
 
     private static long sum(Map<String, String> row, String... columns) {

@@ -215,12 +215,13 @@ final class LocalPooler {
                 problems.about(SharedFiles.HBA_PROBLEM),
                 files.installed()
                         .map(program ->
-                                program.hasPreparedStatements()
-                                        || parts.node()
-                                                .get()
-                                                .pooler()
-                                                .filter(PoolerSettings::sharesSessions)
-                                                .isEmpty()));
+                                parts.node()
+                                        .get()
+                                        .pooler()
+                                        .filter(PoolerSettings::sharesSessions)
+                                        .filter(settings ->
+                                                !SessionReset.keepsStatements(program, settings))
+                                        .isEmpty()));
     }
 
     /**
@@ -345,9 +346,7 @@ final class LocalPooler {
     }
 
     private void filesUpdated(SharedFiles.Revision written) {
-        if (written.revocations() != revision.revocations()) {
-            LOG.info(
-                    "a role may no longer connect to its database, so the pooler replaces its server connections");
+        if (written.renewals() != revision.renewals()) {
             routes.renew();
         }
         if (!written.equals(revision)) {

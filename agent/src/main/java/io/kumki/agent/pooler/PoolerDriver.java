@@ -294,13 +294,17 @@ final class PoolerDriver {
                 : new Seen(State.HELD, counts, servers.size(), Set.of());
     }
 
+    /** The first line of {@code pgbouncer.ini}. */
+    static String heading(String program) {
+        return "; Written by the Kumki agent for " + program + ".\n";
+    }
+
     /** False until there are settings and a target. */
     private boolean ensureRunning(Goal wanted) throws IOException, InterruptedException {
         Path settings = directory.resolveSibling(SharedFiles.SETTINGS);
         String ini =
                 """
-                ; Written by the Kumki agent for %s.
-                [pgbouncer]
+                %s[pgbouncer]
                 listen_addr = %s
                 listen_port = %s
                 unix_socket_dir = %4$s
@@ -310,7 +314,7 @@ final class PoolerDriver {
                 %%include %4$s/target.ini
                 """
                         .formatted(
-                                wanted.settings().program(),
+                                heading(wanted.settings().program()),
                                 wanted.listen().host(),
                                 wanted.listen().port(),
                                 directory,

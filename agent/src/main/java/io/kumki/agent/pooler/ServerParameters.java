@@ -15,6 +15,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.OptionalInt;
 
 /** The local server's parameters that PgBouncer's settings come from. Calls block. */
 final class ServerParameters {
@@ -31,10 +32,18 @@ final class ServerParameters {
         return Optional.ofNullable(server.get("hba_file")).map(Path::of);
     }
 
+    /** Empty until the server has answered. */
+    OptionalInt major() {
+        String number = server.get("server_version_num");
+        return number == null
+                ? OptionalInt.empty()
+                : OptionalInt.of(Integer.parseInt(number) / 10_000);
+    }
+
     void query(Connection connection) throws SQLException {
         PgConnections.rows(
                         connection,
-                        "SELECT name, setting FROM pg_settings WHERE name = 'hba_file' OR name LIKE 'ssl%'")
+                        "SELECT name, setting FROM pg_settings WHERE name IN ('hba_file', 'server_version_num') OR name LIKE 'ssl%'")
                 .forEach(row -> server.put(row.get(0).orElseThrow(), row.get(1).orElse("")));
     }
 

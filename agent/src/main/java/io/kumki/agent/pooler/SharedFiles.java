@@ -63,7 +63,6 @@ final class SharedFiles {
      */
     private static final String DEFAULTS =
             """
-            server_reset_query = DISCARD ALL
             server_reset_query_always = 1
             server_idle_timeout = 20
             client_login_timeout = 300
@@ -94,11 +93,11 @@ final class SharedFiles {
 
     /**
      * @param number changes whenever a file does
-     * @param complete whether this agent has written all files. Those of an earlier one may be long
-     *     out of date
-     * @param revocations grows when the pools must be renewed
+     * @param complete whether this agent has written all files. The files of an earlier agent may
+     *     be long out of date
+     * @param renewals grows when the pools must replace their server connections
      */
-    record Revision(int number, boolean complete, int revocations) {}
+    record Revision(int number, boolean complete, int renewals) {}
 
     /**
      * @param primary empty unless it serves
@@ -112,6 +111,7 @@ final class SharedFiles {
     private final Map<String, String> written = new HashMap<>();
     private final ServerParameters server = new ServerParameters();
     private final RulesInForce rules;
+    private final PoolerVersions versions;
     private Optional<Inputs> last = Optional.empty();
     private Deadline nextQuery = Deadline.in(Duration.ZERO);
     private volatile @Nullable PgBouncerProgram program;
@@ -119,7 +119,7 @@ final class SharedFiles {
     private List<String> translated = List.of();
     private Map<String, List<String>> members = Map.of();
     private Deadline nextPrivileges = Deadline.in(Duration.ZERO);
-    private int revocations;
+    private int renewals;
     private boolean failedBefore;
     private Deadline patience = Deadline.in(Duration.ZERO);
     private int revision;
@@ -131,12 +131,13 @@ final class SharedFiles {
         this.directory = directory;
         this.problems = problems;
         this.rules = new RulesInForce(directory.resolve("pg_hba.loaded"));
+        this.versions = new PoolerVersions(directory);
         this.lastResortSecret = lastResortSecret;
     }
 
     Revision update(Inputs in, Usage usage) {
         problems.attempt("settings", () -> writeAll(in, usage));
-        return new Revision(revision, written.containsKey(SETTINGS), revocations);
+        return new Revision(revision, written.containsKey(SETTINGS), renewals);
     }
 
     /** On any thread. */
@@ -153,8 +154,10 @@ final class SharedFiles {
             written.clear();
             translated = List.of();
         }
-        PgBouncerProgram installed = program(in.settings());
-        boolean changed = !last.equals(Optional.of(in));
+        PoolerVersions.Range range = versions.of(in.settings().program());
+        PgBouncerProgram installed = range.oldest();
+        boolean changed = !last.equals(Optional.of(in)) || !installed.equals(program);
+        program = installed;
         LoginRole login = role == null || changed ? new LoginRole(secret(in)) : role;
         role = login;
         last = Optional.of(in);
@@ -179,23 +182,26 @@ final class SharedFiles {
         if ((runs || in.reserve() || !written.containsKey(SETTINGS))
                 && server.hbaFile().isPresent()
                 && written.containsKey("hba.conf")) {
-            String settings = settings(in, installed);
-            if (!settings.equals(written.get(SETTINGS))) {
-                installed.check(settings, directory.resolve("check.ini"));
-                write(SETTINGS, settings);
-            }
+            writeSettings(in, range);
         }
     }
 
-    private PgBouncerProgram program(PoolerSettings settings) throws IOException {
-        if (program == null || !program.path().equals(settings.program())) {
-            program = PgBouncerProgram.at(settings.program());
-            if (!program.hasPreparedStatements() && settings.sharesSessions()) {
-                LOG.warn(
-                        "with this PgBouncer, drivers that name their prepared statements get errors; install 1.21 or newer from Debian 13 or PostgreSQL's own package repository, or see docs/tasks/pooler.md");
-            }
+    private void writeSettings(Inputs in, PoolerVersions.Range range) throws IOException {
+        String settings = settings(in, range);
+        if (settings.equals(written.get(SETTINGS))) {
+            return;
         }
-        return program;
+        Path file = directory.resolve(SETTINGS);
+        range.oldest().check(settings, directory.resolve("check.ini"));
+        String reset = SessionReset.query(range.newest());
+        // under another reset, a connection may have lost a value that PgBouncer assumes it has
+        if (settings.contains(reset)
+                && Files.exists(file)
+                && !Files.readString(file).contains(reset)) {
+            renewals++;
+        }
+        write(SETTINGS, settings);
+        SessionReset.warn(range, server.major(), in.settings());
     }
 
     private String secret(Inputs in) throws IOException {
@@ -237,7 +243,11 @@ final class SharedFiles {
                             in.postgres(),
                             AccessRules.groups(rules.lines()),
                             usage.pools());
-            revocations += now.revoked() ? 1 : 0;
+            if (now.revoked()) {
+                LOG.info(
+                        "a role may no longer connect to its database, so the pooler replaces its server connections");
+                renewals++;
+            }
             if (!members.equals(now.members())) {
                 members = now.members();
                 translated = List.of();
@@ -291,8 +301,10 @@ final class SharedFiles {
         problems.list(HBA_PROBLEM, translation.untranslated());
     }
 
-    private String settings(Inputs in, PgBouncerProgram installed) {
+    private String settings(Inputs in, PoolerVersions.Range range) {
+        PgBouncerProgram installed = range.oldest();
         Map<String, String> values = new TreeMap<>(WaitLimits.AROUND_A_CHANGE);
+        values.put("server_reset_query", SessionReset.query(range.newest()));
         values.put("auth_type", "hba");
         values.put("auth_hba_file", directory.resolve("hba.conf").toString());
         values.put("auth_file", directory.resolve("users.txt").toString());
@@ -301,7 +313,9 @@ final class SharedFiles {
             values.put("auth_dbname", in.postgres().listen().database());
         }
         if (installed.hasPreparedStatements()) {
-            values.put("max_prepared_statements", "200");
+            values.put(
+                    "max_prepared_statements",
+                    SessionReset.keepsStatements(installed, in.settings()) ? "200" : "0");
         }
         server.putTls(values, in.postgres());
         values.putAll(in.settings().parameters());

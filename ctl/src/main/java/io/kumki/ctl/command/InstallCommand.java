@@ -71,7 +71,7 @@ final class InstallCommand extends SetupCommand {
     @Option(
             names = "--pooler",
             negatable = true,
-            description = "default: on with PgBouncer 1.21 or newer, except on a Citus worker")
+            description = "default: on with PgBouncer 1.22 or newer, except on a Citus worker")
     private @Nullable Boolean pooler;
 
     @Option(

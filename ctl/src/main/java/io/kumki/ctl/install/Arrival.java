@@ -235,7 +235,7 @@ public final class Arrival {
         print(
                 pooler
                         ? "Applications connect through the poolers:"
-                        : "The pooler is off. It needs PgBouncer 1.21 or newer (docs/tasks/pooler.md). Applications connect directly:");
+                        : "The pooler is off. It needs PgBouncer 1.22 or newer (docs/tasks/pooler.md). Applications connect directly:");
         print(
                 "  "
                         + ClientFiles.url(

@@ -21,8 +21,8 @@ record LocalSoftware(Path binDir, Path dataDir, boolean pooler) {
 
     private static final Path DEBIAN_PROGRAMS = Path.of("/usr/lib/postgresql");
 
-    /** The first PgBouncer 1.x that passes on prepared statements. */
-    private static final int POOLER_MINOR = 21;
+    /** The first PgBouncer 1.x whose prepared statements work with the reset of sessions. */
+    private static final int POOLER_MINOR = 22;
 
     /** Takes the major version that the cluster or its backups need, else the newest one. */
     static LocalSoftware choose(Bundle bundle, InstallRequest request, Optional<Integer> needed)
