@@ -161,8 +161,10 @@ final class BackupChecks {
                 .parameters()
                 .getOrDefault("archive_mode", "off")
                 .equals("off")) {
-            return Check.backups.unknown(
-                    "Kumki takes no backups, and can't check those of another tool", remedy);
+            // this is a supported setup, so doctor must not fail
+            return Check.backups
+                    .note("Kumki takes no backups, and can't check those of another tool", remedy)
+                    .answers(Answer.unknown, Question.restore);
         }
         return reports.stream()
                         .anyMatch(report -> report.status().path("dumps").has("last_success"))

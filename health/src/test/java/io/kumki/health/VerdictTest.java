@@ -196,7 +196,8 @@ class VerdictTest {
                         scene.status(member, "'backup': null, 'backup_verification': null"));
         assertFound("takes no backups", "warning yes yes no");
         scene.facts(0, "'parameters': {'archive_mode': 'on'}");
-        assertFound("another tool", "unknown yes yes unknown");
+        assertFound("another tool", "healthy yes yes unknown");
+        assertThat(scene.verdict().findings()).allMatch(one -> one.severity().exitCode() == 0);
         scene.facts(0, "'sections': {'backup': {'enabled': 'false'}}");
         assertThat(scene.summary()).isEqualTo("healthy yes yes off");
     }
