@@ -11,7 +11,7 @@
 
   <artifactId>kumki-common</artifactId>
   <name>Kumki common</name>
-  <description>Background work, certificates, log lines and small queries. It knows nothing of clusters</description>
+  <description>Background work, certificates, log lines, small queries and known versions. It knows nothing of clusters</description>
 
   <dependencies>
     <dependency>

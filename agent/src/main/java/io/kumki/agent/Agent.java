@@ -174,6 +174,7 @@ public final class Agent {
                                         parts.loop.publisher().reportProgress();
                                     });
                     parts.loop.start();
+                    parts.checkVersions();
                 })
                 .onFailure(failure ->
                         UnprovenPrimary.stop(

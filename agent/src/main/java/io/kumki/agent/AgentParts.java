@@ -14,6 +14,7 @@ import io.kumki.agent.dump.Dumps;
 import io.kumki.agent.ha.Rules;
 import io.kumki.agent.ha.model.Action;
 import io.kumki.agent.health.ClusterHealth;
+import io.kumki.agent.health.InstalledVersions;
 import io.kumki.agent.health.LocalFacts;
 import io.kumki.agent.health.RosterKeeper;
 import io.kumki.agent.health.SelfTestPlans;
@@ -55,6 +56,8 @@ import io.kumki.agent.upgrade.UpgradeShelf;
 import io.kumki.agent.upgrade.VolumeShelf;
 import io.kumki.agent.verify.Verifications;
 import io.kumki.agent.watchdog.Watchdog;
+import io.kumki.common.background.Background;
+import io.kumki.common.versions.KnownVersions;
 import io.kumki.config.environment.ImageFiles;
 import io.kumki.dcs.OperatorStore;
 import io.kumki.dcs.cluster.MajorUpgrade;
@@ -101,6 +104,7 @@ final class AgentParts {
     final Optional<DataDirectoryLock> lock;
     final Optional<VolumeLock> volume;
     final Watchdog watchdog;
+    private final InstalledVersions versions;
     private volatile NodeConfig node;
     private ClientSSLOptions peerTls;
 
@@ -116,6 +120,7 @@ final class AgentParts {
         Context context = vertx.getOrCreateContext();
         this.clock = new VertxClock(vertx, context);
         this.configuration = new AgentConfiguration(node, node.rest().advertisedUrl());
+        this.versions = new InstalledVersions(this::node, configuration::postgres);
         this.lock = StartChecks.lock(configuration.postgres().files().dataDir());
         StartChecks.refuseUnfit(configuration);
         if (node.citus().isPresent()) {
@@ -214,7 +219,19 @@ final class AgentParts {
                 new LocalFacts(
                         this::node,
                         configuration::postgres,
-                        new SelfTestPlans(view, pooler::checkLogin, clock::wall)));
+                        new SelfTestPlans(view, pooler::checkLogin, clock::wall),
+                        versions));
+    }
+
+    /** Logs the programs that are newer than the tested ones. Doesn't block. */
+    void checkVersions() {
+        Background.virtual("check-versions")
+                .run(versions::ofPrograms)
+                .onFailure(failure ->
+                        LOG.atWarn().setCause(failure).log("can't check the programs' versions"));
+        store.readVersion()
+                .onSuccess(etcd ->
+                        etcd.ifPresent(version -> versions.check(KnownVersions.ETCD, version)));
     }
 
     NodeConfig node() {

@@ -1,5 +1,6 @@
 package io.kumki.dcs;
 
+import io.kumki.common.versions.Version;
 import io.kumki.dcs.cluster.RestoreState;
 import io.kumki.dcs.cluster.Roster;
 import io.kumki.dcs.cluster.Verified;
@@ -20,8 +21,18 @@ public interface OperatorStore extends ClusterStore, GroupStore, LeaderChangeSto
      *
      * @param latency of a read that a majority confirms; empty if the read failed
      * @param problems why the read failed, or the server's alarms
+     * @param version empty if the server doesn't report it
      */
-    record ServerHealth(String endpoint, Optional<Duration> latency, List<String> problems) {}
+    record ServerHealth(
+            String endpoint,
+            Optional<Duration> latency,
+            List<String> problems,
+            Optional<Version> version) {
+
+        public ServerHealth(String endpoint, Optional<Duration> latency, List<String> problems) {
+            this(endpoint, latency, problems, Optional.empty());
+        }
+    }
 
     /**
      * The number of etcd's voting members, and the state of each known server.
@@ -58,6 +69,11 @@ public interface OperatorStore extends ClusterStore, GroupStore, LeaderChangeSto
     Future<List<Scope>> readScopes();
 
     Future<StoreHealth> checkHealth();
+
+    /** The version of the etcd server in use; empty without etcd, or if it doesn't answer. */
+    default Future<Optional<Version>> readVersion() {
+        return Future.succeededFuture(Optional.empty());
+    }
 
     Future<Optional<Verified>> readVerified();
 

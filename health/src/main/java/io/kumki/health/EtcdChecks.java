@@ -1,5 +1,6 @@
 package io.kumki.health;
 
+import io.kumki.common.versions.KnownVersions;
 import io.kumki.dcs.OperatorStore.ServerHealth;
 import io.kumki.dcs.OperatorStore.StoreHealth;
 import io.kumki.dcs.cluster.Amounts;
@@ -81,6 +82,11 @@ final class EtcdChecks {
                             "Run etcd on three or five machines."));
         }
         health.servers().forEach(server -> server(server, settings).ifPresent(findings::add));
+        health.servers().stream()
+                .flatMap(server -> server.version().stream())
+                .flatMap(version -> VersionCheck.of(KnownVersions.ETCD, version).stream())
+                .distinct()
+                .forEach(findings::add);
         return findings;
     }
 

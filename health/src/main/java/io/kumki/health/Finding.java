@@ -83,6 +83,7 @@ public record Finding(
         security,
         settings,
         maintenance,
+        versions,
         sql;
 
         public Finding critical(String problem, String remedy) {
@@ -127,6 +128,7 @@ public record Finding(
                         security,
                         settings,
                         maintenance,
+                        versions,
                         sql ->
                         List.of();
             };

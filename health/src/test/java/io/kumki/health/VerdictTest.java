@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.kumki.common.tls.CertificateInUse;
 import io.kumki.common.tls.CertificateReport;
 import io.kumki.common.tls.CertificateUse;
+import io.kumki.common.versions.Version;
 import io.kumki.dcs.OperatorStore.ServerHealth;
 import io.kumki.dcs.cluster.FailoverRequest;
 import io.kumki.dcs.cluster.LeaderChanges;
@@ -169,6 +170,19 @@ class VerdictTest {
                 new ServerHealth(
                         scene.etcd.get(lost).endpoint(), Optional.empty(), List.of("refused")));
         assertFound("doesn't answer", "warning yes " + answer + " yes");
+    }
+
+    @Test
+    void anUntestedEtcdIsOneNote() {
+        scene.etcd.replaceAll(server ->
+                new ServerHealth(
+                        server.endpoint(), server.latency(), List.of(), Version.in("3.99.1")));
+        assertFound(
+                "etcd 3.99.1 is newer than the versions that Kumki was tested with",
+                "healthy yes yes yes");
+        assertThat(scene.verdict().findings())
+                .filteredOn(one -> one.check() == Finding.Check.versions)
+                .hasSize(1);
     }
 
     @Test

@@ -59,16 +59,21 @@ public final class LocalFacts {
     private final NodeView view;
     private final InstantSource clock;
     private final SelfTestPlans plans;
+    private final InstalledVersions versions;
     private final Rechecks rechecks;
     private final ClientChecks clients = new ClientChecks();
 
     public LocalFacts(
-            Supplier<NodeConfig> node, Supplier<PostgresConfig> postgres, SelfTestPlans plans) {
+            Supplier<NodeConfig> node,
+            Supplier<PostgresConfig> postgres,
+            SelfTestPlans plans,
+            InstalledVersions versions) {
         this.node = node;
         this.postgres = postgres;
         this.view = plans.view();
         this.clock = plans.clock();
         this.plans = plans;
+        this.versions = versions;
         this.rechecks = new Rechecks(view::nowNanos);
     }
 
@@ -126,6 +131,7 @@ public final class LocalFacts {
     private List<Finding> ofAgent(NodeConfig config, NodeSnapshot now) {
         List<Finding> findings = new ArrayList<>(SecurityChecks.ofSettings(config, postgres.get()));
         findings.addAll(certificates());
+        findings.addAll(versions.ofPrograms());
         if (now.leadership().held(view.nowNanos())) {
             fencing(now).ifPresent(findings::add);
             view.citus().ifPresent(citus -> findings.addAll(citus(citus)));
@@ -146,6 +152,9 @@ public final class LocalFacts {
         }
         ServerFacts server = ServerFacts.read(connection);
         answers.findings.addAll(SecurityChecks.ofServer(connection));
+        if (config.citus().isPresent()) {
+            versions.ofCitus(connection).ifPresent(answers.findings::add);
+        }
         // applications may log in as the superuser too
         Set<String> neverClients = new TreeSet<>(ownRoles());
         postgres.get().superuser().username().ifPresent(neverClients::remove);

@@ -3,6 +3,8 @@ package io.kumki.agent.pooler;
 import io.kumki.agent.postgres.programs.ProgramCall;
 import io.kumki.agent.postgres.programs.ProgramRun;
 import io.kumki.agent.postgres.programs.Programs;
+import io.kumki.common.versions.KnownVersions;
+import io.kumki.common.versions.Version;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -28,10 +30,12 @@ record PgBouncerProgram(String path, int version) {
                 found.find()
                         ? Integer.parseInt(found.group(1)) * 100 + Integer.parseInt(found.group(2))
                         : 0;
-        if (version < 118) {
+        if (KnownVersions.PGBOUNCER
+                .oldest()
+                .isNewerThan(Version.of(version / 100, version % 100))) {
             throw new IOException(
-                    "pgbouncer.program = %s: this isn't PgBouncer 1.18 or newer (%s); install the package pgbouncer"
-                            .formatted(path, run.summary()));
+                    "pgbouncer.program = %s: this isn't PgBouncer %s or newer (%s); install the package pgbouncer"
+                            .formatted(path, KnownVersions.PGBOUNCER.oldest(), run.summary()));
         }
         return new PgBouncerProgram(path, version);
     }

@@ -2,6 +2,7 @@ package io.kumki.dcs.etcd;
 
 import io.etcd.jetcd.api.RangeRequest;
 import io.etcd.jetcd.api.RangeResponse;
+import io.kumki.common.versions.Version;
 import io.kumki.dcs.ClusterStore;
 import io.kumki.dcs.ClusterStore.ChangeListener;
 import io.kumki.dcs.LeaseRenewal;
@@ -251,6 +252,11 @@ public final class EtcdClusterStore extends KeyValueStore {
 
         return onContext(
                 () -> inspection.health(config.discoverMembers()).recover(this::unavailable));
+    }
+
+    @Override
+    public Future<Optional<Version>> readVersion() {
+        return onContext(inspection::version);
     }
 
     @Override

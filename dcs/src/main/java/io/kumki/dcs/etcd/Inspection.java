@@ -5,8 +5,10 @@ import io.etcd.jetcd.api.Member;
 import io.etcd.jetcd.api.MemberListRequest;
 import io.etcd.jetcd.api.RangeRequest;
 import io.etcd.jetcd.api.StatusRequest;
+import io.etcd.jetcd.api.StatusResponse;
 import io.grpc.MethodDescriptor;
 import io.grpc.Status;
+import io.kumki.common.versions.Version;
 import io.kumki.dcs.EtcdMember;
 import io.kumki.dcs.OperatorStore.Scope;
 import io.kumki.dcs.OperatorStore.ServerHealth;
@@ -149,8 +151,8 @@ record Inspection(
     private Future<Checked> check(Endpoint endpoint) {
         RangeRequest read =
                 RangeRequest.newBuilder().setKey(EtcdApi.bytes(path.key("leader"))).build();
-        return alarms(endpoint)
-                .compose(alarms -> {
+        return status(endpoint)
+                .compose(status -> {
                     long startNanos = nanoClock.getAsLong();
                     return send(endpoint, EtcdApi.RANGE.grpc(), read)
                             .map(answer ->
@@ -162,7 +164,8 @@ record Inspection(
                                                             Duration.ofNanos(
                                                                     nanoClock.getAsLong()
                                                                             - startNanos)),
-                                                    alarms),
+                                                    List.copyOf(status.getErrorsList()),
+                                                    Version.in(status.getVersion())),
                                             OptionalLong.of(answer.getHeader().getMemberId())));
                 })
                 .otherwise(failure ->
@@ -175,15 +178,19 @@ record Inspection(
                                 OptionalLong.empty()));
     }
 
-    /** Some versions of etcd show the status only to the role root. */
-    private Future<List<String>> alarms(Endpoint endpoint) {
+    Future<Optional<Version>> version() {
+        return status(endpoints.inOrder().getFirst())
+                .map(status -> Version.in(status.getVersion()));
+    }
+
+    /** An empty status if it can't be read. Some versions of etcd show it only to the role root. */
+    private Future<StatusResponse> status(Endpoint endpoint) {
         return send(endpoint, MaintenanceGrpc.getStatusMethod(), StatusRequest.getDefaultInstance())
-                .map(status -> List.copyOf(status.getErrorsList()))
                 .otherwise(failure -> {
                     LOG.atDebug()
                             .addKeyValue("error", EtcdCalls.text(failure))
                             .log("etcd's status can't be read");
-                    return List.of();
+                    return StatusResponse.getDefaultInstance();
                 });
     }
 
