@@ -26,6 +26,9 @@ record DumpServer(PostgresConfig config, PgConnections.Target target) {
     /** Only ends a program that hangs. */
     private static final Duration PROGRAM_LIMIT = Duration.ofDays(2);
 
+    /** PostgreSQL 19 can't load a dump that was made without standard-conforming strings. */
+    private static final String OPTIONS = " -c role=none -c standard_conforming_strings=on";
+
     static DumpServer local(PostgresConfig config) {
         return new DumpServer(config, PgConnections.Target.local(config, "dump"));
     }
@@ -93,9 +96,7 @@ record DumpServer(PostgresConfig config, PgConnections.Target target) {
                             .give(call)
                             .plus(List.of("--no-password", "--dbname=" + address.text()))
                             .with("PGDATABASE", database)
-                            .with(
-                                    "PGOPTIONS",
-                                    SessionSettings.forPrograms(major) + " -c role=none"));
+                            .with("PGOPTIONS", SessionSettings.forPrograms(major) + OPTIONS));
         }
     }
 

@@ -24,13 +24,22 @@ public final class ControlledParameters {
      */
     public record Rule(String fallback, String allowed, Function<Object, Optional<String>> read) {}
 
+    /** The parameter whose default depends on the major version. */
+    public static final String LOCKS = "max_locks_per_transaction";
+
+    /** From this major version on, the same number of locks needs twice the value. */
+    public static final int LOCKS_DOUBLED_SINCE = 19;
+
+    private static final int LOCKS_BY_DEFAULT = 64;
+
     private static final SortedMap<String, Rule> RULES = rules();
 
     /** Each member derives them from other keys. */
     private static final Set<String> DERIVED = Set.of("listen_addresses", "port", "cluster_name");
 
-    /** The major version decides which of them exists. */
-    private static final Set<String> WITHOUT_DEFAULT = Set.of("wal_keep_size", "wal_keep_segments");
+    /** The major version decides which of them exist, and with which default. */
+    private static final Set<String> WITHOUT_DEFAULT =
+            Set.of("wal_keep_size", "wal_keep_segments", LOCKS);
 
     private ControlledParameters() {}
 
@@ -47,12 +56,28 @@ public final class ControlledParameters {
         return Optional.ofNullable(RULES.get(name));
     }
 
-    /** A new map with the values that apply if the dynamic configuration has none. */
+    /** A new map with the defaults that all major versions share. */
     public static SortedMap<String, String> defaults() {
         SortedMap<String, String> defaults = new TreeMap<>();
         RULES.forEach((name, rule) -> defaults.put(name, rule.fallback()));
         defaults.keySet().removeAll(WITHOUT_DEFAULT);
         return defaults;
+    }
+
+    /** A new map with the values that apply if the dynamic configuration has none. */
+    public static SortedMap<String, String> defaults(int major) {
+        SortedMap<String, String> defaults = defaults();
+        defaults.put(
+                LOCKS, Integer.toString(LOCKS_BY_DEFAULT * (major >= LOCKS_DOUBLED_SINCE ? 2 : 1)));
+        return defaults;
+    }
+
+    /** For a message: the value that members take in place of an invalid one. */
+    public static String replacement(String name, Rule rule) {
+        return name.equals(LOCKS)
+                ? "%d, or %d from PostgreSQL %d on"
+                        .formatted(LOCKS_BY_DEFAULT, 2 * LOCKS_BY_DEFAULT, LOCKS_DOUBLED_SINCE)
+                : rule.fallback();
     }
 
     /** One line for each value that members replace or ignore, sorted by name. */
@@ -82,7 +107,7 @@ public final class ControlledParameters {
                         "(allowed: %s): members take %s"
                                 .formatted(
                                         rule.allowed(),
-                                        rule.fallback().replace("hot_standby", "replica")));
+                                        replacement(name, rule).replace("hot_standby", "replica")));
     }
 
     private static SortedMap<String, Rule> rules() {
@@ -92,7 +117,7 @@ public final class ControlledParameters {
         rules.put("max_replication_slots", integer(10, 4));
         rules.put("max_worker_processes", integer(8, 2));
         rules.put("max_prepared_transactions", integer(0, 0));
-        rules.put("max_locks_per_transaction", integer(64, 32));
+        rules.put(LOCKS, integer(LOCKS_BY_DEFAULT, 32));
         rules.put("wal_keep_segments", integer(8, 1));
         rules.put(
                 "wal_level",

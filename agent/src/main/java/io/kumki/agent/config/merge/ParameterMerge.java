@@ -137,9 +137,11 @@ final class ParameterMerge {
                                 + "="
                                 + value
                                 + " failed validation, defaulting to "
-                                + rule.get().fallback());
+                                + ControlledParameters.replacement(name, rule.get()));
             }
-            parameters.put(name, text.orElse(rule.get().fallback()));
+            if (text.isPresent() || !name.equals(ControlledParameters.LOCKS)) {
+                parameters.put(name, text.orElse(rule.get().fallback()));
+            }
         }
     }
 

@@ -102,11 +102,13 @@ public final class AdoptedParameters {
         // the defaults, as PostgreSQL spells them
         values.remove("wal_level", "replica");
         values.remove("wal_keep_size", "128");
+        Map<String, String> defaults = ControlledParameters.defaults(programs.binaryMajor());
         values.entrySet()
                 .removeIf(entry -> {
                     ControlledParameters.Rule rule =
                             ControlledParameters.rule(entry.getKey()).orElseThrow();
-                    return entry.getValue().equals(rule.fallback())
+                    return entry.getValue()
+                                    .equals(defaults.getOrDefault(entry.getKey(), rule.fallback()))
                             || rule.read().apply(entry.getValue()).isEmpty();
                 });
         return values;

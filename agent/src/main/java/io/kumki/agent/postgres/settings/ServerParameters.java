@@ -8,6 +8,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import java.util.SortedMap;
 import java.util.TreeMap;
 
@@ -15,13 +16,15 @@ import java.util.TreeMap;
 public final class ServerParameters {
 
     /**
-     * Cluster-wide parameters with their defaults. They are also passed on the command line, so
-     * that {@code ALTER SYSTEM} can't override them.
+     * The cluster-wide parameters that are also passed on the command line, so that {@code ALTER
+     * SYSTEM} can't override them.
      */
-    private static final SortedMap<String, String> CONTROLLED = ControlledParameters.defaults();
+    private static final Set<String> CONTROLLED =
+            ControlledParameters.defaults(ControlledParameters.LOCKS_DOUBLED_SINCE).keySet();
 
     /**
-     * Must not be smaller on a standby than they were on its primary; label in the control file.
+     * The parameters that must not be smaller on a standby than on its primary, with their labels
+     * in the control file.
      */
     private static final Map<String, String> MUST_NOT_SHRINK =
             Map.of(
@@ -35,7 +38,7 @@ public final class ServerParameters {
 
     /** All parameters for that major version, without recovery parameters. */
     static SortedMap<String, String> wanted(PostgresConfig config, int major) {
-        SortedMap<String, String> wanted = new TreeMap<>(CONTROLLED);
+        SortedMap<String, String> wanted = ControlledParameters.defaults(major);
         wanted.putAll(config.parameters());
         wanted.keySet().removeAll(RecoverySettings.NAMES);
         if ("hot_standby".equals(wanted.get("wal_level"))) {
@@ -85,7 +88,7 @@ public final class ServerParameters {
         return raised;
     }
 
-    /** Arguments of {@code postgres} for the controlled ones. */
+    /** The arguments of {@code postgres} that set the cluster-wide parameters. */
     public static List<String> commandLine(SortedMap<String, String> effective) {
         List<String> arguments = new ArrayList<>();
         for (String name : effective.keySet()) {
@@ -102,7 +105,7 @@ public final class ServerParameters {
     }
 
     static boolean onCommandLine(String name) {
-        return CONTROLLED.containsKey(name)
+        return CONTROLLED.contains(name)
                 || name.equals("listen_addresses")
                 || name.equals("port")
                 || name.equals("cluster_name");

@@ -12,7 +12,7 @@ import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.Test;
 
-/** What the writer of a configuration is told must be what members then do. */
+/** The warnings about a configuration must describe what the members then do. */
 class ControlledParametersTest {
 
     private static final List<String> NAMES =
@@ -67,7 +67,10 @@ class ControlledParametersTest {
                         new ParameterMerge(
                                 node, Section.of(Map.of("parameters", Map.of(name, value))));
                 List<ConfigWarning> replaced = merged.warnings();
-                String taken = merged.parameters().get(name);
+                // the server's version decides about the number of locks, so the merge leaves it
+                // out
+                String taken =
+                        merged.parameters().getOrDefault(name, "64, or 128 from PostgreSQL 19 on");
                 List<String> told =
                         SettingsCheck.findings(
                                 Map.of("postgresql", Map.of("parameters", Map.of(name, value))));

@@ -7,6 +7,7 @@ import io.kumki.agent.postgres.programs.PgPrograms;
 import io.kumki.agent.postgres.rejoin.ServerSettings;
 import java.io.IOException;
 import java.nio.channels.FileChannel;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.LinkOption;
 import java.nio.file.Path;
@@ -19,6 +20,7 @@ import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.TreeSet;
+import java.util.stream.Stream;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -82,6 +84,7 @@ public final class OwnFiles {
         emptyShelf();
         List<String> keys = new ArrayList<>(List.of("server.key", "server.crt"));
         KEY_SETTINGS.forEach(name -> setting(programs, name).ifPresent(keys::add));
+        keys.addAll(filesOfHostNames());
         for (String name : new TreeSet<>(keys)) {
             for (Path key : filesAt(name)) {
                 copy(key, onShelf(key));
@@ -143,6 +146,22 @@ public final class OwnFiles {
             Files.delete(file);
         }
         DataRemoval.deleteTree(shelf);
+    }
+
+    /** Since PostgreSQL 19, {@code pg_hosts.conf} can name a key for each of the server's names. */
+    private List<String> filesOfHostNames() throws IOException {
+        String name = config.parameters().getOrDefault("hosts_file", "pg_hosts.conf");
+        Path hosts = dataDir.resolve(name);
+        if (!Files.isRegularFile(hosts)) {
+            return List.of();
+        }
+        return Stream.concat(
+                        Stream.of(name),
+                        Files.readAllLines(hosts, StandardCharsets.ISO_8859_1).stream()
+                                .map(line -> line.replaceFirst("#.*", "").replace("\"", "").strip())
+                                .flatMap(
+                                        line -> Stream.of(line.split("\\s+", -1)).skip(1).limit(3)))
+                .toList();
     }
 
     /** Any user could create it in a directory such as {@code /tmp}. */
