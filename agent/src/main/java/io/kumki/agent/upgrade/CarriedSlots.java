@@ -44,12 +44,16 @@ record CarriedSlots(int major, List<Slot> slots) {
         }
     }
 
+    /**
+     * Leaves out PostgreSQL's own slot for the conflicts of subscriptions, which pg_upgrade
+     * carries.
+     */
     static CarriedSlots read(Queries server, int major) throws SQLException {
         return new CarriedSlots(
                 major,
                 server
                         .rows(
-                                "SELECT slot_name, plugin, database, confirmed_flush_lsn, active::text, to_jsonb(s)->>'two_phase' FROM pg_replication_slots s WHERE NOT temporary")
+                                "SELECT slot_name, plugin, database, confirmed_flush_lsn, active::text, to_jsonb(s)->>'two_phase' FROM pg_replication_slots s WHERE NOT temporary AND slot_name <> 'pg_conflict_detection'")
                         .stream()
                         .map(row ->
                                 new Slot(
@@ -66,8 +70,8 @@ record CarriedSlots(int major, List<Slot> slots) {
     static CarriedSlots drained(Queries server, int major, Cancellation cancellation)
             throws IOException, SQLException, InterruptedException {
         Deadline deadline = Deadline.in(CONSUMER_LIMIT);
-        // the shutdown waits for connected consumers, but older versions don't save their last
-        // position
+        // The shutdown waits for connected consumers, but older versions don't save the position
+        // that they confirm then. There, they must confirm everything before the shutdown.
         String until =
                 major < CARRIES_LOGICAL
                         ? END
@@ -109,6 +113,10 @@ record CarriedSlots(int major, List<Slot> slots) {
         try (Connection connection = server.in(slot.database).connect()) {
             // each decoding would log six lines
             PgConnections.rows(connection, "SELECT set_config('log_min_messages', 'fatal', false)");
+            // the operator's list may lack this plugin
+            PgConnections.rows(
+                    connection,
+                    "SELECT set_config(name, 'test_decoding', false) FROM pg_settings WHERE name = 'output_plugin_libraries'");
             PgConnections.rows(
                     connection,
                     "SELECT pg_copy_logical_replication_slot("

@@ -11,16 +11,19 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.SortedSet;
 import java.util.TreeSet;
+import java.util.regex.Pattern;
 
 /** What the databases need of a new version, read from the running server. Calls block. */
 record Requirements(
         SortedSet<String> extensions,
         SortedSet<String> libraries,
+        SortedSet<String> plugins,
         SortedSet<String> functions,
         SortedSet<String> icuVersions,
         long catalogBytes,
         long largeObjects,
         long subscriptions) {
+    private static final Pattern LIST_ENTRY = Pattern.compile("\"[^\"]*\"|[^,\\s]+");
     private static final String ICU_VERSION =
             "SELECT pg_collation_actual_version(oid) FROM pg_collation WHERE collname = 'und-x-icu'";
     private static final String QUERY =
@@ -28,6 +31,7 @@ record Requirements(
             SELECT 'extension', extname::text FROM pg_extension
             UNION SELECT 'library', probin FROM pg_proc WHERE probin IS NOT NULL AND oid >= 16384
             UNION SELECT 'library', plugin::text FROM pg_replication_slots WHERE plugin IS NOT NULL
+            UNION SELECT 'plugin', plugin::text FROM pg_replication_slots WHERE plugin IS NOT NULL AND NOT temporary
             UNION SELECT 'function', quote_literal(probin) || ', ' || quote_literal(prosrc) FROM pg_proc WHERE probin IS NOT NULL AND oid >= 16384
             UNION SELECT 'bytes', sum(pg_relation_size(oid))::text FROM pg_class WHERE oid < 16384 AND relname !~ '^pg_largeobject(_loid|$)'
             UNION SELECT 'large', count(*)::text FROM pg_largeobject_metadata
@@ -55,6 +59,7 @@ record Requirements(
         return new Requirements(
                 found.getOrDefault("extension", new TreeSet<>()),
                 found.getOrDefault("library", new TreeSet<>()),
+                found.getOrDefault("plugin", new TreeSet<>()),
                 found.getOrDefault("function", new TreeSet<>()),
                 found.getOrDefault("icu", new TreeSet<>()),
                 bytes,
@@ -71,7 +76,7 @@ record Requirements(
         return unmet;
     }
 
-    /** The extensions, libraries and replication origins that it lacks. */
+    /** The extensions, libraries, output plugins and replication origins that the server lacks. */
     List<String> missingIn(Queries server, int major) throws SQLException {
         List<String> unmet = new ArrayList<>();
         List<String> available = server.column("SELECT name FROM pg_available_extensions");
@@ -94,11 +99,34 @@ record Requirements(
         if (unmet.isEmpty()) {
             missingFunction(server, major).ifPresent(unmet::add);
         }
+        unmet.addAll(forbiddenPlugins(server, major));
         unmet.addAll(
                 server.column(
                         "SELECT name || ' is ' || setting || ', but each subscription needs one. Raise it to %1$d' FROM pg_settings WHERE name = 'max_active_replication_origins' AND current_setting('max_active_replication_origins', true)::int < %1$d"
                                 .formatted(subscriptions)));
         return unmet;
+    }
+
+    /** A minor release without {@code output_plugin_libraries} admits every plugin. */
+    private List<String> forbiddenPlugins(Queries server, int major) throws SQLException {
+        List<String> forbidden = new ArrayList<>();
+        for (String list :
+                server.column(
+                        "SELECT setting FROM pg_settings WHERE name = 'output_plugin_libraries'")) {
+            List<String> admitted =
+                    LIST_ENTRY
+                            .matcher(list)
+                            .results()
+                            .map(entry -> entry.group().replace("\"", ""))
+                            .toList();
+            plugins.stream()
+                    .filter(plugin -> !admitted.contains(plugin))
+                    .forEach(plugin ->
+                            forbidden.add(
+                                    "a logical slot uses the plugin %s, but PostgreSQL %d admits only those in output_plugin_libraries ('%s'). Add it to that parameter, or drop the slot"
+                                            .formatted(plugin, major, list)));
+        }
+        return forbidden;
     }
 
     /** pg_upgrade keeps an extension's old version, whose C functions the new library may lack. */

@@ -73,13 +73,14 @@ final class UpgradeCheck {
                     "it has Citus, whose groups must all change together, with steps of Citus's own");
         }
         requireVolumes(SPARE_BYTES + CATALOG_COPIES * needed.catalogBytes());
-        ArchiveCheck.run(server, major, takesBackups, obstacles, notes);
+        notes.addAll(VersionNotes.of(config.parameters(), old.major(), major));
         if (order.leads()) {
             checkPrimary(old);
         }
         shelf.open();
         try (Sandbox sandbox = new Sandbox(config, shelf, old.superuser(), order.cancellation())) {
             sandbox.initdb(old, major, shelf.next());
+            ArchiveCheck.run(server, shelf.next(), takesBackups, obstacles, notes);
             DataFormat.mustMatch(config, shelf.live(), shelf.next());
             sandbox.visit(
                     shelf.next(),

@@ -143,12 +143,14 @@ public final class VolumeUpgrade {
                 .addKeyValue("to", major)
                 .log("checking the data for the upgrade");
         Survey survey = survey();
-        archive(major, takesBackups);
+        VersionNotes.of(config.parameters(), survey.old.major(), major)
+                .forEach(VolumeUpgrade::warn);
         String oldIdentifier = identifier(live);
         Path next = shelf.files().next();
         try (Sandbox sandbox =
                 new Sandbox(config, shelf.files(), survey.old.superuser(), cancellation)) {
             sandbox.initdb(survey.old, major, next);
+            archive(next, takesBackups);
             sandbox.visit(
                     next,
                     List.of(),
@@ -225,7 +227,7 @@ public final class VolumeUpgrade {
     }
 
     /** The old backups need the last WAL, which a crashed server hasn't archived. */
-    private void archive(int major, boolean takesBackups) throws IOException {
+    private void archive(Path next, boolean takesBackups) throws IOException {
         PgPrograms programs = new PgPrograms(config::files);
         Optional<String> former = ServerSettings.archiveCommand(programs, config);
         List<String> obstacles = new ArrayList<>();
@@ -233,12 +235,12 @@ public final class VolumeUpgrade {
         String command = config.parameters().getOrDefault("archive_command", "");
         String library = config.parameters().getOrDefault("archive_library", "");
         ArchiveCheck.check(
-                new ArchiveCheck.Archiver(command, library), major, takesBackups, obstacles, notes);
+                new ArchiveCheck.Archiver(command, library), next, takesBackups, obstacles, notes);
         refuse(obstacles);
         if (former.isPresent() && !former.get().equals(command)) {
             ArchiveCheck.check(
                     new ArchiveCheck.Archiver(former.get(), library),
-                    major,
+                    next,
                     takesBackups,
                     obstacles,
                     notes);
