@@ -16,14 +16,21 @@ import io.kumki.agent.ha.model.PermanentSlot;
 import io.kumki.agent.ha.model.SlotChange;
 import io.kumki.agent.ha.model.StandbyTarget;
 import io.kumki.agent.ha.model.Upstream;
+import io.kumki.agent.postgres.files.ControlFile;
 import io.kumki.agent.postgres.process.ShutdownListener;
 import io.kumki.agent.postgres.process.StopMode;
 import io.kumki.agent.postgres.programs.Cancellation;
+import io.kumki.agent.postgres.programs.PgPrograms;
 import io.kumki.dcs.cluster.ParameterChange;
+import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.sql.Connection;
+import java.sql.SQLException;
+import java.sql.Statement;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.TreeMap;
 import java.util.stream.Stream;
@@ -34,21 +41,21 @@ import org.junit.jupiter.params.provider.ValueSource;
 /**
  * One life of a server of each supported major: what differs between them is the control file, the
  * monitoring query, names and ranges of parameters and recovery settings. The servers come from
- * Debian or {@code tools/deps/fetch-postgres-majors}; one that is missing is skipped by name.
+ * Debian or {@code tools/deps/fetch-all}. The test of a missing one is skipped, and says so.
  */
 class MajorsIT {
 
     @ParameterizedTest(name = "PostgreSQL {0}")
     @ValueSource(ints = {12, 13, 14, 15, 16, 17, 18})
-    void livesItsWholeLife(int major, @TempDir Path directory) {
+    void livesItsWholeLife(int major, @TempDir Path directory) throws Exception {
         Optional<Path> programs = programs(major);
         assumeTrue(
                 programs.isPresent(),
                 () ->
                         "NOT TESTED: there is no PostgreSQL "
                                 + major
-                                + " here; get it with tools/deps/fetch-postgres-majors");
-        Map<String, String> logical = Map.of("wal_level", "logical", "hot_standby_feedback", "on");
+                                + " here; get it with tools/deps/fetch-all");
+        Map<String, String> logical = forLogicalSlots(major);
         try (ServerFixture pg = new ServerFixture(directory, "pg", logical, programs);
                 ServerFixture other = new ServerFixture(directory, "other", logical, programs)) {
             isCreatedAndSeen(pg.bootstrapped(), major);
@@ -60,6 +67,17 @@ class MajorsIT {
         }
     }
 
+    /** PostgreSQL 19 turns logical decoding on by itself. */
+    private static Map<String, String> forLogicalSlots(int major) {
+        return Map.of(
+                "wal_level",
+                major >= 19 ? "replica" : "logical",
+                "hot_standby_feedback",
+                "on",
+                "max_standby_streaming_delay",
+                "-1");
+    }
+
     private static void isCreatedAndSeen(ServerFixture pg, int major) {
         LocalServer seen = pg.observe();
         assertThat(seen.postmaster()).isEqualTo(Postmaster.RUNNING);
@@ -68,15 +86,22 @@ class MajorsIT {
         assertThat(primary.info().version() / 10_000).isEqualTo(major);
         assertThat(primary.timeline()).isEqualTo(1);
         assertThat(seen.pendingRestart()).isEmpty();
+        assertThat(
+                        pg.query(
+                                "SELECT setting = boot_val FROM pg_settings WHERE name = 'max_locks_per_transaction'"))
+                .as("the agent's default is the server's")
+                .isEqualTo("t");
     }
 
-    /** Each wrong one is left out or corrected; the right ones beside them take effect. */
+    /** Each wrong parameter is left out or corrected, and the right ones take effect. */
     private static void takesParametersOfItsMajorAndNoOthers(ServerFixture pg, int major) {
         await(
                 pg.server.applyConfiguration(
                         pg.config(
                                 Map.of(
-                                        "wal_level", "logical",
+                                        "wal_level",
+                                                Objects.requireNonNull(
+                                                        forLogicalSlots(major).get("wal_level")),
                                         "work_mem", "5MB",
                                         "max_connections", "120",
                                         "wal_keep_segments", "4",
@@ -106,7 +131,7 @@ class MajorsIT {
                 .formatted(name, setting);
     }
 
-    /** Each major has its own set of them. */
+    /** Each major has its own set of timeouts. */
     private static void ignoresTheUsersTimeouts(ServerFixture pg) {
         String timeouts =
                 "SELECT string_agg(name, ' ') FROM pg_settings WHERE name IN ('lock_timeout', 'idle_session_timeout', 'transaction_timeout')";
@@ -147,8 +172,9 @@ class MajorsIT {
                 .isEmpty();
     }
 
-    /** The files of slots, the comparison of logs and what a promotion keeps. */
-    private static void aStandbyTakesOverWithItsLogicalSlot(ServerFixture pg, ServerFixture other) {
+    /** Covers the files of slots, the comparison of WAL, and what a promotion keeps. */
+    private static void aStandbyTakesOverWithItsLogicalSlot(ServerFixture pg, ServerFixture other)
+            throws Exception {
         expectDone(pg.server.stop(StopMode.FAST, Optional.of(LIMIT), ShutdownListener.NONE));
         pg.copyTo(other);
         expectDone(pg.server.startAsPrimary(LIMIT, new Cancellation()));
@@ -168,14 +194,56 @@ class MajorsIT {
                 assertThat(other.query("SELECT pg_last_wal_replay_lsn() >= '" + end + "'"))
                         .isEqualTo("t"));
         assertThat(await(other.server.assess(primary))).isInstanceOf(Divergence.None.class);
+        readsItsControlFileItself(other);
 
-        expectDone(pg.server.stop(StopMode.IMMEDIATE, Optional.of(LIMIT), ShutdownListener.NONE));
-        expectDone(other.server.promote(LIMIT, new Cancellation()));
+        try (Connection reader = other.connect()) {
+            blocksTheReplayWithACursor(reader, pg, other);
+            expectDone(
+                    pg.server.stop(StopMode.IMMEDIATE, Optional.of(LIMIT), ShutdownListener.NONE));
+            expectDone(other.server.promote(LIMIT, new Cancellation()));
+            assertThat(reader.isValid(60)).isFalse();
+        }
         other.observeUntil(LocalServer::primary);
         assertThat(
                         other.query(
                                 "SELECT string_agg(data, ' ') FROM pg_logical_slot_get_changes('feed', NULL, NULL)"))
                 .contains("4711");
+    }
+
+    /** Only complete installations have pg_controldata. Without it, the reading must still work. */
+    private static void readsItsControlFileItself(ServerFixture pg) throws IOException {
+        PgPrograms programs = new PgPrograms(pg.config::files);
+        ControlFile own = ControlFile.read(programs, pg.dataDir());
+        assertThat(own.values()).doesNotContainKey("Catalog version number");
+        if (Files.exists(Path.of(programs.path("pg_controldata")))) {
+            assertThat(withoutZeros(ControlFile.print(programs, pg.dataDir())))
+                    .containsAllEntriesOf(withoutZeros(own));
+        }
+    }
+
+    /** PostgreSQL 19 pads its WAL positions. */
+    private static Map<String, String> withoutZeros(ControlFile control) {
+        Map<String, String> values = new TreeMap<>(control.values());
+        values.replaceAll((_, value) -> value.replaceFirst("/0+(?=.)", "/"));
+        return values;
+    }
+
+    /** The replay of the vacuum waits for the page that the cursor has pinned. */
+    private static void blocksTheReplayWithACursor(
+            Connection reader, ServerFixture pg, ServerFixture standby) throws SQLException {
+        try (Statement statement = reader.createStatement()) {
+            statement.execute(
+                    "BEGIN ISOLATION LEVEL READ COMMITTED; DECLARE pinning CURSOR FOR TABLE public.rows; FETCH pinning");
+        }
+        pg.sql(
+                "BEGIN; INSERT INTO public.rows VALUES (0); ROLLBACK",
+                "VACUUM FREEZE public.rows",
+                "CHECKPOINT");
+        await().untilAsserted(() ->
+                assertThat(
+                                standby.query(
+                                        "SELECT wait_event FROM pg_stat_activity WHERE backend_type = 'startup'"))
+                        .startsWith("Buffer"));
     }
 
     private static Optional<Path> programs(int major) {
@@ -185,7 +253,7 @@ class MajorsIT {
                         fetched == null || fetched.isEmpty()
                                 ? "/var/tmp/kumki-postgres-majors"
                                 : fetched);
-        return Stream.of(Path.of("/usr/lib/postgresql"), directory)
+        return Stream.of(Path.of("/usr/lib/postgresql"), directory, NewestPrograms.HOME)
                 .map(parent -> parent.resolve(Integer.toString(major)).resolve("bin"))
                 .filter(bin -> Files.isExecutable(bin.resolve("postgres")))
                 .findFirst();
