@@ -39,11 +39,11 @@
          and its generated code needs protobuf 3.25. -->
     <vertx.version>5.1.6</vertx.version>
     <vertx-grpc.version>5.1.2</vertx-grpc.version>
-    <netty.version>4.2.17.Final</netty.version>
+    <netty.version>4.2.20.Final</netty.version>
     <grpc.version>1.85.1</grpc.version>
     <jetcd.version>0.8.7</jetcd.version>
     <protobuf.version>3.25.9</protobuf.version>
-    <guava.version>33.6.0-jre</guava.version>
+    <guava.version>33.8.0-jre</guava.version>
 
     <micrometer.version>1.17.2</micrometer.version>
     <!-- the version that Micrometer's registry depends on -->
@@ -51,8 +51,8 @@
     <jackson.version>2.22.4</jackson.version>
     <json-schema-validator.version>2.0.8</json-schema-validator.version>
     <snakeyaml.version>2.7</snakeyaml.version>
-    <postgresql.version>42.7.14</postgresql.version>
-    <bouncycastle.version>1.84</bouncycastle.version>
+    <postgresql.version>42.7.15</postgresql.version>
+    <bouncycastle.version>1.87</bouncycastle.version>
     <picocli.version>4.7.7</picocli.version>
     <slf4j.version>2.0.20</slf4j.version>
     <checker-qual.version>3.55.1</checker-qual.version>
