@@ -74,8 +74,11 @@ else
     clients+=,http://0.0.0.0:2379 peers+=,http://0.0.0.0:2380
 fi
 # The certificate names the Services, but a peer connects from its pod's address.
+# etcd 3.6 renamed the flag that allows this, and 3.7 refuses its old name.
+any_address=peer-skip-client-san-verification
+[[ $(etcd --help 2>&1) == *" --$any_address "* ]] || any_address=experimental-$any_address
 exec etcd --name "$POD" --data-dir $volume/data --auto-compaction-retention 1 --listen-metrics-urls http://0.0.0.0:2381 \
     --listen-client-urls "$clients" --advertise-client-urls "$scheme://$own:$client_port" \
     --listen-peer-urls "$peers" --initial-advertise-peer-urls "$scheme://$own:$peer_port" \
     --{,peer-}client-cert-auth --{,peer-}trusted-ca-file=$keys/etcd-ca.crt --{,peer-}cert-file=$keys/etcd.crt --{,peer-}key-file=$keys/etcd.key \
-    --experimental-peer-skip-client-san-verification --initial-cluster "$cluster" --initial-cluster-state "$state"
+    "--$any_address" --initial-cluster "$cluster" --initial-cluster-state "$state"
