@@ -1,5 +1,6 @@
 {{- /*
-Refuses a number where text is meant, because YAML reads 012345 as 5349, and 17.0 as 17. This file makes no object.
+Refuses a number as a password or a similar text, because YAML reads 012345 as 5349. This file makes no object.
+An image's tag may be a whole number, because a misread tag fails visibly.
 A number from --set is exact, and has the kind int64. One that the release already uses stays valid.
 */}}
 {{- $name := include "kumki.name" . }}
@@ -7,10 +8,7 @@ A number from --set is exact, and has the kind int64. One that the release alrea
 {{- $secret := list "v1" "Secret" (include "kumki.secret" .) }}
 {{- $texts := dict
   "database.password" (append $secret .Values.database.password)
-  "database.userPassword" (append $secret .Values.database.userPassword)
-  "image.tag" (append $members .Values.image.tag)
-  "etcd.image.tag" (list "apps/v1" "StatefulSet" (print $name "-etcd") .Values.etcd.image.tag)
-  "postgrest.image.tag" (list "apps/v1" "Deployment" (print $name "-postgrest") .Values.postgrest.image.tag) }}
+  "database.userPassword" (append $secret .Values.database.userPassword) }}
 {{- range $option, $value := .Values.walg.options }}
 {{- if regexMatch "(?i)(pass|passphrase|key|secret|token|account|bucket|container|user|stanza|[-_]id)$" $option }}
 {{- $_ := set $texts (print "walg.options." $option) (append $members $value) }}

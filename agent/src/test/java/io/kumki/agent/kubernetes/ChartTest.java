@@ -324,7 +324,6 @@ class ChartTest {
             strings = {
                 "database: {password: 012345}",
                 "database: {userPassword: 000}",
-                "image: {tag: 17.0}",
                 "walg: {options: {repo1-cipher-pass: 1e5}}"
             })
     void aNumberIsRefusedWhereTextIsMeant(String values, @TempDir Path directory) throws Exception {
@@ -332,6 +331,25 @@ class ChartTest {
 
         assertThat(Helm.run("template", "shop", Helm.CHART, "-f", file.toString()).output())
                 .contains("put it in quotes");
+    }
+
+    @ParameterizedTest
+    @ValueSource(
+            strings = {
+                "image: {tag: %s}",
+                "etcd: {image: {tag: %s}}",
+                "postgrest: {enabled: true, image: {tag: %s}}"
+            })
+    void aTagMayBeAWholeNumberButNoFraction(String values, @TempDir Path directory)
+            throws Exception {
+        Path whole = Files.writeString(directory.resolve("whole.yml"), values.formatted(20261218));
+        Path fraction =
+                Files.writeString(directory.resolve("fraction.yml"), values.formatted("1.10"));
+
+        assertThat(Helm.run("template", "shop", Helm.CHART, "-f", whole.toString()).output())
+                .containsPattern("image: \".*:20261218\"");
+        assertThat(Helm.run("template", "shop", Helm.CHART, "-f", fraction.toString()).output())
+                .contains("tag", "integer");
     }
 
     @ParameterizedTest
