@@ -106,7 +106,7 @@ COPY agent/pom.xml agent/
 COPY ctl/pom.xml ctl/
 COPY image/pom.xml image/
 COPY tools/pom.xml tools/
-RUN [ -n "$DISTRIBUTION" ] || mvn -B -ntp -q -Dquick -DskipTests -Pdistribution -Ddistribution.lib=/tmp/lib -pl agent,ctl -am package
+RUN [ -n "$DISTRIBUTION" ] || mvn -B -ntp -q -Dquick -DskipTests -Pdistribution,components -Ddistribution.lib=/tmp/lib -pl agent,ctl -am package
 # Without packaging/image, so that a changed entry point doesn't run Maven again.
 COPY --from=sources /src .
 # The class archives name path, size and time of each jar: they are made where the jars will be, with the Java that will
@@ -114,6 +114,7 @@ COPY --from=sources /src .
 RUN set -eux; \
     [ -n "$DISTRIBUTION" ] || MVN_ARGS=-Dquick KUMKI_CLASS_ARCHIVES=no tools/build/make-distribution; \
     cp -r "${DISTRIBUTION:-target/kumki}" /opt/kumki; \
+    [ -f /opt/kumki/kumki.cdx.json ] || { echo "the distribution has no list of components; run make build while Maven is online" >&2; exit 1; }; \
     find /opt/kumki -exec touch -d 2026-01-01T00:00:00Z {} +; \
     JAVA_HOME=/opt/java-25 /opt/kumki/lib/make-class-archives; \
     mkdir -p /opt/own/lib /opt/own/bin; \

@@ -490,6 +490,38 @@
         </plugins>
       </build>
     </profile>
+    <!-- tools/build/make-distribution: the CycloneDX list of those jars -->
+    <profile>
+      <id>components</id>
+      <build>
+        <plugins>
+          <plugin>
+            <groupId>org.cyclonedx</groupId>
+            <artifactId>cyclonedx-maven-plugin</artifactId>
+            <version>2.9.3</version>
+            <inherited>false</inherited>
+            <executions>
+              <execution>
+                <phase>package</phase>
+                <goals>
+                  <goal>makeAggregateBom</goal>
+                </goals>
+                <configuration>
+                  <projectType>application</projectType>
+                  <includeProvidedScope>false</includeProvidedScope>
+                  <includeSystemScope>false</includeSystemScope>
+                  <includeTestScope>false</includeTestScope>
+                  <outputReactorProjects>false</outputReactorProjects>
+                  <outputFormat>json</outputFormat>
+                  <outputName>kumki.cdx</outputName>
+                  <skipAttach>true</skipAttach>
+                </configuration>
+              </execution>
+            </executions>
+          </plugin>
+        </plugins>
+      </build>
+    </profile>
     <!-- Everything that fails a build for style or safety. -Dquick leaves it out;
          CI runs it once, through tools/test/lint. -->
     <profile>
