@@ -189,7 +189,7 @@ final class MemberChecks {
                     Check.pooler.note(
                             "the PgBouncer of "
                                     + name
-                                    + " is older than 1.21, so drivers that name their prepared statements get errors",
+                                    + " is older than 1.22, so drivers that name their prepared statements get errors",
                             "Install a newer one from Debian 13 or PostgreSQL's own package repository, or see docs/tasks/pooler.md."));
         }
     }

@@ -25,11 +25,7 @@ record PgBouncerProgram(String path, int version) {
 
     static PgBouncerProgram at(String path) throws IOException {
         ProgramRun run = Programs.run(ProgramCall.of(List.of(path, "--version")).within(LIMIT));
-        Matcher found = VERSION.matcher(run.stdout());
-        int version =
-                found.find()
-                        ? Integer.parseInt(found.group(1)) * 100 + Integer.parseInt(found.group(2))
-                        : 0;
+        int version = versionIn(run.stdout());
         if (KnownVersions.PGBOUNCER
                 .oldest()
                 .isNewerThan(Version.of(version / 100, version % 100))) {
@@ -38,6 +34,14 @@ record PgBouncerProgram(String path, int version) {
                             .formatted(path, KnownVersions.PGBOUNCER.oldest(), run.summary()));
         }
         return new PgBouncerProgram(path, version);
+    }
+
+    /** Zero if the text names no version of PgBouncer. */
+    static int versionIn(String text) {
+        Matcher found = VERSION.matcher(text);
+        return found.find()
+                ? Integer.parseInt(found.group(1)) * 100 + Integer.parseInt(found.group(2))
+                : 0;
     }
 
     boolean hasAuthDatabase() {

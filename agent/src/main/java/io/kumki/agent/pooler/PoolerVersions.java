@@ -21,7 +21,6 @@ final class PoolerVersions {
 
     private static final Logger LOG = LoggerFactory.getLogger(PoolerVersions.class);
 
-    private static final Pattern VERSION = Pattern.compile("PgBouncer (\\d+)\\.(\\d+)");
     private static final Pattern PORT = Pattern.compile("(?m)^listen_port = (\\d+)$");
 
     /**
@@ -87,11 +86,11 @@ final class PoolerVersions {
     private static int ask(Path socket) throws IOException {
         try (AdminConsole admin = new AdminConsole(socket)) {
             String answer = admin.run("SHOW VERSION").toString();
-            Matcher found = VERSION.matcher(answer);
-            if (!found.find()) {
+            int version = PgBouncerProgram.versionIn(answer);
+            if (version == 0) {
                 throw new IOException("PgBouncer reports no version: " + answer);
             }
-            return Integer.parseInt(found.group(1)) * 100 + Integer.parseInt(found.group(2));
+            return version;
         }
     }
 }

@@ -149,7 +149,7 @@ abstract class EverydayPooling extends PooledCluster {
                                         "doctor --skip leader,standbys,sync,disk,etcd,certificates"))
                 .contains(
                         "the pooler of n2: pg_dump has used",
-                        "the PgBouncer of n1 is older than 1.21");
+                        "the PgBouncer of n1 is older than 1.22");
     }
 
     @Test

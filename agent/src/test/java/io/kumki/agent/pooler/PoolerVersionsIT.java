@@ -73,7 +73,9 @@ class PoolerVersionsIT {
             try (Connection client = pooler.connect("");
                     AdminConsole admin = pooler.console()) {
                 assertThat(query(client, "SELECT 1")).isEqualTo("1");
-                assertThat(admin.run("SHOW CONFIG").stream().map(row -> row.get("key")))
+                assertThat(
+                                admin.run("SHOW CONFIG").stream()
+                                        .map(row -> row.getOrDefault("key", "")))
                         .containsAll(names(pooler.settingsFile()))
                         .containsAll(WaitLimits.USUAL.keySet());
                 for (Map.Entry<String, Set<String>> command : AdminConsole.COLUMNS.entrySet()) {

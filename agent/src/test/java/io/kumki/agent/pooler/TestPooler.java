@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import io.kumki.agent.config.PoolerSettings;
+import io.kumki.agent.postgres.NewestPrograms;
 import io.kumki.agent.postgres.ServerFixture;
 import io.kumki.config.HostPort;
 import io.kumki.dcs.FreePort;
@@ -24,7 +25,7 @@ import java.util.TreeMap;
 final class TestPooler implements AutoCloseable {
 
     static final Path OLDEST = Path.of("/usr/sbin/pgbouncer");
-    static final Path NEWEST = Path.of("/var/tmp/kumki-newest/pooler/pgbouncer");
+    static final Path NEWEST = NewestPrograms.PGBOUNCER;
 
     private final HostPort listen = new HostPort("127.0.0.1", FreePort.next());
     private final Problems problems = new Problems();

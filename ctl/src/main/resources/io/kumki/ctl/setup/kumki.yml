@@ -57,7 +57,7 @@ postgresql:
       sslrootcert: {{tls}}/ca.crt
 {{server}}
 
-# Most drivers need PgBouncer 1.21 or newer. Keep this section the same on all members.
+# Most drivers need PgBouncer 1.22 or newer. Keep this section the same on all members.
 pgbouncer:
   enabled: {{pooler}}
   listen: 0.0.0.0:6432
