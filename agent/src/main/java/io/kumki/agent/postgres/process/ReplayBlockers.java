@@ -24,7 +24,8 @@ public record ReplayBlockers(Heartbeat heartbeat) {
 
     /**
      * PostgreSQL 12 has no wait event for a snapshot, and shows that wait only in the process
-     * title. PostgreSQL 19 has renamed {@code BufferPin} to {@code BufferCleanup}.
+     * title. PostgreSQL 19 has renamed {@code BufferPin} to {@code BufferCleanup}. It also promotes
+     * only after every session has passed a {@code ProcSignalBarrier}.
      */
     private static String statement(Duration spared, boolean titleShowsWait) {
         return String.format(
@@ -40,7 +41,7 @@ public record ReplayBlockers(Heartbeat heartbeat) {
                     WHEN replay.wait_event_type = 'Lock' THEN a.pid IN (
                       SELECT held.pid FROM locks held JOIN locks wanted USING (database, relation)
                       WHERE held.granted AND NOT wanted.granted AND wanted.pid = replay.pid)
-                    WHEN replay.wait_event IN ('BufferPin', 'BufferCleanup', 'RecoveryConflictTablespace')
+                    WHEN replay.wait_event IN ('BufferPin', 'BufferCleanup', 'RecoveryConflictTablespace', 'ProcSignalBarrier')
                       THEN a.pid IN (SELECT pid FROM locks WHERE locktype = 'virtualxid')
                     WHEN replay.wait_event = 'RecoveryConflictSnapshot' OR replay.wait_event IS NULL AND %b
                       THEN a.backend_xmin IS NOT NULL
