@@ -64,8 +64,8 @@ class DumpIT {
     private void errorsThatLoseNoRowsCanBeSkipped() throws Exception {
         inShop(
                 """
-                CREATE FUNCTION total() RETURNS bigint LANGUAGE sql AS 'SELECT count(*) FROM orders';
-                CREATE MATERIALIZED VIEW totals AS SELECT total();
+                SET shop.only_in_this_session = 1;
+                CREATE MATERIALIZED VIEW totals AS SELECT current_setting('shop.only_in_this_session');
                 CREATE SUBSCRIPTION feed CONNECTION 'host=/nowhere' PUBLICATION p WITH (connect = false);
                 CREATE ROLE analyst;
                 GRANT SELECT ON orders TO analyst

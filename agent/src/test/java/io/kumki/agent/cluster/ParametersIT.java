@@ -137,22 +137,22 @@ class ParametersIT {
         TestNode primary = cluster.leader();
         TestNode standby = cluster.others(primary).getFirst();
 
-        patch(primary, limits(60, 10, 12, 5, 80));
+        patch(primary, limits(60, 10, 12, 5, 160));
         awaitPending(standby);
         restart(standby);
-        assertThat(values(standby)).containsExactly("60", "10", "12", "5", "80");
+        assertThat(values(standby)).containsExactly("60", "10", "12", "5", "160");
         assertThat(standby.json("/patroni").has("pending_restart")).isFalse();
         awaitPending(primary);
         restart(primary);
         cluster.awaitHealthy();
-        assertThat(values(primary)).containsExactly("60", "10", "12", "5", "80");
+        assertThat(values(primary)).containsExactly("60", "10", "12", "5", "160");
 
         patch(primary, limits(40, 6, 8, 0, 64));
         awaitPending(standby);
         // too early: the primary still runs with the larger values
         restart(standby);
         cluster.awaitHealthy();
-        assertThat(values(standby)).containsExactly("60", "10", "12", "5", "80");
+        assertThat(values(standby)).containsExactly("60", "10", "12", "5", "160");
         awaitPending(standby);
         restart(primary);
         cluster.awaitHealthy();

@@ -142,7 +142,7 @@ class RoutineIT {
     }
 
     private void raisesAndLowersLimits() throws Exception {
-        ctl(0, "edit-config -p max_connections=45 -p max_locks_per_transaction=80");
+        ctl(0, "edit-config -p max_connections=45 -p max_locks_per_transaction=160");
         assertThat(ctl(0, "restart --rolling --pending"))
                 .containsSubsequence(
                         "Restarting the standby",
@@ -150,7 +150,7 @@ class RoutineIT {
                         "Restarting the standby");
         assertThat(cluster.awaitLeader(LIMIT).logText()).contains("the poolers hold their clients");
         assertAllHave("max_connections", "45");
-        assertAllHave("max_locks_per_transaction", "80");
+        assertAllHave("max_locks_per_transaction", "160");
     }
 
     private void stopsAtRefusedValue() throws Exception {

@@ -17,6 +17,7 @@ import io.kumki.agent.ha.model.SlotChange;
 import io.kumki.agent.ha.model.StandbyTarget;
 import io.kumki.agent.ha.model.Upstream;
 import io.kumki.agent.postgres.files.ControlFile;
+import io.kumki.agent.postgres.files.ControlFileIT;
 import io.kumki.agent.postgres.process.ShutdownListener;
 import io.kumki.agent.postgres.process.StopMode;
 import io.kumki.agent.postgres.programs.Cancellation;
@@ -216,16 +217,8 @@ class MajorsIT {
         ControlFile own = ControlFile.read(programs, pg.dataDir());
         assertThat(own.values()).doesNotContainKey("Catalog version number");
         if (Files.exists(Path.of(programs.path("pg_controldata")))) {
-            assertThat(withoutZeros(ControlFile.print(programs, pg.dataDir())))
-                    .containsAllEntriesOf(withoutZeros(own));
+            ControlFileIT.assertSame(own, ControlFile.print(programs, pg.dataDir()));
         }
-    }
-
-    /** PostgreSQL 19 pads its WAL positions. */
-    private static Map<String, String> withoutZeros(ControlFile control) {
-        Map<String, String> values = new TreeMap<>(control.values());
-        values.replaceAll((_, value) -> value.replaceFirst("/0+(?=.)", "/"));
-        return values;
     }
 
     /** The replay of the vacuum waits for the page that the cursor has pinned. */

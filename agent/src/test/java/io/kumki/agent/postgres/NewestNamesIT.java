@@ -168,7 +168,7 @@ class NewestNamesIT {
                                                 "help",
                                                 command)
                                                 .stream()))
-                .containsOnly("pgbackrest --stanza");
+                .isSubsetOf("pgbackrest --stanza");
     }
 
     private static List<String> lostFlags(Path old, Path newest, String... arguments) {

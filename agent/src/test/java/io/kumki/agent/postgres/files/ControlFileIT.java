@@ -7,10 +7,12 @@ import io.kumki.agent.postgres.programs.PgPrograms;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.Map;
+import java.util.TreeMap;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-class ControlFileIT {
+public class ControlFileIT {
 
     @Test
     void readsTheSameAsPgControldata(@TempDir Path directory) throws IOException {
@@ -19,8 +21,7 @@ class ControlFileIT {
 
             ControlFile own = ControlFileLayout.read(pg.dataDir()).orElseThrow();
 
-            assertThat(ControlFile.print(programs, pg.dataDir()).values())
-                    .containsAllEntriesOf(own.values());
+            assertSame(own, ControlFile.print(programs, pg.dataDir()));
         }
     }
 
@@ -35,5 +36,17 @@ class ControlFileIT {
 
             assertThat(ControlFileLayout.read(directory.resolve("copy"))).isEmpty();
         }
+    }
+
+    /** Each value that the agent has read itself must be the one that pg_controldata prints. */
+    public static void assertSame(ControlFile own, ControlFile printed) {
+        assertThat(withoutZeros(printed)).containsAllEntriesOf(withoutZeros(own));
+    }
+
+    /** PostgreSQL 19 pads its WAL positions. */
+    private static Map<String, String> withoutZeros(ControlFile control) {
+        Map<String, String> values = new TreeMap<>(control.values());
+        values.replaceAll((_, value) -> value.replaceFirst("/0+(?=.)", "/"));
+        return values;
     }
 }

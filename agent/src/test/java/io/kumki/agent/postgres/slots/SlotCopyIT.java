@@ -103,6 +103,8 @@ class SlotCopyIT {
                         + " AND restart_lsn > '"
                         + position
                         + "' AND (pg_stat_file('pg_logical/snapshots/'"
-                        + " || replace(restart_lsn::text, '/', '-') || '.snap', true)).size > 0");
+                        + " || "
+                        + SlotCopier.SNAPSHOT_FILE
+                        + ", true)).size > 0");
     }
 }
