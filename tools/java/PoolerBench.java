@@ -49,7 +49,7 @@ public class PoolerBench {
 
     /**
      * Arguments: distribution, directory for data, command prefix that drops root, and PgBouncer
-     * 1.21 or newer.
+     * 1.22 or newer.
      */
     public static void main(String[] args) throws Exception {
         LocalCluster cluster =
