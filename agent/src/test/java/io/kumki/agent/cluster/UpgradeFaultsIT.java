@@ -11,70 +11,77 @@ import java.sql.Connection;
 import java.time.Duration;
 import java.util.EnumSet;
 import java.util.List;
+import java.util.concurrent.TimeUnit;
 import org.awaitility.Awaitility;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
 
-/** An agent is killed at each step of an upgrade, and started again. */
+/**
+ * The agents of the leader and of a standby are killed at each step of an upgrade, and started
+ * again. Each attempt needs a costly check, so faults share an attempt where they can.
+ */
 class UpgradeFaultsIT {
-    private static final List<UpgradeJob> STEPS =
-            List.copyOf(EnumSet.range(UpgradeJob.PREPARE, UpgradeJob.FINISH));
+    private int major = 15;
+    private long rows;
 
     @Test
-    void ofTheLeader() throws Exception {
+    @Timeout(value = 40, unit = TimeUnit.MINUTES)
+    void aKilledAgentLosesNoRowAtAnyStep() throws Exception {
         try (UpgradeCluster it = new UpgradeCluster()) {
-            killAtEachStep(it, it.leader);
-        }
-    }
-
-    @Test
-    void ofAStandby() throws Exception {
-        try (UpgradeCluster it = new UpgradeCluster()) {
-            killAtEachStep(it, it.standby);
-        }
-    }
-
-    private static void killAtEachStep(UpgradeCluster it, TestNode victim) throws Exception {
-        it.holdSeconds = 120; // an agent starts slowly on a busy machine
-        it.start((yaml, _) -> yaml);
-        int major = 15;
-        long rows = 0;
-        for (UpgradeJob step : STEPS) {
-            int target = major == 15 ? 17 : 18;
-            String start = check(it, victim, target, step == UpgradeJob.PREPARE);
-            try (Pgbench load = it.poolers.pgbench(3);
-                    Connection slow = it.poolers.connect(it.reserve)) {
-                if (step == UpgradeJob.HOLD) {
-                    TestPoolers.query(slow, "BEGIN"); // makes that step long enough to be seen
-                }
-                assertThat(it.reserve.send("PATCH", "/procedure", start).orElseThrow().body())
-                        .contains("RUNNING");
-                killAt(it, victim, step);
-                it.await(
-                        "the end of the upgrade",
-                        () -> run(it).path("phase").asText().matches("DONE|FAILED"));
-                boolean committed = step.compareTo(UpgradeJob.INSTALL) >= 0;
-                assertThat(run(it).path("phase").asText())
-                        .as("%s", run(it))
-                        .isEqualTo(committed ? "DONE" : "FAILED");
-                if (committed) {
-                    it.confirm();
-                    major = target;
-                }
-                it.cluster.awaitHealthy();
-                rows += load.finish().assertNoClientNoticed().transactions();
+            it.holdSeconds = 120; // an agent starts slowly on a busy machine
+            it.start((yaml, _) -> yaml);
+            // these steps change no data yet
+            for (UpgradeJob step : EnumSet.range(UpgradeJob.PREPARE, UpgradeJob.STOP)) {
+                attempt(it, List.of(it.leader, it.standby), List.of(step));
             }
-            it.awaitAllOn(major, rows);
-            System.out.printf(
-                    "upgrade-check: %s killed at %s: version %s, all %s rows%n",
-                    victim.name, step, major, rows);
+            for (TestNode victim : List.of(it.standby, it.leader)) {
+                attempt(it, List.of(victim), List.of(UpgradeJob.CONVERT));
+                attempt(it, List.of(victim), List.of(UpgradeJob.LINK));
+                attempt(it, List.of(victim), List.of(UpgradeJob.INSTALL, UpgradeJob.FINISH));
+                it.assertStandbysPassAmcheck(major);
+            }
         }
-        it.assertStandbysPassAmcheck(major);
+    }
+
+    /** Upgrades to the next version under load, and kills the victims at each of these steps. */
+    private void attempt(UpgradeCluster it, List<TestNode> victims, List<UpgradeJob> steps)
+            throws Exception {
+        int target = major == 15 ? 17 : 18;
+        // each of the two members is also killed once during its check
+        String start = check(it, target, steps.contains(UpgradeJob.CONVERT) ? victims : List.of());
+        try (Pgbench load = it.poolers.pgbench(3);
+                Connection slow = it.poolers.connect(it.reserve)) {
+            if (steps.contains(UpgradeJob.HOLD)) {
+                TestPoolers.query(slow, "BEGIN"); // makes that step long enough to be seen
+            }
+            assertThat(it.reserve.send("PATCH", "/procedure", start).orElseThrow().body())
+                    .contains("RUNNING");
+            steps.forEach(step -> killAt(it, victims, step));
+            it.await(
+                    "the end of the upgrade",
+                    () -> run(it).path("phase").asText().matches("DONE|FAILED"));
+            boolean committed = steps.contains(UpgradeJob.INSTALL);
+            assertThat(run(it).path("phase").asText())
+                    .as("%s", run(it))
+                    .isEqualTo(committed ? "DONE" : "FAILED");
+            if (committed) {
+                it.confirm();
+                major = target;
+            }
+            it.cluster.awaitHealthy();
+            rows += load.finish().assertNoClientNoticed().transactions();
+        }
+        it.awaitAllOn(major, rows);
+        System.out.printf(
+                "upgrade-check: %s killed at %s: version %s, all %s rows%n",
+                victims.stream().map(node -> node.name).toList(), steps, major, rows);
     }
 
     /**
+     * @param victims are killed during their checks
      * @return the body that starts the upgrade
      */
-    private static String check(UpgradeCluster it, TestNode victim, int target, boolean kills) {
+    private static String check(UpgradeCluster it, int target, List<TestNode> victims) {
         assertThat(
                         it.reserve
                                 .send(
@@ -86,7 +93,7 @@ class UpgradeFaultsIT {
                                 .orElseThrow()
                                 .body())
                 .contains("CHECKING");
-        if (kills) {
+        for (TestNode victim : victims) {
             it.await(
                     "the check's initdb",
                     () -> Files.exists(UpgradeShelf.of(victim.data()).next()));
@@ -102,7 +109,7 @@ class UpgradeFaultsIT {
         return "{\"start\": " + run(it).path("number") + "}";
     }
 
-    private static void killAt(UpgradeCluster it, TestNode victim, UpgradeJob step) {
+    private static void killAt(UpgradeCluster it, List<TestNode> victims, UpgradeJob step) {
         Awaitility.await()
                 .pollInterval(Duration.ofMillis(20))
                 .atMost(UpgradeCluster.LIMIT.multipliedBy(3))
@@ -112,8 +119,8 @@ class UpgradeFaultsIT {
                     "pg_upgrade's new server",
                     () -> PostmasterPid.runsIn(UpgradeShelf.of(it.leader.data()).next()));
         }
-        victim.killAgent();
-        victim.start();
+        victims.forEach(TestNode::killAgent);
+        victims.forEach(TestNode::start);
     }
 
     private static JsonNode run(UpgradeCluster it) {
