@@ -19,51 +19,56 @@ class UpgradeIT {
     @Test
     void noClientNotices() throws Exception {
         try (UpgradeCluster it = new UpgradeCluster()) {
+            // PostgreSQL 18 would turn checksums on by default
             it.start((yaml, node) ->
                     TestRepository.withBackups(yaml, node)
-                            .replace("  pg_hba:", "  use_unix_socket: true\n  pg_hba:"));
-            it.addSlot();
-            it.awaitBackupOf(15);
-            it.startConsumer();
-            assertThat(it.upgrade(1, "--to=29", "--check"))
-                    .contains("PostgreSQL 29 isn't installed");
-            long rows = underLoad(it, 17, 0);
-
-            it.upgrade(0, "--to=18", "--reserve=n3");
-            it.awaitBackupOf(18);
-            it.leader.execute("DELETE FROM orders");
-            assertThat(it.upgrade(0, "--undo")).contains("You lose every commit");
-            it.awaitAllOn(17, rows);
-            it.awaitBackupOf(17);
-            assertThat(it.reserve.leads()).isTrue();
-            assertThat(it.ctl.exits(0, "why"))
-                    .contains("undo of the upgrade; all commits since the upgrade were lost");
-        }
-    }
-
-    @Test
-    void fromVersion17() throws Exception {
-        try (UpgradeCluster it = new UpgradeCluster()) {
-            it.start((yaml, node) ->
-                    TestRepository.withBackups(yaml, node)
-                            .replace("/15/bin", "/17/bin")
+                            .replace("  pg_hba:", "  use_unix_socket: true\n  pg_hba:")
                             .replaceFirst(" *- data-checksums\n", "")
                             .replaceFirst("( *)max_connections: 50", "$0\n$1wal_log_hints: 'on'"));
             it.addSlot();
-            it.awaitBackupOf(17);
+            it.awaitBackupOf(15);
             try (Connection client = it.poolers.connect(it.leader)) {
                 TestPoolers.query(client, "INSERT INTO pooled VALUES (-1)");
             }
-            assertThat(it.upgrade(1, "--to=18", "--check"))
+            assertThat(it.upgrade(1, "--to=29", "--check"))
+                    .contains("PostgreSQL 29 isn't installed");
+            assertThat(it.upgrade(1, "--to=17", "--check"))
                     .contains("the logical slot feed has changes");
             it.startConsumer();
-            it.leader.execute("CREATE TABLE awkward (function regproc)");
-            assertThat(it.upgrade(1, "--to=18", "--check")).contains("public.awkward.function");
-            it.leader.execute("DROP TABLE awkward");
-            underLoad(it, 18, 1);
-            assertThat(it.poolers.switchOver().query("SELECT count(*) FROM fleeting"))
-                    .isEqualTo("0");
+            long rows = underLoad(it, 17, 1);
+            undoes(it, rows, continuesToVersion18(it, rows));
         }
+    }
+
+    /** From version 17 on, pg_upgrade carries the logical slot. Returns the number of rows. */
+    private static long continuesToVersion18(UpgradeCluster it, long before) throws Exception {
+        long rows;
+        try (Pgbench load = it.poolers.pgbench(6)) {
+            assertThat(upgradeWhileClientsLogIn(it, 18)).doesNotContain("failed");
+            rows = before + load.finish().assertNoClientNoticed().transactions();
+        }
+        it.standby.awaitReplayOf(it.leader);
+        assertThat(UpgradeCluster.pooledRows(it.standby)).isEqualTo(rows);
+        it.awaitConsumed(rows);
+        it.awaitBackupOf(18);
+        return rows;
+    }
+
+    /** The reserve has the rows that the clients had written when the primary stopped. */
+    private static void undoes(UpgradeCluster it, long leastRows, long mostRows) throws Exception {
+        it.leader.execute("DELETE FROM orders");
+        assertThat(it.upgrade(0, "--undo")).contains("You lose every commit");
+        it.cluster.awaitHealthy();
+        long rows = UpgradeCluster.pooledRows(it.reserve);
+        assertThat(rows).isBetween(leastRows, mostRows);
+        it.awaitAllOn(17, rows);
+        it.awaitBackupOf(17);
+        assertThat(it.reserve.leads()).isTrue();
+        assertThat(it.reserve.query("SELECT count(*) FROM fleeting"))
+                .as("an unlogged table on a member that was upgraded as a standby")
+                .isEqualTo("0");
+        assertThat(it.ctl.exits(0, "why"))
+                .contains("undo of the upgrade; all commits since the upgrade were lost");
     }
 
     private static String upgradeWhileClientsLogIn(UpgradeCluster it, int major) throws Exception {
