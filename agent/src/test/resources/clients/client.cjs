@@ -22,7 +22,7 @@ async function main() {
       await client.connect();
       for (;;) {
         await write(client, n++);
-        await pause(50);
+        await pause(100);
       }
     } catch (error) {
       report(error);

@@ -50,7 +50,7 @@ async def main() -> None:
                 for n in numbers:
                     seen = await client.write(n)
                     print(f"committed {n}" if seen == f"{name} {n} {role} clean" else f"wrong {n} {seen}", flush=True)
-                    await asyncio.sleep(0.05)
+                    await asyncio.sleep(0.1)
             finally:
                 client.close()
         except (psycopg.Error, asyncpg.PostgresError, asyncpg.InterfaceError, asyncpg.InternalClientError, OSError) as error:

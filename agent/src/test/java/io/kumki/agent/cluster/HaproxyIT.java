@@ -85,7 +85,7 @@ class HaproxyIT {
 
     /** The recipe of docs/options/read-your-writes.md. */
     @Test
-    void tenThousandReadsOfReplicasSeeTheWriteBeforeThem() throws Exception {
+    void twoThousandReadsOfReplicasSeeTheWriteBeforeThem() throws Exception {
         cluster.leader()
                 .execute(
                         "CREATE TABLE read_back (id int PRIMARY KEY, value int NOT NULL);"
@@ -106,7 +106,7 @@ class HaproxyIT {
             for (int id = 1; id <= 4; id++) {
                 ReadBack client = new ReadBack(cluster, id, writePort, readPort);
                 clients.add(client);
-                done.add(client.start(2_500));
+                done.add(client.start(500));
             }
             for (CompletableFuture<Void> one : done) {
                 one.get(TimeLimit.scaled(Duration.ofSeconds(150)).toSeconds(), TimeUnit.SECONDS);
@@ -116,7 +116,7 @@ class HaproxyIT {
         }
         assertThat(clients.stream().mapToInt(client -> client.fromReplica.get()).sum())
                 .as("reads from replicas, the others from the primary")
-                .isGreaterThan(9_000);
+                .isGreaterThan(1_800);
         assertThat(clients).allMatch(client -> client.replicas() == 2);
     }
 

@@ -97,7 +97,7 @@ final class PooledWriter implements AutoCloseable {
                         .start(() -> {
                             for (int n = 1; !pool.isClosed(); n++) {
                                 writer.output.add(writer.write(pool, n));
-                                LockSupport.parkNanos(Duration.ofMillis(50).toNanos());
+                                LockSupport.parkNanos(Duration.ofMillis(100).toNanos());
                             }
                         });
         return writer;

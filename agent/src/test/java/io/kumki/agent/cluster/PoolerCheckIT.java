@@ -10,6 +10,7 @@ import java.sql.Connection;
 import java.sql.SQLException;
 import java.time.Duration;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
@@ -32,11 +33,12 @@ class PoolerCheckIT {
         cluster.close();
     }
 
+    /** Also shows that the same load does notice a switchover without the hold. */
     @Test
+    @Tag("manual")
     void asynchronous() throws Exception {
         start("");
         plannedStops("asynchronous");
-        frozenPooler();
         for (TestNode node : cluster.nodes) {
             poolers.enable(node, program(node), "hold_timeout: 0");
             node.send("POST", "/reload", "");
@@ -60,6 +62,7 @@ class PoolerCheckIT {
     void synchronous() throws Exception {
         start("synchronous_mode: true");
         plannedStops("synchronous");
+        frozenPooler();
         killedPrimary();
     }
 

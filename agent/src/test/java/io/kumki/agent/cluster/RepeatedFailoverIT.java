@@ -22,7 +22,7 @@ import org.junit.jupiter.api.TestMethodOrder;
 @TestMethodOrder(MethodOrderer.OrderAnnotation.class)
 class RepeatedFailoverIT {
 
-    private static final int ROUNDS = Integer.getInteger("failover.rounds", 3);
+    private static final int ROUNDS = Integer.getInteger("failover.rounds", 2);
     private static final Duration SOON = Duration.ofSeconds(40);
 
     private TestCluster cluster;

@@ -16,12 +16,12 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
 
 /**
- * Writes numbered rows to whichever node takes them, one writer a node, every 10 ms, and remembers
+ * Writes numbered rows to whichever node takes them, one writer a node, every 20 ms, and remembers
  * what was acknowledged.
  */
 final class RowWriter implements AutoCloseable {
 
-    private static final long PAUSE_MS = 10;
+    private static final long PAUSE_MS = 20;
     private static final long RECONNECT_MS = 40;
     private static final String READ_ONLY = "25006";
 
@@ -60,7 +60,7 @@ final class RowWriter implements AutoCloseable {
         }
     }
 
-    /** The session outlasts a standby's refusal, because a login every 10 ms takes a whole core. */
+    /** The session outlasts a standby's refusal, because a login for each row takes half a core. */
     private void insert(Statement statement) throws SQLException {
         long row = next.incrementAndGet();
         try {
