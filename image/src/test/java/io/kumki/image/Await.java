@@ -27,7 +27,7 @@ final class Await {
     static void until(
             String what, Duration limit, Callable<Boolean> condition, Supplier<String> seen) {
         // most conditions start Docker's client, which takes CPU time from the containers
-        until(what, limit, Duration.ofMillis(500), condition, seen);
+        until(what, limit, Duration.ofSeconds(1), condition, seen);
     }
 
     static void until(

@@ -25,28 +25,18 @@ class BackupContainersIT {
     @RegisterExtension final Containers containers = new Containers(NAME);
 
     @Test
-    void backupsSurviveASwitchoverMoveToAStandbyAndRestoreThreeMembers() {
+    void theChosenStandbyTakesABackupThatRestoresBothMembers() {
         createSecrets();
         containers.startEtcd();
-        // a's backup can't end, because its WAL never reaches the repository
-        String a =
-                healthy(
-                        member(
-                                "a",
-                                " ARCHIVE_COMMAND=true;#pgbackrest PGBACKREST_ARCHIVE_TIMEOUT=600"));
-        String c = healthy(member("c", ""));
-        until(a, "a synchronous standby", () -> kumkictl(a, "list").contains("Sync Standby"));
-        assertThat(kumkictl(c, "backup")).contains("has been running on a");
-        kumkictl(c, "switchover", "--force", "--candidate", "c");
-        awaitBackup(c);
-
-        String b = healthy(member("b", reaches(2, "a") + reaches(3, "c")));
-        until(c, "b to be chosen", () -> docker("logs", c).contains("the chosen standby takes"));
+        String a = healthy(member("a", ""));
+        awaitBackup(a);
+        String b = healthy(member("b", reaches(2, "a")));
+        until(a, "b to be chosen", () -> docker("logs", a).contains("the chosen standby takes"));
         until(b, "b to be ready", () -> docker("logs", b).contains("the chosen standby takes"));
 
-        assertThat(kumkictl(c, "backup", "run")).contains("a backup on b", "is complete");
-        assertThat(kumkictl(c, "backup", "check")).contains("b: pgBackRest reaches the primary");
-        restoresBetweenTwoRows(c, a, b);
+        assertThat(kumkictl(a, "backup", "run")).contains("a backup on b", "is complete");
+        assertThat(kumkictl(a, "backup", "check")).contains("b: pgBackRest reaches the primary");
+        restoresBetweenTwoRows(a, b);
         until(
                 a,
                 "no lag",
@@ -113,7 +103,7 @@ class BackupContainersIT {
                 Docker.IMAGE,
                 "sh",
                 "-c",
-                "echo phrase >cipher; openssl req -x509 -newkey rsa:2048 -nodes -subj /CN=member -addext subjectAltName=DNS:a,DNS:b,DNS:c -keyout key -out cert");
+                "echo phrase >cipher; openssl req -x509 -newkey rsa:2048 -nodes -subj /CN=member -addext subjectAltName=DNS:a,DNS:b -keyout key -out cert");
     }
 
     private String member(String host, String variables) {

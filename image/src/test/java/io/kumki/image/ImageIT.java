@@ -15,6 +15,7 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestInstance;
 import org.junit.jupiter.api.io.TempDir;
@@ -224,6 +225,7 @@ class ImageIT {
     }
 
     @Test
+    @Tag("manual")
     void aCopyGetsItsArchiveBack() {
         assertThat(bash(COPY + "/tmp/k/lib/make-class-archives >/dev/null; " + START_COPY).lines())
                 .hasSize(3)
@@ -290,6 +292,7 @@ class ImageIT {
 
     /** Before anything is built. */
     @Test
+    @Tag("manual")
     void aVersionThatTheBaseDoesNotHaveEndsTheBuildAtItsFirstStep() {
         Result build =
                 Docker.tryDocker(

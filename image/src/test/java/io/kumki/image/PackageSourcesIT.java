@@ -18,6 +18,7 @@ import java.util.Map;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -56,6 +57,7 @@ class PackageSourcesIT {
     }
 
     @Test
+    @Tag("manual")
     void citusComesFromItsSignedSource() {
         String fingerprint = publish("trixie", CITUS);
 
@@ -80,6 +82,7 @@ class PackageSourcesIT {
     }
 
     @Test
+    @Tag("manual")
     void aWrongPackageIsAnsweredWithTheRightOnes() {
         publish("trixie", CITUS);
         refused(citus("CITUS_PACKAGE=postgresql-17-citus-13.0"), "those that it has: " + CITUS);

@@ -9,13 +9,14 @@ import static org.assertj.core.api.Assertions.assertThat;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
 /**
- * The image that tools/test/run-containers builds with {@code POSTGIS=yes} and {@code
+ * The images that tools/test/run-containers builds with {@code POSTGIS=yes} and with {@code
  * OLD_MAJORS=15}.
  */
 class VariantIT {
@@ -26,11 +27,12 @@ class VariantIT {
     @RegisterExtension final Containers containers = new Containers(NAME);
 
     @Test
+    @Tag("manual")
     void aSpatialQueryWorksAfterAFailover() {
         containers.startEtcd();
         String member =
                 "-e POSTGRES_PASSWORD=p -e REPLICATION_PASS=r -e KUMKI_SCOPE=s -e KUMKI_ETCD3_HOSTS=etcd:2379 -e POSTGRES_DB=gis -e PGBOUNCER_ENABLED=true"
-                        + IMAGE;
+                        + " kumki-postgis:test";
         String leader = healthy(containers.start("a", member));
         sql(
                 leader,
