@@ -5,7 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
-/** The part of the simulation that {@code make check} runs. */
+/** The part of the simulation that {@code make check} and {@code make test} run. */
 class FewSeedsTest {
 
     @ParameterizedTest

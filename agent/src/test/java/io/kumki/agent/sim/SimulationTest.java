@@ -27,10 +27,8 @@ class SimulationTest {
 
     private static final long SEEDS = 2_000;
 
-    /** {@code make test} has time for only a part of each mode's seeds. */
-    private static final int PERCENT = Integer.getInteger("kumki.sim.percent", 100);
-
     @ParameterizedTest
+    @Tag("seeds")
     @CsvSource({
         "PLAIN, 2000",
         "REMOTE, 250",
@@ -60,8 +58,7 @@ class SimulationTest {
     })
     @Timeout(value = 10, unit = TimeUnit.MINUTES)
     void invariantsHoldOverManySeeds(Mode mode, long seeds) throws Exception {
-        List<Simulation.Result> failed =
-                SimulationMain.runAll(1, Math.ceilDiv(seeds * PERCENT, 100), mode);
+        List<Simulation.Result> failed = SimulationMain.runAll(1, seeds, mode);
         assertThat(failed)
                 .as(() ->
                         failed.stream()
