@@ -171,6 +171,18 @@ class NewestNamesIT {
                 .isSubsetOf("pgbackrest --stanza");
     }
 
+    /** Some are internal, so pgBackRest's list of commands doesn't show them. */
+    @Test
+    void commandsOfPgBackRest() {
+        Set<String> ours =
+                all("(?<=\")(repo-(?!key)|stanza-)[a-z]+(?=\")", String.join(" ", SOURCES));
+
+        assertThat(ours)
+                .contains("repo-rm", "stanza-create")
+                .allSatisfy(command ->
+                        assertThat(flags(NewestPrograms.PGBACKREST, "help", command)).isNotEmpty());
+    }
+
     private static List<String> lostFlags(Path old, Path newest, String... arguments) {
         Set<String> lost = flags(old, arguments);
         lost.removeAll(flags(newest, arguments));

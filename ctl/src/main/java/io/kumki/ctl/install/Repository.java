@@ -2,6 +2,7 @@ package io.kumki.ctl.install;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import io.kumki.ctl.console.CtlException;
+import java.nio.file.Path;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
@@ -21,6 +22,8 @@ final class Repository {
 
     /** The status of {@code pgbackrest info} for a repository that it can't read. */
     private static final int UNREADABLE = 99;
+
+    private static final String DEFAULT_PATH = "/var/lib/pgbackrest";
 
     private static final String REMEDY =
             "To get corrected bundles, run kumkictl storage change FILE on your machine";
@@ -64,11 +67,27 @@ final class Repository {
         return stanza;
     }
 
-    /** Writes and removes an empty file, because archiving and expiry need both rights. */
-    void requireWritable(String machine) {
-        String file = "archive/%s/kumki-trial-%s".formatted(cluster, machine);
-        run("write to", "repo-put", file);
-        run("delete from", "repo-rm", file);
+    /**
+     * Creates and removes a scratch stanza, because archiving and expiry need both rights. It is
+     * inside the cluster's archive, because a key may be limited to that path. pgBackRest 2.60 has
+     * no command that writes a single file.
+     *
+     * @param dataDir pgBackRest reads its control file
+     */
+    void requireWritable(String machine, Path dataDir) {
+        String scratch = "archive/%s/kumki-trial-%s".formatted(cluster, machine);
+        // an interrupted trial may have left its stanza, and pgBackRest would then write nothing
+        run("delete from", "--recurse", "repo-rm", scratch);
+        run(
+                "write to",
+                "--stanza=trial",
+                "--repo1-path="
+                        + Path.of(options.getOrDefault("repo1-path", DEFAULT_PATH), scratch),
+                "--pg1-path=" + dataDir,
+                "--log-level-file=off",
+                "--no-online",
+                "stanza-create");
+        run("delete from", "--recurse", "repo-rm", scratch);
     }
 
     private LocalProgram run(String verb, String... words) {

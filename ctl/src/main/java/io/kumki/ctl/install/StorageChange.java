@@ -7,6 +7,8 @@ import io.kumki.ctl.setup.Description;
 import io.kumki.ctl.setup.Disk;
 import io.kumki.ctl.setup.StorageOptions;
 import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
@@ -80,7 +82,15 @@ final class StorageChange {
                         "with the new %s, the repository has nothing of %s. Correct that with kumkictl storage change FILE, or see \"Change the repository\" in docs/tasks/machines.md"
                                 .formatted(String.join(", ", moved), bundle.clusterOrGroup()));
             }
-            repository.requireWritable(bundle.machine().name());
+            NodeFile.of(files)
+                    .value("postgresql.data_dir")
+                    .map(Path::of)
+                    .filter(data -> Files.exists(data.resolve("global/pg_control")))
+                    .ifPresentOrElse(
+                            data -> repository.requireWritable(bundle.machine().name(), data),
+                            () ->
+                                    console.printError(
+                                            "Warning: this member has no data, so only reading from the repository was tested"));
         } catch (CtlException e) {
             throw new CtlException(
                     "the bundle's storage options don't work, so nothing was changed: "

@@ -17,9 +17,11 @@ import java.io.PrintStream;
 import java.io.Reader;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.nio.file.attribute.FileTime;
 import java.nio.file.attribute.PosixFilePermissions;
 import java.time.Duration;
 import java.util.Map;
+import java.util.Optional;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -62,7 +64,7 @@ class StorageChangeTest {
                     "init shop pg-1=10.0.0.1 --backups /shop --directory %s/shop --backup-storage %s"
                             .formatted(home, file(working.replace(SECRET, "revoked"))));
             kumkictl(
-                    "install %1$s/shop/pg-1.kumki --root %1$s --bin-dir /pg --data-dir /data --pooler"
+                    "install %1$s/shop/pg-1.kumki --root %1$s --bin-dir /pg --data-dir %1$s/pg/data --pooler"
                             .formatted(home));
 
             refused(SECRET, "mistyped", "SignatureDoesNotMatch", "Check repo1-s3-key-secret");
@@ -71,12 +73,27 @@ class StorageChangeTest {
             refused("repo1-storage-ca", "#", "verify certificate", "Check repo1-storage-ca-file");
             refused("repo1-s3-region", "#", "requires option: repo1-s3-region");
             refused("=path", "=path\nrepo1-s3-colour=red", "invalid option 'repo1-s3-colour'");
+            createData();
+            FileTime untouched = Files.getLastModifiedTime(home.resolve("s3/backups"));
             change(working).tryOut();
 
+            assertThat(Files.getLastModifiedTime(home.resolve("s3/backups")))
+                    .as("the trial has written there")
+                    .isGreaterThan(untouched);
             assertThat(home.resolve("s3/backups")).isEmptyDirectory();
         } finally {
             server.destroyForcibly().waitFor();
         }
+    }
+
+    private void createData() throws IOException {
+        LocalProgram.require("install", "-d", "-o", "postgres", home + "/pg");
+        Path initdb =
+                LocalSoftware.debianPrograms(Optional.empty()).orElseThrow().resolve("initdb");
+        LocalProgram created =
+                LocalProgram.asPostgres(
+                        Map.of(), initdb.toString(), "--no-sync", home + "/pg/data");
+        assertThat(created.succeeded()).as(created.errors()).isTrue();
     }
 
     private void refused(String right, String wrong, String... words) throws IOException {
