@@ -186,6 +186,15 @@ class VerdictTest {
     }
 
     @Test
+    void aPgBackRestIsNamedIfItIsTooOldOrUntested() {
+        assertThat(VersionCheck.ofPgBackRest(Version.of(2, 55, 1), 19).orElseThrow().problem())
+                .contains("needs 2.60");
+        assertThat(VersionCheck.ofPgBackRest(Version.of(2, 55, 1), 18)).isEmpty();
+        assertThat(VersionCheck.ofPgBackRest(Version.of(9, 0), 18).orElseThrow().problem())
+                .contains("is newer");
+    }
+
+    @Test
     void whatWasNotCheckedIsNeverAYes() {
         scene.etcd.removeLast();
         assertFound("only 2 of etcd's 3 members", "unknown yes unknown yes");

@@ -25,8 +25,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Finds this member's programs that are newer than the {@link KnownVersions}, and logs each once.
- * Thread-safe. Calls block.
+ * Finds this member's programs whose versions {@link KnownVersions} doesn't cover, and logs each
+ * once. Thread-safe. Calls block.
  */
 public final class InstalledVersions {
     private static final Logger LOG = LoggerFactory.getLogger(InstalledVersions.class);
@@ -38,7 +38,7 @@ public final class InstalledVersions {
 
     private final Supplier<NodeConfig> node;
     private final Supplier<PostgresConfig> postgres;
-    private final Set<String> logged = ConcurrentHashMap.newKeySet();
+    private final Set<String> warned = ConcurrentHashMap.newKeySet();
     private volatile @Nullable Reading last;
 
     /**
@@ -63,10 +63,12 @@ public final class InstalledVersions {
         int server = major > 0 ? major : new PgPrograms(postgres.get()::files).binaryMajor();
         check(KnownVersions.POSTGRESQL, Version.of(server)).ifPresent(findings::add);
         config.pooler()
-                .flatMap(pooler -> ask(KnownVersions.PGBOUNCER, pooler.program(), "--version"))
+                .flatMap(pooler -> ask(pooler.program(), "--version"))
+                .flatMap(version -> check(KnownVersions.PGBOUNCER, version))
                 .ifPresent(findings::add);
         config.backup()
-                .flatMap(_ -> ask(KnownVersions.PGBACKREST, "pgbackrest", "version"))
+                .flatMap(_ -> ask("pgbackrest", "version"))
+                .flatMap(version -> logged(VersionCheck.ofPgBackRest(version, server)))
                 .ifPresent(findings::add);
         last = new Reading(major, Deadline.in(LIFE), List.copyOf(findings));
         return findings;
@@ -80,15 +82,17 @@ public final class InstalledVersions {
                 .flatMap(version -> check(KnownVersions.CITUS, version));
     }
 
-    private Optional<Finding> ask(KnownVersions program, String... command) {
-        return Version.in(Programs.run(ProgramCall.of(List.of(command)).within(LIMIT)).stdout())
-                .flatMap(version -> check(program, version));
+    private static Optional<Version> ask(String... command) {
+        return Version.in(Programs.run(ProgramCall.of(List.of(command)).within(LIMIT)).stdout());
     }
 
-    /** Logs a warning if that version is new and untested. Doesn't block. */
+    /** Logs a warning, once, if that version is untested. Doesn't block. */
     public Optional<Finding> check(KnownVersions program, Version version) {
-        Optional<Finding> finding = VersionCheck.of(program, version);
-        finding.filter(one -> logged.add(one.problem()))
+        return logged(VersionCheck.of(program, version));
+    }
+
+    private Optional<Finding> logged(Optional<Finding> finding) {
+        finding.filter(one -> warned.add(one.problem()))
                 .ifPresent(one ->
                         LOG.atWarn()
                                 .addKeyValue("reason", one.problem())

@@ -32,24 +32,22 @@ record PgBackRestCheck(String program, Path empty) {
             return Optional.of(
                     "pgbackrest version failed: " + run.summary() + ". Put it on the agent's PATH");
         }
-        String name = "pgBackRest " + installed.get();
-        Optional<Version> needed = KnownVersions.firstPgBackRestFor(major);
-        if (needed.isPresent() && needed.get().isNewerThan(installed.get())) {
-            return Optional.of(
-                    "%s doesn't work with PostgreSQL %d. Install %s or later"
-                            .formatted(name, major, needed.get()));
+        Optional<String> tooOld = KnownVersions.pgBackRestTooOld(installed.get(), major);
+        if (tooOld.isPresent()) {
+            return Optional.of(tooOld.get() + ". Install that first");
         }
-        if (needed.isPresent() && KnownVersions.PGBACKREST.untested(installed.get()).isEmpty()) {
+        if (KnownVersions.firstPgBackRestFor(major).isPresent()
+                && KnownVersions.PGBACKREST.untested(installed.get()).isEmpty()) {
             return Optional.empty();
         }
         return failedTrial()
                 .map(error ->
-                        "%s can't archive the WAL of PostgreSQL %d: %s. Install a release that supports it"
-                                .formatted(name, major, error));
+                        "pgBackRest %s can't archive the WAL of PostgreSQL %d: %s. Install a release that supports it"
+                                .formatted(installed.get(), major, error));
     }
 
     /** Archives a WAL segment of the empty cluster in a scratch repository. */
-    Optional<String> failedTrial() throws IOException {
+    private Optional<String> failedTrial() throws IOException {
         Path scratch = Files.createTempDirectory(empty.resolveSibling("."), "pgbackrest-trial");
         try {
             ProgramCall trial =

@@ -22,7 +22,7 @@ final class VersionNotes {
         int since = ControlledParameters.LOCKS_DOUBLED_SINCE;
         if (locks != null && from < since && to >= since) {
             notes.add(
-                    "warning: %s is set to %s, but PostgreSQL %d needs %d for the same number of locks. Raise it with kumkictl edit-config"
+                    "warning: %s is set to %s, but PostgreSQL %d needs %d for the same number of locks. Raise it with kumkictl edit-config, unless you have doubled it already"
                             .formatted(
                                     ControlledParameters.LOCKS,
                                     locks,

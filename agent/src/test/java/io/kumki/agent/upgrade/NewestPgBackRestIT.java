@@ -39,7 +39,7 @@ class NewestPgBackRestIT {
     @Test
     void theTableAnswersForKnownVersions() throws IOException {
         assertThat(new PgBackRestCheck(TOO_OLD.toString(), empty).obstacle().orElseThrow())
-                .contains("doesn't work with PostgreSQL 19. Install 2.60 or later");
+                .contains("doesn't work with PostgreSQL 19, which needs 2.60 or later");
         assertThat(new PgBackRestCheck(NewestPrograms.PGBACKREST.toString(), empty).obstacle())
                 .isEmpty();
     }

@@ -18,7 +18,7 @@ public enum KnownVersions {
     public static final String REMEDY =
             "Try a failover and a restore with it on a test cluster, and update Kumki when you can.";
 
-    /** By PostgreSQL's major version, for each that an upgrade can lead to. */
+    /** By PostgreSQL's major version, for each that a known pgBackRest may lack. */
     private static final Map<Integer, Version> FIRST_PGBACKREST =
             Map.of(
                     15, Version.of(2, 41),
@@ -72,5 +72,14 @@ public enum KnownVersions {
     /** The first pgBackRest that works with that PostgreSQL; empty if the table doesn't say. */
     public static Optional<Version> firstPgBackRestFor(int major) {
         return Optional.ofNullable(FIRST_PGBACKREST.get(major));
+    }
+
+    /** A sentence if the table says that this pgBackRest is too old for that PostgreSQL. */
+    public static Optional<String> pgBackRestTooOld(Version installed, int major) {
+        return firstPgBackRestFor(major)
+                .filter(needed -> needed.isNewerThan(installed))
+                .map(needed ->
+                        "pgBackRest %s doesn't work with PostgreSQL %d, which needs %s or later"
+                                .formatted(installed, major, needed));
     }
 }

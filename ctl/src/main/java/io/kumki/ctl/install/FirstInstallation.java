@@ -78,6 +78,9 @@ record FirstInstallation(Session session, Bundle bundle, InstallRequest request)
         if (bundle.citus().isPresent()) {
             files.software().requireCitus();
         }
+        if (bundle.cluster().options().backups().isPresent()) {
+            files.software().requireSuitsPgBackRest(LocalProgram.require("pgbackrest", "version"));
+        }
         awaitEarlierPooler(files);
         MachineChecks.requirePorts(files, debian.ports());
         HERE.requireUnused(files);

@@ -1,5 +1,7 @@
 package io.kumki.ctl.install;
 
+import io.kumki.common.versions.KnownVersions;
+import io.kumki.common.versions.Version;
 import io.kumki.ctl.console.CtlException;
 import io.kumki.ctl.setup.Bundle;
 import io.kumki.ctl.setup.Disk;
@@ -84,6 +86,23 @@ record LocalSoftware(Path binDir, Path dataDir, boolean pooler) {
                                     + " Add the package source of Citus's makers (https://www.citusdata.com/download), and run: apt-get install postgresql-%1$d-citus-X.Y."
                                     + " Take the same version X.Y on all machines. For Debian 13, it must be 14.0 or newer")
                             .formatted(majorOf(binDir), libraries.get()));
+        }
+    }
+
+    /**
+     * Otherwise the new cluster could archive no WAL.
+     *
+     * @param printed the output of {@code pgbackrest version}
+     */
+    void requireSuitsPgBackRest(String printed) {
+        Optional<String> problem =
+                Version.in(printed)
+                        .flatMap(version ->
+                                KnownVersions.pgBackRestTooOld(version, majorOf(binDir)));
+        if (problem.isPresent()) {
+            throw new CtlException(
+                    problem.get()
+                            + ". Install that from PostgreSQL's own package repository, or choose an older PostgreSQL with --bin-dir");
         }
     }
 
