@@ -103,7 +103,7 @@ class NewestVersionsIT {
         ctl.exits(
                 0,
                 "edit-config --force -s slots.feed.type=logical -s slots.feed.database=app -s slots.feed.plugin=test_decoding");
-        awaitSlots();
+        clients.awaitSlots();
         leader().execute("ALTER SYSTEM SET output_plugin_libraries = pgoutput");
         leader().execute("SELECT pg_reload_conf()");
 
@@ -159,7 +159,7 @@ class NewestVersionsIT {
         cluster.awaitLeaderOtherThan(old, TestCluster.HEALTHY);
         old.start();
 
-        awaitSlots();
+        clients.awaitSlots();
         assertThat(old.logText()).containsPattern("rewind.* finished");
         assertThat(old.query("SELECT to_regclass('unconfirmed') IS NULL")).isEqualTo("t");
         assertThat(hosts).hasContent("shop own.crt own.key");
@@ -185,7 +185,7 @@ class NewestVersionsIT {
     }
 
     private void assertNoClientNoticed() throws Exception {
-        awaitSlots();
+        clients.awaitSlots();
         clients.assertIntact(leader());
         clients.assertNoErrors();
         clients.consumeFrom(leader());
@@ -201,19 +201,6 @@ class NewestVersionsIT {
                                             "SELECT current_setting('server_version_num')::int / 10000 || ' ' || current_setting('max_locks_per_transaction')")
                                     .equals(major + " " + locks));
         }
-    }
-
-    private void awaitSlots() {
-        for (TestNode node : cluster.nodes) {
-            await(
-                    "the logical slot on " + node.name,
-                    () ->
-                            node.query(
-                                            "SELECT count(*) FROM pg_replication_slots WHERE slot_name = 'feed'")
-                                    .equals("1"));
-        }
-        cluster.awaitHealthy();
-        poolers.awaitLeadingTo(leader());
     }
 
     private void awaitBackupOf(int major) {

@@ -14,7 +14,7 @@ import java.util.UUID;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 
-/** All clients of {@link RealClientsIT}: five writers, a logical consumer and pg_dump. */
+/** The clients of a whole scenario: five writers, a logical consumer and pg_dump. */
 final class RealClients implements AutoCloseable {
 
     private static final String PROGRAMS = "/var/tmp/kumki-upgrade-programs/17/bin/";
@@ -84,7 +84,21 @@ final class RealClients implements AutoCloseable {
         assertThat(committed).as("rows that the consumer missed").allMatch(consumed::contains);
     }
 
-    /** It stays connected, and confirms nothing. */
+    /** Waits until the cluster is healthy, and every member has the consumer's slot. */
+    void awaitSlots() {
+        for (TestNode node : cluster.nodes) {
+            await(
+                    "the logical slot on " + node.name,
+                    () ->
+                            node.query(
+                                            "SELECT count(*) FROM pg_replication_slots WHERE slot_name = 'feed'")
+                                    .equals("1"));
+        }
+        cluster.awaitHealthy();
+        poolers.awaitLeadingTo(cluster.awaitLeader(TestCluster.HEALTHY));
+    }
+
+    /** The consumer stays connected, and confirms nothing. */
     void stallConsumer() {
         TestNode.signal("STOP", consumer.pid());
     }

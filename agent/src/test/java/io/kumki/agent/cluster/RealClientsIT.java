@@ -84,7 +84,7 @@ class RealClientsIT {
         ctl(
                 0,
                 "edit-config --force -s slots.feed.type=logical -s slots.feed.database=app -s slots.feed.plugin=test_decoding");
-        awaitSlots();
+        clients.awaitSlots();
         clients.start();
         assertNoClientNoticed();
     }
@@ -219,7 +219,7 @@ class RealClientsIT {
     }
 
     private void assertNoClientNoticed() throws Exception {
-        awaitSlots();
+        clients.awaitSlots();
         clients.dumpThrough(cluster.nodes.getFirst());
         clients.assertIntact(leader());
         clients.assertNoErrors();
@@ -228,23 +228,10 @@ class RealClientsIT {
 
     /** Clients may have seen errors, but they continue by themselves. */
     private void assertRecovered() throws Exception {
-        awaitSlots();
+        clients.awaitSlots();
         clients.assertIntact(leader());
         clients.forgetErrors();
         assertNoClientNoticed();
-    }
-
-    private void awaitSlots() {
-        for (TestNode node : cluster.nodes) {
-            await(
-                    "the logical slot on " + node.name,
-                    () ->
-                            node.query(
-                                            "SELECT count(*) FROM pg_replication_slots WHERE slot_name = 'feed'")
-                                    .equals("1"));
-        }
-        cluster.awaitHealthy();
-        poolers.awaitLeadingTo(leader());
     }
 
     private TestNode leader() {
