@@ -90,7 +90,7 @@ record LocalSoftware(Path binDir, Path dataDir, boolean pooler) {
     }
 
     /**
-     * Otherwise the new cluster could archive no WAL.
+     * Refuses a pgBackRest that is too old, because the new cluster could then archive no WAL.
      *
      * @param printed the output of {@code pgbackrest version}
      */
