@@ -50,6 +50,11 @@ public final class Rewind {
     /** What pg_rewind says (all majors, in English) when it compares no more than the numbers. */
     private static final String SAME_TIMELINE = "on the same timeline";
 
+    /**
+     * The source would compile pg_rewind's query for its files, which takes longer than running it.
+     */
+    private static final String NO_JIT = " -c jit=off";
+
     private static final Logger LOG = LoggerFactory.getLogger(Rewind.class);
 
     private final Supplier<PostgresConfig> config;
@@ -169,7 +174,7 @@ public final class Rewind {
                 passwords.give(
                         programs.call("pg_rewind")
                                 .plus(arguments)
-                                .with("PGOPTIONS", SessionSettings.forPrograms(major))
+                                .with("PGOPTIONS", SessionSettings.forPrograms(major) + NO_JIT)
                                 .cancelledBy(cancellation));
         MissingWal missing =
                 new MissingWal(
