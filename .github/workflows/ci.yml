@@ -12,12 +12,13 @@ permissions:
 jobs:
   test:
     runs-on: ubuntu-24.04
-    timeout-minutes: 90
+    timeout-minutes: 120
     # The tests create network namespaces, and start a Docker engine of their own.
     container:
       image: debian:12
       options: --privileged --init --shm-size=10g --volume /var/lib/docker
     env:
+      ALL_PARTS: "yes"
       DOCKER_HOST: unix:///run/kumki-docker.sock
     steps:
       - run: apt-get update && apt-get install -y --no-install-recommends bzip2 ca-certificates git make xz-utils

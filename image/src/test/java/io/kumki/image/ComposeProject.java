@@ -76,6 +76,19 @@ final class ComposeProject implements AutoCloseable {
                 "label=com.docker.compose.service=" + service);
     }
 
+    /** The services whose health checks pass. */
+    List<String> healthyServices() {
+        return lines(
+                Docker.docker(
+                        "ps",
+                        "--filter",
+                        LABEL + name,
+                        "--filter",
+                        "health=healthy",
+                        "--format",
+                        "{{.Label \"com.docker.compose.service\"}}"));
+    }
+
     /** Where a container's port is on this machine. */
     int port(String service, int port) {
         String shown = Docker.docker("port", container(service), port + "/tcp");

@@ -218,7 +218,11 @@ class HaClusterIT {
 
     /** HAProxy is healthy for Docker as long as it has a leader; its page names all nodes. */
     private void readsGoToTheStandbys() throws Exception {
-        Await.until("a healthy HAProxy", REJOIN, () -> healthy("haproxy"), () -> seen("node1"));
+        Await.until(
+                "a healthy HAProxy",
+                REJOIN,
+                () -> cluster.healthyServices().contains("haproxy"),
+                () -> seen("node1"));
         Set<String> standbys = new TreeSet<>();
         Await.until(
                 "reads on each standby",
@@ -264,7 +268,7 @@ class HaClusterIT {
                     return members.leader().isPresent()
                             && members.streaming().size() == 2
                             && members.all.size() == NODES.size()
-                            && NODES.stream().allMatch(this::healthy);
+                            && cluster.healthyServices().containsAll(NODES);
                 },
                 () -> seen(witness));
     }
@@ -277,11 +281,6 @@ class HaClusterIT {
         } catch (IOException e) {
             return e.toString();
         }
-    }
-
-    private boolean healthy(String node) {
-        return docker("inspect", "-f", "{{.State.Health.Status}}", container(node))
-                .equals("healthy");
     }
 
     private void awaitMoreRows(String what, Duration limit) {

@@ -11,6 +11,7 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.api.io.TempDir;
@@ -42,6 +43,7 @@ class HabitsIT {
     }
 
     @Test
+    @Tag("features")
     void compressedScriptsDumpsAndSleep() {
         bash(
                 "echo 'CREATE TABLE IF NOT EXISTS t (n int)' | gzip >1.sql.gz; echo 'INSERT INTO t VALUES (1)' | docker run --rm -i --network none "
@@ -78,6 +80,7 @@ class HabitsIT {
     }
 
     @Test
+    @Tag("features")
     void aPythonScriptWithoutPythonEndsTheFirstStart() {
         bash("echo pass >1.py");
         assertThat(ended(containers.run("a", mounts("/var/lib/postgresql"), "PGPORT=5544", "")))
@@ -85,6 +88,7 @@ class HabitsIT {
     }
 
     @Test
+    @Tag("features")
     void helpIsTheAgents() {
         assertThat(docker("run", "--rm", "--network", "none", Docker.IMAGE, "--help"))
                 .contains("--dry-run");

@@ -28,6 +28,7 @@ class BadInputIT {
     private static final Duration LIMIT = Duration.ofSeconds(60);
 
     @Test
+    @Tag("features")
     void unusableConfigurationNamesEveryMistakeAndTouchesNothing() throws Exception {
         try (TestCluster cluster = TestCluster.prepare(1, TestCluster.Settings.USUAL)) {
             TestNode node = cluster.nodes.getFirst();
@@ -46,6 +47,7 @@ class BadInputIT {
 
     /** Read-only and full volumes need a mount, which an ordinary user can't make. */
     @Test
+    @Tag("features")
     void aDataDirectoryThatWillNotDoIsNamedWithTheRemedy() throws Exception {
         try (TestCluster cluster = TestCluster.prepare(1, TestCluster.Settings.USUAL)) {
             TestNode node = cluster.nodes.getFirst();
@@ -72,6 +74,7 @@ class BadInputIT {
     }
 
     @Test
+    @Tag("features")
     void occupiedPortOfTheApiEndsTheAgent() throws Exception {
         try (TestCluster cluster = TestCluster.prepare(1, TestCluster.Settings.USUAL);
                 ServerSocket taken = new ServerSocket()) {
@@ -106,6 +109,7 @@ class BadInputIT {
     }
 
     @Test
+    @Tag("features")
     void silentEtcdAtStartIsNamedAndWaitedFor() throws Exception {
         try (TestCluster cluster = TestCluster.prepare(1, TestCluster.Settings.USUAL)) {
             TestNode node = cluster.nodes.getFirst();

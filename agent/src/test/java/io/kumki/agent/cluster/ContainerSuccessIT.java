@@ -23,7 +23,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** A container's health check and the chart's Jobs report success only for values that apply. */
-@Tag("extra")
+@Tag("features")
 class ContainerSuccessIT {
 
     private static final String ROSTER = "/kumki/default/shop/why/roster";

@@ -16,6 +16,7 @@ import java.util.List;
 import java.util.concurrent.FutureTask;
 import org.junit.jupiter.api.MethodOrderer;
 import org.junit.jupiter.api.Order;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestMethodOrder;
 import org.junit.jupiter.api.Timeout;
@@ -37,6 +38,7 @@ class PoolerIT extends EverydayPooling {
 
     @Test
     @Order(OUTAGES)
+    @Tag("features")
     void findsThePrimaryWithoutEtcd() throws Exception {
         TestNode cutOff = leader();
         TestNode next = standby();
@@ -58,6 +60,7 @@ class PoolerIT extends EverydayPooling {
 
     @Test
     @Order(OUTAGES)
+    @Tag("features")
     void isWritableAgainAfterAnOutageOfEtcd() throws Exception {
         TestNode leader = leader();
         List<Integer> ports =
@@ -131,6 +134,7 @@ class PoolerIT extends EverydayPooling {
     @ParameterizedTest
     @ValueSource(strings = {"n1", "n2"})
     @Order(LAST)
+    @Tag("features")
     void abortsNoSlowLogin(String name) throws Exception {
         allowSlowAgentStarts();
         TestNode leader = leader().name.equals(name) ? poolers.switchOver() : leader();
@@ -173,6 +177,7 @@ class PoolerIT extends EverydayPooling {
     /** Without the groups' members, the rule about a group would refuse every client. */
     @Test
     @Order(LAST)
+    @Tag("features")
     void aNewAgentKeepsTheRulesWhileItCannotReadTheGroups() throws Exception {
         allowSlowAgentStarts();
         TestNode leader = leader();
@@ -191,6 +196,7 @@ class PoolerIT extends EverydayPooling {
     /** A pause empties the pools, which must not count as a server that refuses their logins. */
     @Test
     @Order(LATER)
+    @Tag("features")
     void aPauseDoesNotEndALongQueue() throws Exception {
         TestNode leader = leader();
         InProcessCtl ctl = new InProcessCtl(leader);
@@ -228,6 +234,7 @@ class PoolerIT extends EverydayPooling {
 
     @Test
     @Order(LAST)
+    @Tag("features")
     void hidesTheRestartOfAStandby() throws Exception {
         TestNode standby = standby();
         int port = FreePort.next();
@@ -263,6 +270,7 @@ class PoolerIT extends EverydayPooling {
 
     @Test
     @Order(LAST + 1)
+    @Tag("features")
     void keepsRunningWithARefusedParameter() throws Exception {
         TestNode standby = standby();
         int port = readPorts.get(standby);
@@ -282,6 +290,7 @@ class PoolerIT extends EverydayPooling {
 
     @Test
     @Order(LATER)
+    @Tag("features")
     void restartsAfterACrash() throws Exception {
         TestNode node = standby();
         int logged = node.logText().length();
@@ -308,6 +317,7 @@ class PoolerIT extends EverydayPooling {
 
     @Test
     @Order(LAST + 2)
+    @Tag("features")
     void resumesWithoutItsAgentAndIsAdoptedByTheNext() throws Exception {
         allowSlowAgentStarts();
         TestNode standby = standby();

@@ -121,6 +121,10 @@ final class TestNode {
                             .redirectErrorStream(true)
                             .redirectOutput(ProcessBuilder.Redirect.appendTo(log().toFile()))
                             .directory(dir.toFile());
+            if (Files.exists(config)
+                    && Files.readString(config).contains("bin_dir: " + InstalledPostgres.BIN)) {
+                builder.environment().put("KUMKI_POSTGRESQL_BIN_INITDB", InstalledPostgres.INITDB);
+            }
             builder.environment().putAll(environment);
             agent = builder.start();
         } catch (IOException e) {

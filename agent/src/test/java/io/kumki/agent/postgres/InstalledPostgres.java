@@ -16,6 +16,12 @@ public final class InstalledPostgres {
 
     public static final String BIN = bin(MAJOR);
 
+    /**
+     * The program that creates clusters of this version. The slower parts of {@code
+     * tools/test/run-tests} name {@code quick-initdb}.
+     */
+    public static final String INITDB = System.getProperty("kumki.it.initdb", BIN + "/initdb");
+
     private InstalledPostgres() {}
 
     private static String bin(int major) {

@@ -99,7 +99,9 @@ public final class ServerFixture implements AutoCloseable {
                         dataDir(),
                         dataDir(),
                         binDir,
-                        Map.of(),
+                        binDir.equals(newestBinDir())
+                                ? Map.of("initdb", InstalledPostgres.INITDB)
+                                : Map.of(),
                         "postgresql",
                         Optional.empty(),
                         home.resolve("pgpass")),

@@ -23,12 +23,12 @@ import org.junit.jupiter.params.provider.MethodSource;
 
 /** The simulation holds over many seeds, repeats itself, and can fail. */
 @Tag("slow")
+@Tag("seeds")
 class SimulationTest {
 
     private static final long SEEDS = 2_000;
 
     @ParameterizedTest
-    @Tag("seeds")
     @CsvSource({
         "PLAIN, 2000",
         "REMOTE, 250",

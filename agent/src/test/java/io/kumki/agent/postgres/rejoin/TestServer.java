@@ -4,6 +4,7 @@ import io.kumki.agent.config.PostgresConfig;
 import io.kumki.agent.config.PostgresConfig.Credentials;
 import io.kumki.agent.ha.model.LocalServer.Postmaster;
 import io.kumki.agent.ha.model.Upstream;
+import io.kumki.agent.postgres.InstalledPostgres;
 import io.kumki.agent.postgres.files.ControlFile;
 import io.kumki.agent.postgres.programs.OperationResult;
 import io.kumki.agent.postgres.programs.PgPrograms;
@@ -208,9 +209,8 @@ public final class TestServer implements AutoCloseable {
         must(
                 programs()
                         .call(
-                                "initdb",
-                                "-D",
-                                dataDir.toString(),
+                                InstalledPostgres.INITDB,
+                                "--pgdata=" + dataDir,
                                 "-A",
                                 "scram-sha-256",
                                 "-U",

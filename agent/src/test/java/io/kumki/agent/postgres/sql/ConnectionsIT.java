@@ -28,12 +28,14 @@ import java.util.Optional;
 import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.stream.Stream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /** How the agent comes to its own server. */
 @Timeout(120)
+@Tag("features")
 class ConnectionsIT {
 
     @TempDir private Path directory;
