@@ -93,7 +93,7 @@ public enum KumkiFile {
     NEW_COPY(
             ".kumki-clone",
             Place.INSIDE,
-            "A base backup that is being made. WAL directories and tablespaces have this one and the next too.",
+            "A base backup that is being made. WAL directories and tablespaces have their own.",
             "no. The next attempt removes it"),
     FROM_BACKUP(
             ".kumki-from-backup",
@@ -103,7 +103,7 @@ public enum KumkiFile {
     REPLACED_DATA(
             ".kumki-old",
             Place.INSIDE,
-            "The data that a base backup is replacing. It may be the only complete copy.",
+            "The data that a base backup is replacing. It may be the only complete copy. WAL directories and tablespaces have their own.",
             "no"),
     OWNER(
             "kumki.owner",
@@ -153,7 +153,7 @@ public enum KumkiFile {
     VERIFY(
             ".kumki-verify",
             Place.BESIDE,
-            "The restored data of a running verification. `backup.verify.directory` moves it and the next file.",
+            "The restored data of a running verification. `backup.verify.directory` moves it and `DATA_DIR.kumki-verified`.",
             "no. The agent removes it, at the latest when it starts"),
     VERIFIED(
             ".kumki-verified",
