@@ -230,6 +230,12 @@ class BackupVerifyIT {
         assertThat(expired.exitCode()).as(expired.output()).isZero();
 
         assertThat(verify(0)).contains("complete up to 00000002").doesNotContain(newer);
+
+        // The leader would replace the expired backup during a later test, and may have begun.
+        await(
+                "a backup on the new timeline",
+                () -> !kumkictl.prints("backup run --type diff").contains("a backup is running"));
+        awaitBackups(second, 2);
     }
 
     /** With one member, because two on one machine would share the location. */
