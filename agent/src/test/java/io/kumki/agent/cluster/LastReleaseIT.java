@@ -10,7 +10,10 @@ import java.sql.SQLException;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 
-/** A cluster that the last release created is upgraded member by member, under a writer. */
+/**
+ * A cluster that the last release created is upgraded member by member, under a writer. The new
+ * agents then restore the backup that the last release took.
+ */
 class LastReleaseIT {
 
     private static final String FUNCTIONS_IN_TEMPLATE =
@@ -37,7 +40,10 @@ class LastReleaseIT {
     @Test
     void oldAndNewAgentsShareItsDataAndLoseNoRow() throws Exception {
         assumeTrue(Files.exists(RELEASE), "NOT TESTED: run tools/deps/fetch-release");
+        TestRepository repository = new TestRepository(cluster);
         createWithLastRelease();
+        String oldBackup = repository.latestBackup();
+        String beforeTheUpgrade = commitAfterTheBackup();
         Object files = Files.getAttribute(second.data().resolve("PG_VERSION"), "lastModifiedTime");
         try (RowWriter writer = new RowWriter(cluster.nodes)) {
             first.execute("CREATE DATABASE for_new_leader TEMPLATE template0");
@@ -70,6 +76,7 @@ class LastReleaseIT {
         assertThat(Files.getAttribute(second.data().resolve("PG_VERSION"), "lastModifiedTime"))
                 .as("n2 needed no new base backup")
                 .isEqualTo(files);
+        assertRestores(oldBackup, beforeTheUpgrade);
     }
 
     private void createWithLastRelease() throws Exception {
@@ -81,6 +88,24 @@ class LastReleaseIT {
         cluster.awaitHealthy();
         poolers.createApplication();
         first.execute("CREATE TABLE rows (id bigint PRIMARY KEY)");
+        TestRepository.awaitBackups(first, 1);
+    }
+
+    /** Returns a time after that commit. pgBackRest knows a backup's end only to the second. */
+    private String commitAfterTheBackup() throws SQLException {
+        first.execute("CREATE TABLE earlier AS SELECT 'kept' AS note FROM pg_sleep(1)");
+        return first.query("SELECT now()");
+    }
+
+    private void assertRestores(String backup, String time) throws SQLException {
+        assertThat(new InProcessCtl(first).exits(0, "restore --force --to-time", time))
+                .contains("restores backup " + backup + " ");
+        cluster.awaitHealthy();
+        for (TestNode node : cluster.nodes) {
+            node.awaitReplayOf(cluster.leader());
+            assertThat(node.query("SELECT note FROM earlier")).isEqualTo("kept");
+            assertThat(node.query("SELECT count(*) FROM rows")).isEqualTo("0");
+        }
     }
 
     private void replaceInMaintenanceMode(TestNode node) {
