@@ -9,6 +9,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import com.fasterxml.jackson.databind.JsonNode;
 import io.kumki.agent.postgres.InstalledPostgres;
 import io.kumki.dcs.etcd.EtcdProcess;
+import java.nio.file.DirectoryStream;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.sql.Connection;
@@ -22,7 +23,6 @@ import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.MethodOrderer;
 import org.junit.jupiter.api.Order;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestInstance;
 import org.junit.jupiter.api.TestMethodOrder;
@@ -32,7 +32,6 @@ import org.junit.jupiter.params.provider.CsvSource;
 /** Breaks what a "yes" of the verdict rests on, while all members keep answering. */
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
 @TestMethodOrder(MethodOrderer.OrderAnnotation.class)
-@Tag("features")
 class EvidenceIT {
 
     private static final Duration LIMIT = Duration.ofSeconds(90);
@@ -215,6 +214,31 @@ class EvidenceIT {
         reload(first, good.replaceFirst(" +rewind: .*\n", ""));
         watched.awaitNoProblem();
         reload(first, good);
+    }
+
+    @Test
+    @Order(8)
+    void deletedFilesOfABackup() throws Exception {
+        Path backups = cluster.home().resolve("repo/backup/it");
+        Path full = backups.resolve("latest").toRealPath();
+        kumkictl.exits(0, "backup run --type diff");
+        Path own = backups.resolve("latest").toRealPath().resolve("bundle/1");
+        Files.delete(own);
+        watched.awaitEvidence("so a restore would use " + full.getFileName(), "restore", "at_risk");
+        assertThat(kumkictl.prints("restore --dry-run --to-time " + Instant.now()))
+                .contains("restores backup " + full.getFileName() + " ", "lacks the file");
+
+        try (DirectoryStream<Path> bundles = Files.newDirectoryStream(full.resolve("bundle"))) {
+            for (Path bundle : bundles) {
+                Files.delete(bundle);
+            }
+        }
+        watched.awaitEvidence("no backup can be restored", "restore", "no");
+        assertThat(kumkictl.exits(1, "backup check")).contains("lacks the file");
+
+        kumkictl.exits(0, "backup run --type diff");
+        assertThat(backups.resolve("latest").toRealPath().toString()).endsWith("F");
+        watched.awaitNoProblem();
     }
 
     @Test

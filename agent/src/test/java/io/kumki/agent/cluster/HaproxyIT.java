@@ -21,7 +21,6 @@ import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.BeforeEach;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestInstance;
 
@@ -30,7 +29,6 @@ import org.junit.jupiter.api.TestInstance;
  * the replicas.
  */
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
-@Tag("features")
 class HaproxyIT {
 
     private static final Path HAPROXY = Path.of("/usr/sbin/haproxy");

@@ -38,7 +38,6 @@ class PoolerIT extends EverydayPooling {
 
     @Test
     @Order(OUTAGES)
-    @Tag("features")
     void findsThePrimaryWithoutEtcd() throws Exception {
         TestNode cutOff = leader();
         TestNode next = standby();
@@ -60,7 +59,6 @@ class PoolerIT extends EverydayPooling {
 
     @Test
     @Order(OUTAGES)
-    @Tag("features")
     void isWritableAgainAfterAnOutageOfEtcd() throws Exception {
         TestNode leader = leader();
         List<Integer> ports =

@@ -22,7 +22,6 @@ import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.MethodOrderer;
 import org.junit.jupiter.api.Order;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestInstance;
 import org.junit.jupiter.api.TestMethodOrder;
@@ -35,7 +34,6 @@ import org.junit.jupiter.params.provider.CsvSource;
  */
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
 @TestMethodOrder(MethodOrderer.OrderAnnotation.class)
-@Tag("features")
 class VerdictIT {
 
     private static final Duration LIMIT = Duration.ofSeconds(90);
@@ -142,6 +140,37 @@ class VerdictIT {
         watched.awaitFinding("backups", "the backups on n1 fail");
         Files.move(away, repository, StandardCopyOption.REPLACE_EXISTING);
         kumkictl.exits(0, "backup run");
+        watched.awaitNoProblem();
+    }
+
+    @Test
+    @Order(5)
+    void aGapInTheArchiveIsClosedByANewBackup() throws Exception {
+        int backups = first.logText().split("the backup is complete", -1).length;
+        alter(first, "SET archive_command = '/bin/true'");
+        watched.awaitFinding("backups", "doesn't archive with pgBackRest");
+        String lost = TestRepository.archive(first, "CREATE TABLE public.gap ()");
+        alter(first, "RESET archive_command");
+        Await.until(
+                "the usual command",
+                LIMIT,
+                () -> first.query("SHOW archive_command").contains("pgbackrest"),
+                first::logTail);
+        TestRepository.archive(first, "DROP TABLE public.gap");
+        watched.awaitEvidence("it lacks the segment " + lost, "restore", "at_risk");
+        // other settings make the leader read the repository now
+        for (TestNode node : cluster.nodes) {
+            reload(
+                    node,
+                    Files.readString(node.config())
+                            .replace("stanza: it", "stanza: it, keep_full: 3"));
+        }
+        Await.until(
+                "a new backup for " + lost,
+                LIMIT,
+                () -> first.logText().split("the backup is complete", -1).length > backups,
+                first::logTail);
+        assertThat(first.logText()).contains("the archived WAL has a gap");
         watched.awaitNoProblem();
     }
 

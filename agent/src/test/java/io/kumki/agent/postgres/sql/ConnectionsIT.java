@@ -35,12 +35,12 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** How the agent comes to its own server. */
 @Timeout(120)
-@Tag("features")
 class ConnectionsIT {
 
     @TempDir private Path directory;
 
     @Test
+    @Tag("features")
     void aSlowLoginDoesNotFailTheBootstrap(@TempDir Path home) {
         try (ServerFixture slow = new ServerFixture(home, "slow", Map.of("post_auth_delay", "4"))) {
             ServerFixture.expectDone(
@@ -103,6 +103,7 @@ class ConnectionsIT {
     }
 
     @Test
+    @Tag("features")
     void aChangedPortCountsFromTheRestartOn() {
         try (ServerFixture pg = new ServerFixture(directory, "pg-1").bootstrapped()) {
             int port = FreePort.next();
@@ -134,6 +135,7 @@ class ConnectionsIT {
     }
 
     @Test
+    @Tag("features")
     void aServersCertificateIsVerifiedAsLibpqDoes() throws SQLException {
         TestKeys keys =
                 new TestKeys(directory.resolve("keys"))
