@@ -43,7 +43,6 @@ class HabitsIT {
     }
 
     @Test
-    @Tag("features")
     void compressedScriptsDumpsAndSleep() {
         bash(
                 "echo 'CREATE TABLE IF NOT EXISTS t (n int)' | gzip >1.sql.gz; echo 'INSERT INTO t VALUES (1)' | docker run --rm -i --network none "

@@ -196,6 +196,7 @@ class PoolerIT extends EverydayPooling {
     @Order(LATER)
     @Tag("features")
     void aPauseDoesNotEndALongQueue() throws Exception {
+        allowSlowAgentStarts();
         TestNode leader = leader();
         InProcessCtl ctl = new InProcessCtl(leader);
         ctl.exits(0, "pause --wait");

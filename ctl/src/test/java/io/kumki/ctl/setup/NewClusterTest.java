@@ -24,6 +24,16 @@ class NewClusterTest {
     }
 
     @Test
+    void itIsSynchronousAndEncryptsItsBackups() {
+        place.install("pg-1");
+
+        assertThat(place.setting("bootstrap.dcs.synchronous_mode")).isEqualTo(true);
+        assertThat(place.installed("etc/pgbackrest.conf"))
+                .content()
+                .contains("repo1-cipher-type=aes-256-cbc");
+    }
+
+    @Test
     void theAccessRulesBeginInTheDynamicConfiguration() {
         place.install("pg-1");
 
