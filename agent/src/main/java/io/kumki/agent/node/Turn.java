@@ -189,6 +189,10 @@ final class Turn {
             return act(s, first);
         }
         knowledge.remember(first.memory());
+        if (s.vacant()) {
+            // a successor may take writes before the answers arrive, so /primary must fail now
+            publisher.publish();
+        }
         return ask(s, questions)
                 .compose(answers -> lookBeforeHandOver(s).map(answers))
                 .compose(answers -> {

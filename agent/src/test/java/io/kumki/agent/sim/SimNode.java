@@ -364,7 +364,15 @@ final class SimNode {
                 : Guard.NONE;
     }
 
+    private boolean reportsLeadership(long nowNanos) {
+        HaLoop loop = loop();
+        return loop != null && loop.snapshot().leadership().held(nowNanos);
+    }
+
     private Decision decide(Situation s) {
+        if (s.vacant() && s.peers().isPresent() && reportsLeadership(s.nowNanos())) {
+            world.violate(name + " reported leadership while it asked about a free leader key");
+        }
         Decision decision = parts.rules().apply(s);
         if (inMaintenance && !s.paused()) {
             maintenanceEnded = world.now();
