@@ -1,13 +1,16 @@
 package io.kumki.agent.postgres.files;
 
 import io.kumki.agent.time.Deadline;
+import java.io.File;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.time.Instant;
+import java.util.Arrays;
 import java.util.Optional;
+import java.util.stream.Stream;
 
 /**
  * One process, told apart from a later one with the same number by its start time.
@@ -25,7 +28,7 @@ public record ProcessIdentity(long pid, long startTicks) {
                 : Stat.read(pid).map(s -> new ProcessIdentity(pid, s.startTicks));
     }
 
-    /** Whether it still runs; a zombie doesn't. Costs one read of a file in {@code /proc}. */
+    /** Whether one of its threads is left. Costs one read of a file in {@code /proc}. */
     public boolean alive() {
         return Stat.read(pid).filter(stat -> stat.startTicks == startTicks).isPresent();
     }
@@ -37,11 +40,9 @@ public record ProcessIdentity(long pid, long startTicks) {
                 .isPresent();
     }
 
-    /** Whether it is doomed, but can't end because it waits for a device. */
+    /** Whether it is doomed, but can't end because one of its threads waits for a device. */
     public boolean stuck() {
-        return Stat.read(pid)
-                .filter(stat -> stat.startTicks == startTicks && stat.doomed && stat.state == 'D')
-                .isPresent();
+        return doomed() && threads().anyMatch(thread -> thread.state == 'D');
     }
 
     /** Waits for its end, and returns whether it has ended. */
@@ -67,7 +68,14 @@ public record ProcessIdentity(long pid, long startTicks) {
                 .orElse(true);
     }
 
-    private record Stat(long startTicks, char state, boolean doomed) {
+    /** Empty if the process is gone. */
+    private Stream<Stat> threads() {
+        return Stream.ofNullable(new File("/proc/" + pid + "/task").listFiles())
+                .flatMap(Arrays::stream)
+                .flatMap(thread -> Stat.read(thread.toPath()).stream());
+    }
+
+    private record Stat(long startTicks, char state, int threads, boolean doomed) {
 
         /** In the field {@code flags}. */
         private static final long EXITING = 0x4;
@@ -75,26 +83,37 @@ public record ProcessIdentity(long pid, long startTicks) {
         /** In the field {@code signal}, which has the pending ones. */
         private static final long SIGKILL = 1 << 8;
 
-        /** Empty if there is no such process, or it is a zombie. */
+        /**
+         * Empty if all threads of the process have ended. Linux shows a zombie as soon as the first
+         * thread has ended, but files and ports stay open until the last one has.
+         */
         static Optional<Stat> read(long pid) {
+            return read(Path.of("/proc/" + pid))
+                    .filter(stat -> stat.threads > 1 || (stat.state != 'Z' && stat.state != 'X'));
+        }
+
+        /** Reads the directory of a process or a thread. Empty if that is gone. */
+        static Optional<Stat> read(Path directory) {
             String text;
             try {
                 text =
                         new String(
-                                Files.readAllBytes(Path.of("/proc/" + pid + "/stat")),
+                                Files.readAllBytes(directory.resolve("stat")),
                                 StandardCharsets.ISO_8859_1);
             } catch (IOException e) {
                 return Optional.empty();
             }
             // the name is in parentheses and may hold anything, also blanks and parentheses
             String[] fields = text.substring(text.lastIndexOf(')') + 2).split(" ", -1);
-            char state = fields[0].charAt(0);
             boolean doomed =
                     (Long.parseLong(fields[6]) & EXITING) != 0
                             || (Long.parseLong(fields[28]) & SIGKILL) != 0;
-            return state == 'Z' || state == 'X'
-                    ? Optional.empty()
-                    : Optional.of(new Stat(Long.parseLong(fields[19]), state, doomed));
+            return Optional.of(
+                    new Stat(
+                            Long.parseLong(fields[19]),
+                            fields[0].charAt(0),
+                            Integer.parseInt(fields[17]),
+                            doomed));
         }
     }
 }

@@ -6,6 +6,7 @@ import static org.awaitility.Awaitility.await;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
 import org.junit.jupiter.api.Test;
@@ -77,6 +78,46 @@ class PostmasterPidTest {
             assertThat(ProcessIdentity.of(child)).isEmpty();
         } finally {
             parent.destroyForcibly();
+        }
+    }
+
+    /** A killed PgBouncer is in this state for a moment, and its second thread keeps the port. */
+    @Test
+    @Timeout(60)
+    void aProcessLivesUntilItsLastThreadEnds(@TempDir Path directory)
+            throws IOException, InterruptedException {
+        Path program = directory.resolve("threads");
+        Files.writeString(
+                directory.resolve("threads.c"),
+                """
+                #include <pthread.h>
+                #include <stdio.h>
+                #include <unistd.h>
+                static void *idle(void *unused) { sleep(60); return unused; }
+                int main(void) {
+                    pthread_t second;
+                    pthread_create(&second, NULL, idle, NULL);
+                    getchar();
+                    pthread_exit(NULL);
+                }
+                """);
+        Process compiler =
+                new ProcessBuilder("cc", "-pthread", "-o", program.toString(), program + ".c")
+                        .redirectError(ProcessBuilder.Redirect.INHERIT)
+                        .start();
+        assertThat(compiler.waitFor()).isZero();
+        Process child = new ProcessBuilder(program.toString()).start();
+        try {
+            ProcessIdentity process = ProcessIdentity.of(child.pid()).orElseThrow();
+            child.getOutputStream().close();
+            await().until(() -> status(child.pid()).contains("State:\tZ"));
+            assertThat(process.alive()).isTrue();
+            assertThat(process.stuck()).isFalse();
+
+            child.destroyForcibly();
+            assertThat(process.endsWithin(Duration.ofSeconds(30))).isTrue();
+        } finally {
+            child.destroyForcibly();
         }
     }
 
