@@ -6,14 +6,13 @@ import java.net.InetAddress;
 import java.net.ServerSocket;
 import java.nio.channels.FileChannel;
 import java.nio.channels.FileLock;
-import java.nio.channels.OverlappingFileLockException;
 import java.nio.file.AccessDeniedException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
 import java.nio.file.attribute.PosixFilePermissions;
-import java.util.ArrayList;
-import java.util.List;
+import java.util.HashMap;
+import java.util.Map;
 import java.util.concurrent.ThreadLocalRandom;
 
 /**
@@ -29,7 +28,7 @@ public final class FreePort {
             Path.of(System.getProperty("java.io.tmpdir"), "kumki-test-ports");
 
     /** Held until this JVM ends, however it ends. */
-    private static final List<FileLock> LOCKS = new ArrayList<>();
+    private static final Map<Integer, FileLock> LOCKS = new HashMap<>();
 
     private FreePort() {}
 
@@ -51,6 +50,10 @@ public final class FreePort {
     }
 
     private static boolean lock(int port) throws IOException {
+        // Closing a second channel to the file would release this JVM's lock on it.
+        if (LOCKS.containsKey(port)) {
+            return false;
+        }
         if (!Files.isDirectory(TAKEN)) {
             Files.createDirectories(TAKEN);
             Files.setPosixFilePermissions(TAKEN, PosixFilePermissions.fromString("rwxrwxrwx"));
@@ -65,14 +68,10 @@ public final class FreePort {
         } catch (AccessDeniedException anotherUsers) {
             return false;
         }
-        try {
-            FileLock lock = channel.tryLock();
-            if (lock != null) {
-                LOCKS.add(lock);
-                return true;
-            }
-        } catch (OverlappingFileLockException ourOwn) {
-            // given already by this JVM
+        FileLock lock = channel.tryLock();
+        if (lock != null) {
+            LOCKS.put(port, lock);
+            return true;
         }
         channel.close();
         return false;
