@@ -21,9 +21,6 @@ class LastReleaseIT {
                     + " AND classid = 'pg_proc'::regclass AND refobjid = 'kumki_pooler'::regrole";
     private static final Path RELEASE = Path.of("/var/tmp/kumki-last-release");
 
-    /** That release has one carrier for each core, so a few blocked threads stop all its work. */
-    private static final String MANY_CARRIERS = "-Djdk.virtualThreadScheduler.parallelism=32";
-
     private final TestCluster cluster =
             TestCluster.prepare(
                     3, new TestCluster.Settings(30, 2, 5, "synchronous_mode: true", ""));
@@ -82,7 +79,7 @@ class LastReleaseIT {
     private void createWithLastRelease() throws Exception {
         for (TestNode node : cluster.nodes) {
             poolers.enable(node);
-            node.startFrom(RELEASE, MANY_CARRIERS);
+            node.startFrom(RELEASE);
             cluster.awaitLeader(TestCluster.HEALTHY);
         }
         cluster.awaitHealthy();
