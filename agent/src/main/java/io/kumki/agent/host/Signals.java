@@ -1,6 +1,9 @@
 package io.kumki.agent.host;
 
+import io.kumki.agent.linux.SystemCallException;
+import io.kumki.agent.linux.SystemCalls;
 import java.lang.reflect.InvocationHandler;
+import java.lang.reflect.Method;
 import java.lang.reflect.Proxy;
 
 /**
@@ -14,7 +17,8 @@ public final class Signals {
 
     /**
      * Calls {@code action} on a thread of the JVM whenever the signal ({@code TERM}, {@code HUP},
-     * {@code INT}) comes.
+     * {@code INT}) comes. The JVM keeps ignoring a signal that its parent ignored, as {@code nohup}
+     * does. That stays so only for {@code INT}, which a shell ignores for its background jobs.
      */
     public static void on(String name, Runnable action) {
         try {
@@ -36,9 +40,14 @@ public final class Signals {
             Object proxy =
                     Proxy.newProxyInstance(
                             Signals.class.getClassLoader(), new Class<?>[] {handler}, call);
-            signal.getMethod("handle", signal, handler)
-                    .invoke(null, signal.getConstructor(String.class).newInstance(name), proxy);
-        } catch (ReflectiveOperationException e) {
+            Object named = signal.getConstructor(String.class).newInstance(name);
+            Method handle = signal.getMethod("handle", signal, handler);
+            Object before = handle.invoke(null, named, proxy);
+            if (handler.getField("SIG_IGN").get(null).equals(before) && !name.equals("INT")) {
+                SystemCalls.restoreDefault((Integer) signal.getMethod("getNumber").invoke(named));
+                handle.invoke(null, named, proxy);
+            }
+        } catch (ReflectiveOperationException | SystemCallException e) {
             throw new IllegalStateException("this JVM offers no way to handle SIG" + name, e);
         }
     }

@@ -186,6 +186,21 @@ public final class SystemCalls {
         }
     }
 
+    /** Gives a signal its default action. It is rarely needed, so it is linked only now. */
+    public static void restoreDefault(int signal) throws SystemCallException {
+        MethodHandle call = plain("signal", FunctionDescriptor.of(JAVA_LONG, JAVA_INT, JAVA_LONG));
+        try (Arena arena = Arena.ofConfined()) {
+            MemorySegment state = arena.allocate(STATE);
+            long result;
+            try {
+                result = (long) call.invokeExact(state, signal, 0L);
+            } catch (Throwable e) {
+                throw broken("signal", e);
+            }
+            checked(result, state, "signal " + signal);
+        }
+    }
+
     public static void close(int fd) throws SystemCallException {
         try (Arena arena = Arena.ofConfined()) {
             MemorySegment state = arena.allocate(STATE);

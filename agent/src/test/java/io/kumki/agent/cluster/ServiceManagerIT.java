@@ -10,6 +10,7 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.UUID;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -45,7 +46,14 @@ class ServiceManagerIT {
                 NotifyReceiver manager = new NotifyReceiver(socket, directory.resolve("output"))) {
             TestNode node = cluster.nodes.getFirst();
             node.environment(Map.of("NOTIFY_SOCKET", socket, "WATCHDOG_USEC", "1000000"));
-            node.start();
+            // nohup makes the agent inherit an ignored SIGHUP
+            node.start(
+                    Stream.of(
+                                    List.of("nohup"),
+                                    Distribution.kumki("-Dkumki.runtime-directory=" + node.dir),
+                                    List.of(node.config().toString()))
+                            .flatMap(List::stream)
+                            .toList());
             await(manager, "READY=1|STATUS=");
             await(manager, "STATUS=primary, running");
             cluster.awaitLeader(LIMIT);
