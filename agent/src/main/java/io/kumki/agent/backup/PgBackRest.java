@@ -5,11 +5,13 @@ import com.fasterxml.jackson.databind.ObjectMapper;
 import io.kumki.agent.config.BackupSettings;
 import io.kumki.agent.config.PostgresConfig;
 import io.kumki.agent.linux.MarkedProcesses;
+import io.kumki.agent.postgres.files.DataDirectories;
 import io.kumki.agent.postgres.programs.Cancellation;
 import io.kumki.agent.postgres.programs.ProgramCall;
 import io.kumki.agent.postgres.programs.ProgramRun;
 import io.kumki.agent.postgres.programs.Programs;
 import io.kumki.agent.postgres.sql.PgConnections;
+import io.kumki.common.sql.SessionSettings;
 import io.kumki.restapi.BackupControl.BackupType;
 import io.kumki.restapi.BackupControl.Stored;
 import java.io.BufferedReader;
@@ -364,7 +366,11 @@ public record PgBackRest(
     }
 
     private ProgramCall call(List<String> arguments) {
-        return ProgramCall.of(settings.program()).plus(arguments).within(QUERY_LIMIT);
+        int major = DataDirectories.major(postgres.files().dataDir());
+        return ProgramCall.of(settings.program())
+                .plus(arguments)
+                .with("PGOPTIONS", SessionSettings.forSuperusersPrograms(major))
+                .within(QUERY_LIMIT);
     }
 
     private String run(String command, ProgramCall call) throws IOException {

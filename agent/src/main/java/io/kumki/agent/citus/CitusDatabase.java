@@ -71,8 +71,12 @@ final class CitusDatabase {
 
     PgConnections.Target at(NodeAddress address) {
         return PgConnections.Target.of(
-                        address.host(), address.port(), name, config.get().superuser(), "citus")
-                .withKerberos(config.get().sockets().krbsrvname());
+                        config.get(),
+                        address.host(),
+                        address.port(),
+                        config.get().superuser(),
+                        "citus")
+                .to(name);
     }
 
     /** Creates the database, the extension, and the superuser's credentials for other nodes. */

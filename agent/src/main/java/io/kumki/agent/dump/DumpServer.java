@@ -9,7 +9,7 @@ import io.kumki.agent.postgres.programs.Programs;
 import io.kumki.agent.postgres.sql.ConnInfo;
 import io.kumki.agent.postgres.sql.PgConnections;
 import io.kumki.agent.postgres.sql.PgPass;
-import io.kumki.agent.postgres.sql.SessionSettings;
+import io.kumki.common.sql.SessionSettings;
 import io.kumki.dcs.cluster.Member;
 import io.kumki.dcs.cluster.UrlPlace;
 import java.io.IOException;
@@ -27,7 +27,7 @@ record DumpServer(PostgresConfig config, PgConnections.Target target) {
     private static final Duration PROGRAM_LIMIT = Duration.ofDays(2);
 
     /** PostgreSQL 19 can't load a dump that was made without standard-conforming strings. */
-    private static final String OPTIONS = " -c role=none -c standard_conforming_strings=on";
+    private static final String OPTIONS = " -c standard_conforming_strings=on";
 
     static DumpServer local(PostgresConfig config) {
         return new DumpServer(config, PgConnections.Target.local(config, "dump"));
@@ -48,12 +48,11 @@ record DumpServer(PostgresConfig config, PgConnections.Target target) {
         return new DumpServer(
                 config,
                 PgConnections.Target.of(
-                                place.host(),
-                                place.port().orElse(5432),
-                                config.listen().database(),
-                                config.superuser(),
-                                "dump")
-                        .withKerberos(config.sockets().krbsrvname()));
+                        config,
+                        place.host(),
+                        place.port().orElse(5432),
+                        config.superuser(),
+                        "dump"));
     }
 
     DumpServer in(String database) {
@@ -96,7 +95,9 @@ record DumpServer(PostgresConfig config, PgConnections.Target target) {
                             .give(call)
                             .plus(List.of("--no-password", "--dbname=" + address.text()))
                             .with("PGDATABASE", database)
-                            .with("PGOPTIONS", SessionSettings.forPrograms(major) + OPTIONS));
+                            .with(
+                                    "PGOPTIONS",
+                                    SessionSettings.forSuperusersPrograms(major) + OPTIONS));
         }
     }
 

@@ -78,7 +78,7 @@ record PeerTests(PostgresConfig config, String member, UrlPlace place, String da
     }
 
     private Target as(Credentials role) {
-        return Target.of(place.host(), place.port().orElse(DEFAULT_PORT), database, role, "health")
-                .withKerberos(config.sockets().krbsrvname());
+        return Target.of(config, place.host(), place.port().orElse(DEFAULT_PORT), role, "health")
+                .to(database);
     }
 }

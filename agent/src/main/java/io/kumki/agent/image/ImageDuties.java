@@ -37,6 +37,7 @@ public final class ImageDuties {
     private final ImageSetup setup;
     private final Supplier<PostgresConfig> configuration;
     private final Membership membership;
+    private final BackupServer backupServer;
     private final Passwords passwords = new Passwords();
 
     /** While this file exists, {@code kumki healthcheck} fails with its text. */
@@ -66,7 +67,8 @@ public final class ImageDuties {
         if (!Identity.holdsCluster(dataDir)) {
             passwords.clusterIsNew();
         }
-        BackupServer.startIfConfigured(System.getenv());
+        this.backupServer = new BackupServer(dataDir);
+        backupServer.startIfConfigured(System.getenv());
         announce(
                 setup.standalone()
                         ? "the agent is starting"
@@ -82,6 +84,9 @@ public final class ImageDuties {
     private void work(Situation s, PostgresConfig config)
             throws IOException, SQLException, InterruptedException {
         boolean answers = s.server().answer().isPresent();
+        if (answers) {
+            backupServer.followVersion();
+        }
         if (!(s.memory().lifecycle().bootstrap() instanceof LifecycleMemory.BootstrapStage.None)) {
             announce("the database is being created, or its init scripts are running");
             scriptsDue = false;

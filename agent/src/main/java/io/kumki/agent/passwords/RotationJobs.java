@@ -151,9 +151,8 @@ record RotationJobs(PostgresConfig config) {
     }
 
     PgConnections.Target target(Upstream server, Credentials role) {
-        return PgConnections.Target.of(
-                        server.host(), server.port(), server.database(), role, "passwords")
-                .withKerberos(config.sockets().krbsrvname());
+        return PgConnections.Target.of(config, server.host(), server.port(), role, "passwords")
+                .to(server.database());
     }
 
     Optional<JobResult> otherRoles(ProcedureRun run) {

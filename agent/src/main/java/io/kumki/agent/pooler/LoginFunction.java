@@ -2,9 +2,11 @@ package io.kumki.agent.pooler;
 
 import io.kumki.agent.postgres.sql.PgConnections;
 import io.kumki.agent.postgres.sql.RoleSql;
+import io.kumki.common.sql.Sql;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.sql.Statement;
+import java.util.Optional;
 
 /** The function that gives PgBouncer a role's password hash, in its two places. Calls block. */
 public enum LoginFunction {
@@ -14,10 +16,13 @@ public enum LoginFunction {
     /** In every database, for PgBouncer 1.18. Both pg_dump and pg_upgrade omit that schema. */
     UNDUMPED("information_schema", "kumki_pooler_login");
 
-    /** Returns no row from a schema of that name that a database's owner has made. */
+    /**
+     * Returns no row from a schema of that name that a database's owner has made. Only a superuser
+     * has the rights of the role 10, and that test needs no right to read {@code pg_roles}.
+     */
     static final String QUERY_IN_AGENTS_DATABASE =
-            "SELECT * FROM kumki_pooler.login($1) WHERE (SELECT r.rolsuper FROM pg_catalog.pg_namespace n"
-                    + " JOIN pg_catalog.pg_roles r ON r.oid = n.nspowner WHERE n.nspname = 'kumki_pooler')";
+            "SELECT * FROM kumki_pooler.login($1) WHERE (SELECT pg_catalog.pg_has_role(nspowner, 10::pg_catalog.oid, 'USAGE')"
+                    + " FROM pg_catalog.pg_namespace WHERE nspname = 'kumki_pooler')";
 
     /**
      * Calls whichever function exists and belongs to a superuser, because an older leader makes
@@ -29,9 +34,8 @@ public enum LoginFunction {
             SELECT $1::text, word FROM ts_stat((\
             SELECT format('SELECT array_to_tsvector(ARRAY[password]) FROM %I.%I(%L::text)', nspname, proname, $1::text) \
             FROM pg_proc p JOIN pg_namespace n ON n.oid = pronamespace \
-            JOIN pg_roles f ON f.oid = proowner JOIN pg_roles s ON s.oid = nspowner \
             WHERE (nspname, proname) IN (('information_schema', 'kumki_pooler_login'), ('kumki_pooler', 'login')) \
-            AND f.rolsuper AND s.rolsuper ORDER BY nspname LIMIT 1))\
+            AND pg_has_role(proowner, 10::oid, 'USAGE') AND pg_has_role(nspowner, 10::oid, 'USAGE') ORDER BY nspname LIMIT 1))\
             """;
 
     private static final String BODY =
@@ -87,6 +91,20 @@ public enum LoginFunction {
                                         signature,
                                         RoleSql.literal(BODY),
                                         RoleSql.identifier(database)));
+    }
+
+    /** Lets the pooler's role read the catalogs that it needs, if PUBLIC has lost that right. */
+    static void grantCatalogs(Connection connection) throws SQLException {
+        Optional<String> hidden =
+                Sql.value(
+                        connection,
+                        """
+                        SELECT string_agg(name, ', ') FROM unnest('{pg_roles,pg_database,pg_namespace,pg_proc}'::text[]) name
+                        WHERE NOT has_table_privilege('kumki_pooler', name, 'SELECT')
+                        """);
+        if (hidden.isPresent()) {
+            change(connection, "GRANT SELECT ON " + hidden.get() + " TO kumki_pooler");
+        }
     }
 
     private boolean isComplete(Connection connection) throws SQLException {

@@ -91,6 +91,8 @@ final class LoginRole {
                 } else if (older == OlderAgents.Found.NONE && database.equals("template1")) {
                     LoginFunction.dropOwnSchema(inside);
                 }
+                LoginFunction.grantCatalogs(inside);
+                RoleSql.spareLoginTriggers(inside, NAME);
                 prepared.add(oid);
             } catch (SQLException e) {
                 failures.add(database + ": " + e.getMessage());

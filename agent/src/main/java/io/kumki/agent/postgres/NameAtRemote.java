@@ -199,9 +199,7 @@ final class NameAtRemote {
 
     private static PgConnections.Target target(
             PostgresConfig config, Upstream remote, String host, Credentials role) {
-        return PgConnections.Target.of(
-                        host, remote.port(), config.listen().database(), role, "names")
-                .withKerberos(config.sockets().krbsrvname());
+        return PgConnections.Target.of(config, host, remote.port(), role, "names");
     }
 
     private void warnOnce(String login, SQLException e) {

@@ -9,6 +9,7 @@ import io.kumki.agent.postgres.programs.ProgramRun;
 import io.kumki.agent.postgres.programs.Programs;
 import io.kumki.agent.postgres.rejoin.data.DataRemoval;
 import io.kumki.agent.postgres.sql.PgPass;
+import io.kumki.common.sql.SessionSettings;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
@@ -106,6 +107,10 @@ public final class PgUpgrade {
             throws IOException {
         int jobs = Math.min(MOST_JOBS, Runtime.getRuntime().availableProcessors());
         return sandbox.call(DataDirectories.major(to), "pg_upgrade", options)
+                // it passes them to the old server too
+                .with(
+                        "PGOPTIONS",
+                        SessionSettings.forSuperusersPrograms(DataDirectories.major(from)))
                 .plus(
                         List.of(
                                 "--old-datadir=" + from,

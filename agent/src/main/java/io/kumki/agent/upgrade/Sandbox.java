@@ -13,6 +13,7 @@ import io.kumki.agent.postgres.programs.ProgramRun;
 import io.kumki.agent.postgres.programs.Programs;
 import io.kumki.agent.postgres.settings.ConfigFiles;
 import io.kumki.agent.postgres.settings.Installation;
+import io.kumki.common.sql.SessionSettings;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -33,8 +34,6 @@ public final class Sandbox implements AutoCloseable {
 
     private static final Duration LIMIT = Duration.ofDays(1);
 
-    private static final String SESSION =
-            "-c default_transaction_read_only=off -c statement_timeout=0 -c lock_timeout=0";
     private final PostgresConfig config;
     private final UpgradeShelf shelf;
     private final String superuser;
@@ -159,7 +158,7 @@ public final class Sandbox implements AutoCloseable {
                 .with("PGHOST", home.path().toString())
                 .with("PGPORT", Integer.toString(ServerHome.PORT))
                 .with("PGUSER", superuser)
-                .with("PGOPTIONS", SESSION)
+                .with("PGOPTIONS", SessionSettings.forSuperusersPrograms(major))
                 .in(shelf.shelf())
                 .within(LIMIT)
                 .cancelledBy(cancellation);

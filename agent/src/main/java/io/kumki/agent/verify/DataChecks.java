@@ -8,7 +8,7 @@ import io.kumki.agent.postgres.programs.PgPrograms;
 import io.kumki.agent.postgres.programs.ProgramCall;
 import io.kumki.agent.postgres.programs.ProgramRun;
 import io.kumki.agent.postgres.programs.Programs;
-import io.kumki.agent.postgres.sql.SessionSettings;
+import io.kumki.common.sql.SessionSettings;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
@@ -95,7 +95,7 @@ record DataChecks(Scratch scratch, ServerHome home, Cancellation cancellation) {
                 .with("PGHOSTADDR", "")
                 .with(
                         "PGOPTIONS",
-                        SessionSettings.forPrograms(DataDirectories.major(scratch.data()))
+                        SessionSettings.forSuperusersPrograms(DataDirectories.major(scratch.data()))
                                 + " "
                                 + options);
     }

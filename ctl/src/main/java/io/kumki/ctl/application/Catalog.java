@@ -1,5 +1,6 @@
 package io.kumki.ctl.application;
 
+import io.kumki.common.sql.SessionSettings;
 import io.kumki.common.sql.Sql;
 import io.kumki.ctl.console.CtlException;
 import io.kumki.ctl.setup.Clients;
@@ -28,20 +29,6 @@ record Catalog(Connection primary, Clients application, Home home) {
     }
 
     private static final String COMMENT = "Created by kumkictl application add";
-
-    /** Even a password's hash allows guessing, so no log or statistic may keep the statement. */
-    private static final String SILENCE =
-            """
-            SELECT set_config(name, quiet, false) FROM pg_settings JOIN (VALUES
-                ('log_statement', 'none'), ('log_min_error_statement', 'panic'),
-                ('log_min_duration_statement', '-1'), ('log_min_duration_sample', '-1'),
-                ('log_transaction_sample_rate', '0'), ('log_lock_waits', 'off'),
-                ('debug_print_parse', 'off'), ('debug_print_rewritten', 'off'),
-                ('debug_print_plan', 'off'), ('track_activities', 'off'),
-                ('pg_stat_statements.track_utility', 'off'), ('pgaudit.log', 'none'),
-                ('citus.enable_alter_role_propagation', 'off')
-            ) AS wanted (name, quiet) USING (name)\
-            """;
 
     /** Changes nothing. */
     void requireFreeNames() throws SQLException {
@@ -92,7 +79,8 @@ record Catalog(Connection primary, Clients application, Home home) {
 
     /** The server gets only the hash. */
     void setPassword(String password) throws SQLException {
-        execute(SILENCE);
+        execute(SessionSettings.NO_LOGGING);
+        execute("SET citus.enable_alter_role_propagation = off");
         execute(
                 "ALTER ROLE %s PASSWORD %s"
                         .formatted(

@@ -1,5 +1,6 @@
 package io.kumki.ctl.citus;
 
+import io.kumki.common.sql.SessionSettings;
 import io.kumki.common.sql.Sql;
 import io.kumki.ctl.console.CtlException;
 import java.sql.Connection;
@@ -18,18 +19,6 @@ import org.postgresql.util.PasswordUtil;
 public record RolePassword(Formation formation, String role) {
 
     private static final List<String> OWN_ROLES = List.of("superuser", "replication", "rewind");
-
-    /** The statements hold the password. */
-    private static final String SILENCE =
-            """
-            SELECT count(set_config(name, value, false)) FROM pg_settings JOIN (VALUES
-                ('log_statement', 'none'), ('log_min_duration_statement', '-1'), ('log_min_error_statement', 'panic'),
-                ('log_statement_sample_rate', '0'), ('log_transaction_sample_rate', '0'), ('track_activities', 'off'),
-                ('log_min_duration_sample', '-1'), ('log_lock_waits', 'off'), ('debug_print_parse', 'off'),
-                ('debug_print_rewritten', 'off'), ('debug_print_plan', 'off'), ('pg_stat_statements.track', 'none'),
-                ('pgaudit.log', 'none'), ('auto_explain.log_min_duration', '-1'),
-                ('citus.log_remote_commands', 'off')) quiet (name, value) USING (name)
-            """;
 
     private static final String STORED =
             "SELECT authinfo FROM pg_dist_authinfo WHERE nodeid = 0 AND rolename = ?";
@@ -80,7 +69,7 @@ public record RolePassword(Formation formation, String role) {
             throw new CtlException(
                     "the password is empty or has a null character. Nothing was changed");
         }
-        coordinator.call(SILENCE);
+        coordinator.call(SessionSettings.NO_LOGGING);
         coordinator.inTransaction(() -> {
             coordinator.execute(
                     coordinator
@@ -99,7 +88,7 @@ public record RolePassword(Formation formation, String role) {
         for (Coordinator.Node node : coordinator.nodes()) {
             if (node.primary() && node.group() > 0) {
                 try (Connection worker = formation.primaryOf(node.group(), COPY_LIMIT)) {
-                    Sql.value(worker, SILENCE);
+                    Sql.value(worker, SessionSettings.NO_LOGGING);
                     Sql.value(worker, STORE, role, authinfo);
                 } catch (SQLException e) {
                     formation.print(

@@ -1,5 +1,6 @@
 package io.kumki.ctl.install;
 
+import io.kumki.common.sql.SessionSettings;
 import io.kumki.ctl.console.CtlException;
 import io.kumki.ctl.setup.Adoption;
 import io.kumki.ctl.setup.Bundle;
@@ -126,7 +127,7 @@ record AdoptionPlan(Bundle bundle, DebianServer debian, ExistingServer server) {
      */
     String statements() {
         Clients clients = bundle.cluster().clients();
-        StringBuilder sql = new StringBuilder("BEGIN;\n");
+        StringBuilder sql = new StringBuilder(SessionSettings.NO_LOGGING + ";\nBEGIN;\n");
         if (!server.hasPassword("postgres")) {
             sql.append("ALTER ROLE postgres PASSWORD ")
                     .append(verifier(Passwords.Use.superuser))

@@ -1,5 +1,6 @@
 package io.kumki.ctl.install;
 
+import io.kumki.common.sql.SessionSettings;
 import io.kumki.ctl.console.CtlException;
 import io.kumki.ctl.setup.Adoption;
 import io.kumki.ctl.setup.Machine;
@@ -9,15 +10,6 @@ import java.util.Map;
 
 /** A PostgreSQL server that Debian's tools manage, as {@code pg_lsclusters} shows it. */
 record DebianServer(String version, String name, String port, String state, String owner) {
-
-    /** The server's own defaults mustn't hold up these sessions, or log their statements. */
-    private static final Map<String, String> SESSION =
-            Map.of(
-                    "PGCLIENTENCODING",
-                    "UTF8",
-                    "PGOPTIONS",
-                    "-c default_transaction_read_only=off -c statement_timeout=0 -c search_path=pg_catalog -c log_statement=none"
-                            + " -c log_min_duration_statement=-1 -c log_min_error_statement=panic");
 
     static List<DebianServer> all() {
         return LocalProgram.find("pg_lsclusters").isEmpty()
@@ -80,7 +72,13 @@ record DebianServer(String version, String name, String port, String state, Stri
     LocalProgram sql(String statements) {
         LocalProgram psql =
                 LocalProgram.run(
-                        SESSION,
+                        Map.of(
+                                "PGCLIENTENCODING",
+                                "UTF8",
+                                "PGOPTIONS",
+                                SessionSettings.forSuperusersPrograms(
+                                                (int) Double.parseDouble(version))
+                                        + " -c search_path=pg_catalog"),
                         List.of(
                                 "runuser",
                                 "-u",

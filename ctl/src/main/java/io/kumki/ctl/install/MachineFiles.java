@@ -1,5 +1,6 @@
 package io.kumki.ctl.install;
 
+import io.kumki.common.sql.SessionSettings;
 import io.kumki.ctl.output.YamlText;
 import io.kumki.ctl.setup.Bundle;
 import io.kumki.ctl.setup.Clients;
@@ -235,6 +236,7 @@ record MachineFiles(
                                 bundle.citus().isPresent()
                                         ? "citus-application.sql"
                                         : "application.sql"))
+                .with("no_logging", SessionSettings.NO_LOGGING)
                 .with("role", clients.role())
                 .with("database", clients.database())
                 .text();

@@ -1,5 +1,7 @@
 package io.kumki.ctl.sql;
 
+import io.kumki.common.sql.SessionSettings;
+import io.kumki.common.sql.Sql;
 import io.kumki.common.tls.LibpqTls;
 import io.kumki.ctl.members.ServerAddress;
 import io.kumki.ctl.session.Session;
@@ -9,7 +11,6 @@ import java.nio.charset.StandardCharsets;
 import java.sql.Connection;
 import java.sql.DriverManager;
 import java.sql.SQLException;
-import java.sql.Statement;
 import java.time.Duration;
 import java.util.Locale;
 import java.util.Map;
@@ -29,18 +30,8 @@ public final class Login {
     /** It includes TLS and SCRAM in a JVM that has just started, perhaps on a busy machine. */
     private static final String LOGIN_SECONDS = "15";
 
-    /**
-     * Overrides the defaults of server, database and role. A standby refuses serializable
-     * transactions.
-     */
-    private static final String OWN_OPTIONS =
-            "-c search_path=pg_catalog -c lock_timeout=0 -c default_transaction_read_only=off"
-                    + " -c default_transaction_isolation=read\\ committed";
-
-    /** Older servers lack these settings, and would refuse a login that names them. */
-    private static final String NO_TIMEOUTS =
-            "SELECT set_config(name, '0', false) FROM pg_settings"
-                    + " WHERE name IN ('idle_session_timeout', 'transaction_timeout') AND setting <> '0'";
+    /** The SQL states of the network, the access rules, the database and the server's limits. */
+    private static final String NOT_BY_TRIGGER = "(08|28|3D|53|57)...";
 
     private final Properties properties = new Properties();
     private Optional<String> database;
@@ -85,8 +76,7 @@ public final class Login {
                         .password(key.apply("password"));
         LibpqTls.JDBC_NAMES.forEach((option, property) -> login.set(property, key.apply(option)));
         login.properties.setProperty("ApplicationName", "kumkictl");
-        login.properties.setProperty(
-                "options", OWN_OPTIONS + " -c statement_timeout=" + limit.toMillis());
+        login.properties.setProperty("options", SessionSettings.atLogin(limit.toMillis()));
         login.ownStatements = true;
         login.nextPassword = key.apply("next_password");
         login.properties.setProperty("socketTimeout", Long.toString(limit.toSeconds() + 1));
@@ -112,17 +102,14 @@ public final class Login {
         return this;
     }
 
-    private Connection open(String url) throws SQLException {
+    private Connection open(String url, Properties given) throws SQLException {
         try {
-            return DriverManager.getConnection(url, properties);
+            return DriverManager.getConnection(url, given);
         } catch (SQLException e) {
             if (nextPassword.isEmpty() || !INVALID_PASSWORD.equals(e.getSQLState())) {
                 throw e;
             }
-            Properties rotated = new Properties();
-            rotated.putAll(properties);
-            rotated.setProperty("password", nextPassword.get());
-            return DriverManager.getConnection(url, rotated);
+            return DriverManager.getConnection(url, with(given, "password", nextPassword.get()));
         }
     }
 
@@ -138,16 +125,50 @@ public final class Login {
         String name =
                 URLEncoder.encode(
                         database.orElse(properties.getProperty("user")), StandardCharsets.UTF_8);
-        Connection connection =
-                open("jdbc:postgresql://" + host + ":" + address.port() + "/" + name);
-        if (ownStatements) {
-            try (Statement statement = connection.createStatement()) {
-                statement.execute(NO_TIMEOUTS);
-            } catch (SQLException e) {
-                connection.close();
+        String url = "jdbc:postgresql://" + host + ":" + address.port() + "/" + name;
+        if (!ownStatements) {
+            return open(url, properties);
+        }
+        Connection connection = openDespiteTriggers(url);
+        try {
+            int major = connection.getMetaData().getDatabaseMajorVersion();
+            Sql.value(connection, SessionSettings.afterLogin(major));
+            return connection;
+        } catch (SQLException e) {
+            connection.close();
+            throw e;
+        }
+    }
+
+    /**
+     * A server without login triggers refuses the option against them, and the version is unknown
+     * before the login. So only a second try has that option.
+     */
+    private Connection openDespiteTriggers(String url) throws SQLException {
+        try {
+            return open(url, properties);
+        } catch (SQLException e) {
+            if (String.valueOf(e.getSQLState()).matches(NOT_BY_TRIGGER)) {
+                throw e;
+            }
+            try {
+                return open(
+                        url,
+                        with(
+                                properties,
+                                "options",
+                                properties.getProperty("options") + SessionSettings.NO_TRIGGERS));
+            } catch (SQLException second) {
+                e.addSuppressed(second);
                 throw e;
             }
         }
-        return connection;
+    }
+
+    private static Properties with(Properties given, String name, String value) {
+        Properties changed = new Properties();
+        changed.putAll(given);
+        changed.setProperty(name, value);
+        return changed;
     }
 }

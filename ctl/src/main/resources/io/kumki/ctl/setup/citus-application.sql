@@ -1,9 +1,8 @@
 -- Written by "kumkictl install". The member that creates the coordinator runs this once.
 -- Citus gives each worker the roles that are created in this database, and the database's owner.
 \connect "{{database}}"
--- These keep the password out of the log.
-SET log_min_error_statement = panic;
-SET log_min_duration_statement = -1;
+-- This keeps the password out of the log.
+{{no_logging}};
 CREATE ROLE "{{role}}" LOGIN PASSWORD {{application_password}};
 ALTER DATABASE "{{database}}" OWNER TO "{{role}}";
 -- The coordinator reaches itself through loopback, where its certificate counts. Its own address is for passwords.

@@ -27,7 +27,7 @@ import io.kumki.agent.postgres.sql.PgConnections;
 import io.kumki.agent.postgres.sql.PgPass;
 import io.kumki.agent.postgres.sql.PgPass.Temporary;
 import io.kumki.agent.postgres.sql.RoleSql;
-import io.kumki.agent.postgres.sql.SessionSettings;
+import io.kumki.common.sql.SessionSettings;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;

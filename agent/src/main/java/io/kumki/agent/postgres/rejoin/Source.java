@@ -8,6 +8,7 @@ import io.kumki.agent.postgres.sql.PgConnections;
 import io.kumki.agent.postgres.sql.PgConnections.Target;
 import io.kumki.agent.postgres.sql.PgPass;
 import io.kumki.agent.postgres.sql.RoleSql;
+import io.kumki.common.sql.SessionSettings;
 import io.kumki.dcs.cluster.Lsn;
 import io.kumki.dcs.cluster.TimelineHistory.Entry;
 import java.io.IOException;
@@ -418,13 +419,20 @@ public final class Source {
     }
 
     private Target target(Credentials role, String purpose) {
-        return Target.of(upstream.host(), upstream.port(), upstream.database(), role, purpose)
-                .withKerberos(config.sockets().krbsrvname());
+        return Target.of(config, upstream.host(), upstream.port(), role, purpose)
+                .to(upstream.database());
     }
 
     /** The rewind role, which is the superuser unless it is configured. */
     Credentials rewindRole() {
         return config.rewind().username().isPresent() ? config.rewind() : config.superuser();
+    }
+
+    /** The value of {@code PGOPTIONS} for pg_rewind. */
+    public String rewindOptions(int major) {
+        return rewindRole().equals(config.superuser())
+                ? SessionSettings.forSuperusersPrograms(major)
+                : SessionSettings.forPrograms(major);
     }
 
     /** For pg_basebackup; without a password. */

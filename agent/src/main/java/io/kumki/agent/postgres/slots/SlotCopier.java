@@ -195,14 +195,14 @@ final class SlotCopier {
     static PgConnections.Target target(Installation installation, Upstream primary) {
         var config = installation.config();
         return PgConnections.Target.of(
+                        config,
                         primary.host(),
                         primary.port(),
-                        primary.database(),
                         config.rewind().username().isPresent()
                                 ? config.rewind()
                                 : config.superuser(),
                         "slots")
-                .withKerberos(config.sockets().krbsrvname());
+                .to(primary.database());
     }
 
     private static boolean matches(String name, PermanentSlot.Logical wanted, ResultSet row)

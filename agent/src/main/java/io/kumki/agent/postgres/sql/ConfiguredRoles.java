@@ -42,9 +42,9 @@ public final class ConfiguredRoles {
                 new Credentials(role.username(), role.password(), new TreeMap<>(), role.pair());
         PgConnections.Target target =
                 PgConnections.Target.of(
+                        config,
                         LocalAddress.tcpHost(config.listen().addresses()),
                         LocalAddress.ofSuperuser(config).port(),
-                        config.listen().database(),
                         plain,
                         "password check");
         try (Connection _ = PgConnections.open(target, LIMIT)) {
@@ -94,6 +94,7 @@ public final class ConfiguredRoles {
     public static boolean completeRewindGrants(PostgresConfig config, String role)
             throws SQLException {
         try (Connection connection = open(config)) {
+            RoleSql.spareLoginTriggers(connection, role);
             if (RoleSql.mayRewind(connection, role)) {
                 return false;
             }

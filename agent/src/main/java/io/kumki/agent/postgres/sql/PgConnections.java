@@ -3,10 +3,13 @@ package io.kumki.agent.postgres.sql;
 import io.kumki.agent.config.PasswordPair;
 import io.kumki.agent.config.PostgresConfig;
 import io.kumki.agent.config.PostgresConfig.Credentials;
+import io.kumki.agent.postgres.files.DataDirectories;
 import io.kumki.agent.postgres.socket.UnixSocketFactory;
+import io.kumki.common.sql.SessionSettings;
 import io.kumki.common.tls.LibpqTls;
 import java.net.URLEncoder;
 import java.nio.charset.StandardCharsets;
+import java.nio.file.Path;
 import java.sql.Connection;
 import java.sql.DriverManager;
 import java.sql.ResultSet;
@@ -39,6 +42,12 @@ public final class PgConnections {
     /** The SQL state for a wrong password, and for a role that doesn't exist. */
     static final String INVALID_PASSWORD = "28P01";
 
+    /** The SQL states for an unknown setting, and for one that the role may not change. */
+    private static final List<String> REFUSED_OPTION = List.of("42704", "42501");
+
+    private static final String WAIT_FOR_NO_STANDBY =
+            ", set_config('synchronous_commit', 'local', false)";
+
     private static final Duration LONGEST = Duration.ofDays(1);
 
     private static final Logger LOG = LoggerFactory.getLogger(PgConnections.class);
@@ -49,6 +58,8 @@ public final class PgConnections {
      * The address and role of a connection.
      *
      * @param hosts one host, or several with commas between
+     * @param superusersData if the role is the superuser, the local data directory. Its version
+     *     shows whether the login can turn login triggers off
      */
     public record Target(
             String hosts,
@@ -56,12 +67,33 @@ public final class PgConnections {
             String database,
             Credentials credentials,
             String applicationName,
-            Optional<String> kerberosService) {
+            Optional<String> kerberosService,
+            Optional<Path> superusersData) {
 
         public static Target of(
                 String hosts, int port, String database, Credentials credentials, String purpose) {
             return new Target(
-                    hosts, port, database, credentials, "Kumki " + purpose, Optional.empty());
+                    hosts,
+                    port,
+                    database,
+                    credentials,
+                    "Kumki " + purpose,
+                    Optional.empty(),
+                    Optional.empty());
+        }
+
+        /** Any server, as one of this member's configured roles. */
+        public static Target of(
+                PostgresConfig config, String hosts, int port, Credentials role, String purpose) {
+            return new Target(
+                    hosts,
+                    port,
+                    config.listen().database(),
+                    role,
+                    "Kumki " + purpose,
+                    config.sockets().krbsrvname(),
+                    Optional.of(config.files().dataDir())
+                            .filter(_ -> role.username().equals(config.superuser().username())));
         }
 
         /** The local server as its superuser. */
@@ -76,18 +108,18 @@ public final class PgConnections {
 
         private static Target local(
                 PostgresConfig config, LocalAddress at, Credentials role, String purpose) {
-            return of(at.host(), at.port(), config.listen().database(), role, purpose)
-                    .withKerberos(config.sockets().krbsrvname());
+            return of(config, at.host(), at.port(), role, purpose);
         }
 
         public Target to(String otherDatabase) {
             return new Target(
-                    hosts, port, otherDatabase, credentials, applicationName, kerberosService);
-        }
-
-        /** With that name of the server's Kerberos service. */
-        public Target withKerberos(Optional<String> service) {
-            return new Target(hosts, port, database, credentials, applicationName, service);
+                    hosts,
+                    port,
+                    otherDatabase,
+                    credentials,
+                    applicationName,
+                    kerberosService,
+                    superusersData);
         }
 
         private boolean socket() {
@@ -117,11 +149,11 @@ public final class PgConnections {
             throws SQLException {
         Duration limit = bounded(statementLimit);
         Properties properties = properties(target, limit, login);
-        properties.setProperty("options", SessionSettings.atLogin(limit.toMillis()));
-        Connection connection = connect(target, properties);
+        Connection connection = connect(target, properties, limit);
         try {
             int major = connection.getMetaData().getDatabaseMajorVersion();
-            rows(connection, SessionSettings.afterLogin(major));
+            // This isn't set at the login, so that the agent can still read the users' value.
+            rows(connection, SessionSettings.afterLogin(major) + WAIT_FOR_NO_STANDBY);
             return connection;
         } catch (SQLException e) {
             closeQuietly(connection);
@@ -142,15 +174,22 @@ public final class PgConnections {
      * that can't try both. Empty if the role has only one, or the server admits neither.
      */
     public static Optional<Credentials> accepted(Target target) {
-        return accepted(target, properties(target, CONNECT, CONNECT));
+        Properties properties = properties(target, CONNECT, CONNECT);
+        return accepted(target, properties, () -> connect(target, properties, CONNECT));
     }
 
-    private static Optional<Credentials> accepted(Target target, Properties properties) {
+    @FunctionalInterface
+    private interface Login {
+        Connection open() throws SQLException;
+    }
+
+    private static Optional<Credentials> accepted(
+            Target target, Properties properties, Login login) {
         Credentials role = target.credentials();
         if (role.pair().isEmpty()) {
             return Optional.empty();
         }
-        try (Connection _ = connect(target, properties)) {
+        try (Connection _ = login.open()) {
             return Optional.of(
                     role.using(
                             role.pair().get().next().equals(properties.getProperty("password"))
@@ -166,7 +205,8 @@ public final class PgConnections {
 
     /** Like {@link #accepted(Target)}, through a replication connection. */
     public static Optional<Credentials> acceptedForReplication(Target target) {
-        return accepted(target, replicationProperties(target, CONNECT));
+        Properties properties = replicationProperties(target, CONNECT);
+        return accepted(target, properties, () -> connect(target, properties));
     }
 
     private static Properties replicationProperties(Target target, Duration limit) {
@@ -215,6 +255,26 @@ public final class PgConnections {
         properties.setProperty("tcpKeepAlive", "true");
         properties.setProperty("ApplicationName", target.applicationName());
         return properties;
+    }
+
+    /** With the settings of the agent's sessions. */
+    private static Connection connect(Target target, Properties properties, Duration limit)
+            throws SQLException {
+        String options = SessionSettings.atLogin(limit.toMillis());
+        if (SessionSettings.hasLoginTriggers(
+                target.superusersData().map(DataDirectories::major).orElse(0))) {
+            try {
+                properties.setProperty("options", options + SessionSettings.NO_TRIGGERS);
+                return connect(target, properties);
+            } catch (SQLException e) {
+                // another Citus group may have an older version
+                if (!REFUSED_OPTION.contains(String.valueOf(e.getSQLState()))) {
+                    throw e;
+                }
+            }
+        }
+        properties.setProperty("options", options);
+        return connect(target, properties);
     }
 
     /** Tries both passwords of a role, and leaves the one that worked in {@code properties}. */

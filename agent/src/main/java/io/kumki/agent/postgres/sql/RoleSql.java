@@ -1,29 +1,21 @@
 package io.kumki.agent.postgres.sql;
 
 import io.kumki.agent.config.PostgresConfig.Credentials;
+import io.kumki.common.sql.SessionSettings;
+import io.kumki.common.sql.Sql;
 import java.sql.Connection;
 import java.sql.PreparedStatement;
 import java.sql.ResultSet;
 import java.sql.SQLException;
 import java.sql.Statement;
 import java.util.List;
+import java.util.Optional;
 
 /**
  * Creates the roles of a new cluster. The statements hold passwords, so logging, statistics and
- * auditing are silenced in the session, and no commit waits for a standby.
+ * auditing are silenced in the session.
  */
 public final class RoleSql {
-
-    private static final List<String> SILENT =
-            List.of(
-                    "SET log_statement = none",
-                    "SET log_min_duration_statement = -1",
-                    "SET log_min_error_statement = panic",
-                    "SET log_duration = off",
-                    "SELECT pg_catalog.set_config(name, '0', false) FROM pg_catalog.pg_settings WHERE name IN ('log_statement_sample_rate', 'log_transaction_sample_rate', 'debug_print_parse', 'debug_print_rewritten', 'debug_print_plan', 'track_activities')",
-                    "SET pg_stat_statements.track_utility = off",
-                    "SET pgaudit.log = none",
-                    "SET synchronous_commit = local");
 
     /** What pg_rewind reads through a plain role. */
     private static final List<String> REWIND_FUNCTIONS =
@@ -36,11 +28,7 @@ public final class RoleSql {
     private RoleSql() {}
 
     public static void silence(Connection connection) throws SQLException {
-        try (Statement statement = connection.createStatement()) {
-            for (String setting : SILENT) {
-                statement.execute(setting);
-            }
-        }
+        execute(connection, SessionSettings.NO_LOGGING);
     }
 
     /**
@@ -113,6 +101,32 @@ public final class RoleSql {
             }
         }
         return true;
+    }
+
+    /**
+     * Keeps this database's login triggers from a role that can't turn them off at its login.
+     * Without such a trigger, it changes nothing.
+     */
+    public static void spareLoginTriggers(Connection connection, String role) throws SQLException {
+        if (!SessionSettings.hasLoginTriggers(connection.getMetaData().getDatabaseMajorVersion())) {
+            return;
+        }
+        Optional<String> database =
+                Sql.value(
+                        connection,
+                        """
+                        SELECT datname FROM pg_database d, pg_roles r
+                        WHERE datname = current_database() AND dathasloginevt AND rolname = ? AND NOT EXISTS (
+                          SELECT FROM pg_db_role_setting
+                          WHERE setdatabase = d.oid AND setrole = r.oid AND 'event_triggers=off' = ANY (setconfig))
+                        """,
+                        role);
+        if (database.isPresent()) {
+            execute(
+                    connection,
+                    "BEGIN; SET LOCAL citus.enable_ddl_propagation = off; ALTER ROLE %s IN DATABASE %s SET event_triggers = off; COMMIT"
+                            .formatted(identifier(role), identifier(database.get())));
+        }
     }
 
     /** Its own grant of CONNECT outlasts a REVOKE from PUBLIC. */

@@ -20,7 +20,6 @@ import io.kumki.agent.postgres.rejoin.data.IdleData;
 import io.kumki.agent.postgres.rejoin.data.OwnFiles;
 import io.kumki.agent.postgres.rejoin.data.UnfinishedMarker;
 import io.kumki.agent.postgres.sql.PgPass;
-import io.kumki.agent.postgres.sql.SessionSettings;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -170,11 +169,12 @@ public final class Rewind {
             // it would start a server by the files, on whatever data_directory they name
             arguments.add("--no-ensure-shutdown");
         }
+
         ProgramCall call =
                 passwords.give(
                         programs.call("pg_rewind")
                                 .plus(arguments)
-                                .with("PGOPTIONS", SessionSettings.forPrograms(major) + NO_JIT)
+                                .with("PGOPTIONS", source.rewindOptions(major) + NO_JIT)
                                 .cancelledBy(cancellation));
         MissingWal missing =
                 new MissingWal(
