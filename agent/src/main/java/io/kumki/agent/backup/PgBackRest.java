@@ -205,10 +205,7 @@ public record PgBackRest(
 
     /** Of the backup that runs on this host. Older versions report it only as text. */
     OptionalInt percentCopied() throws IOException {
-        // a cancellation keeps every call's hook, and this call is repeated for hours
-        Matcher found =
-                PERCENT.matcher(
-                        new PgBackRest(settings, postgres, new Cancellation()).info("text"));
+        Matcher found = PERCENT.matcher(info("text"));
         return found.find()
                 ? OptionalInt.of(Integer.parseInt(found.group(1)))
                 : OptionalInt.empty();

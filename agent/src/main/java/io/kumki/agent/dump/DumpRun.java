@@ -21,7 +21,9 @@ import java.time.Instant;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
+import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -44,10 +46,16 @@ record DumpRun(
     private static final String DATABASES =
             "SELECT datname FROM pg_database WHERE datallowconn AND datconnlimit <> -2 ORDER BY 1";
 
+    /** Which stored dumps make a new one unnecessary. */
+    private enum Reuse {
+        NOTHING,
+        THIS_INTERVAL
+    }
+
     /** Takes the dumps that the current interval lacks, and returns all of its dumps. */
     List<DumpFile> due(Instant now) throws IOException, SQLException {
         DumpServer source = source();
-        return take(source, selected(source, Optional.empty()), now, stored());
+        return take(source, selected(source, Optional.empty()), now, Reuse.THIS_INTERVAL);
     }
 
     List<DumpFile> requested(Optional<String> database, Instant now)
@@ -66,7 +74,7 @@ record DumpRun(
                                             + settings.filter()
                                             + " matches no database"));
         }
-        return take(source, names, now, List.of());
+        return take(source, names, now, Reuse.NOTHING);
     }
 
     /**
@@ -104,8 +112,7 @@ record DumpRun(
                 && !name.startsWith(DumpLoad.REPLACED);
     }
 
-    private List<DumpFile> take(
-            DumpServer source, List<String> databases, Instant now, List<DumpFile> reusable)
+    private List<DumpFile> take(DumpServer source, List<String> databases, Instant now, Reuse reuse)
             throws IOException {
         createDirectory();
         List<DumpFile> complete = new ArrayList<>();
@@ -119,14 +126,19 @@ record DumpRun(
                                 + settings.directory()
                                 + "; try again later");
             }
+            Map<String, List<DumpFile>> stored =
+                    stored(settings.directory()).stream()
+                            .collect(Collectors.groupingBy(DumpFile::database));
             for (String database :
                     Stream.concat(Stream.of(DumpFile.ROLES), databases.stream()).toList()) {
                 DumpFile wanted = new DumpFile(database, now, origin);
+                List<DumpFile> earlier = stored.getOrDefault(database, List.of());
                 Optional<DumpFile> taken =
-                        DumpPlan.alreadyTaken(wanted, reusable, settings.interval());
+                        DumpPlan.alreadyTaken(wanted, earlier, settings.interval())
+                                .filter(_ -> reuse == Reuse.THIS_INTERVAL);
                 try {
                     if (taken.isEmpty()) {
-                        write(source, wanted);
+                        write(source, wanted, earlier);
                     }
                     complete.add(taken.orElse(wanted));
                 } catch (IOException e) {
@@ -161,7 +173,8 @@ record DumpRun(
         }
     }
 
-    private void write(DumpServer source, DumpFile file) throws IOException {
+    private void write(DumpServer source, DumpFile file, List<DumpFile> earlier)
+            throws IOException {
         Path partial = workFile("partial");
         try {
             boolean unlogged = lacksUnloggedRows(source, file.database());
@@ -189,7 +202,7 @@ record DumpRun(
         } finally {
             Files.deleteIfExists(partial);
         }
-        for (DumpFile old : DumpPlan.expired(file, stored(), settings)) {
+        for (DumpFile old : DumpPlan.expired(file, earlier, settings)) {
             Files.deleteIfExists(settings.directory().resolve(old.name()));
         }
     }
@@ -225,8 +238,8 @@ record DumpRun(
                         ? server.call("pg_dumpall", "--roles-only", "--database=" + maintenance)
                         : server.call("pg_dump", "--format=custom", "--lock-wait-timeout=5min");
         Cancellation stop = new Cancellation();
-        cancellation.onCancel(stop::cancel);
-        try (RepeatedStep watch = new RepeatedStep(this::requireRoom, _ -> stop.cancel())) {
+        try (Cancellation.Hook _ = cancellation.onCancel(stop::cancel);
+                RepeatedStep watch = new RepeatedStep(this::requireRoom, _ -> stop.cancel())) {
             ProgramRun run =
                     server.run(
                             roles ? maintenance : database,
@@ -251,10 +264,6 @@ record DumpRun(
 
     private Path workFile(String kind) {
         return settings.directory().resolve(".kumki-" + origin + "." + kind);
-    }
-
-    private List<DumpFile> stored() throws IOException {
-        return stored(settings.directory());
     }
 
     /** The dumps of all origins, the oldest first. */

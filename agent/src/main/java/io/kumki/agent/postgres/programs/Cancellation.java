@@ -33,15 +33,27 @@ public final class Cancellation {
         return cancelled;
     }
 
+    /** Removes a hook when its step has ended, so that long work doesn't collect them. */
+    @FunctionalInterface
+    public interface Hook extends AutoCloseable {
+        @Override
+        void close();
+    }
+
     /** Registers what ends the current step, such as terminating its process. */
-    public void onCancel(Runnable hook) {
+    public Hook onCancel(Runnable hook) {
         synchronized (this) {
             if (!cancelled) {
                 hooks.add(hook);
-                return;
+                return () -> remove(hook);
             }
         }
         hook.run();
+        return () -> {};
+    }
+
+    private synchronized void remove(Runnable hook) {
+        hooks.remove(hook);
     }
 
     public void cancel() {

@@ -49,14 +49,16 @@ public final class Programs {
         closeStdin(process);
         Family family = new Family(process);
         CompletableFuture<Void> cancelled = new CompletableFuture<>();
-        call.cancellation()
-                .onCancel(() -> {
+        Runnable end =
+                () -> {
                     cancelled.complete(null); // before SIGTERM can end it
                     family.ask();
-                });
-        Ending ending = await(family, call, cancelled);
-        int exitCode = process.isAlive() ? -1 : process.exitValue();
-        return new ProgramRun(ending, exitCode, stdout.text(), stderr.text());
+                };
+        try (Cancellation.Hook _ = call.cancellation().onCancel(end)) {
+            Ending ending = await(family, call, cancelled);
+            int exitCode = process.isAlive() ? -1 : process.exitValue();
+            return new ProgramRun(ending, exitCode, stdout.text(), stderr.text());
+        }
     }
 
     /** The builder for a call, with the environment already prepared. */

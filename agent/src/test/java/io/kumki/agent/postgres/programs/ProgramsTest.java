@@ -88,6 +88,15 @@ class ProgramsTest {
     }
 
     @Test
+    void aCancellationKeepsNothingOfAProgramThatHasEnded() {
+        Cancellation cancellation = new Cancellation();
+
+        Programs.run(shell("true").cancelledBy(cancellation));
+
+        assertThat(cancellation).extracting("hooks").isEqualTo(List.of());
+    }
+
+    @Test
     void saysWhyAProgramCannotBeStarted() {
         ProgramRun run = Programs.run(ProgramCall.of(List.of("/no/such/program")));
 
