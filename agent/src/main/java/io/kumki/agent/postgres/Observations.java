@@ -5,6 +5,7 @@ import io.kumki.common.background.Background;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.Optional;
+import java.util.OptionalLong;
 import java.util.concurrent.Callable;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
@@ -20,12 +21,17 @@ import java.util.function.LongSupplier;
  */
 final class Observations {
 
-    /** The call keeps running after this time, but its result isn't used. */
+    /** The call keeps running after this time, but its result then shows only a sign of life. */
     private static final Duration LIMIT = Duration.ofSeconds(2);
 
     /** Longer than a query and a new login take together. */
     private static final Duration HANGS_AFTER = Duration.ofSeconds(8);
 
+    /** A late answer counts for this long. The next observation of a slow server ends earlier. */
+    private static final Duration LATE_ANSWER_COUNTS = Duration.ofSeconds(4);
+
+    private final LongSupplier clock;
+    private volatile OptionalLong lateAnswerNanos = OptionalLong.empty();
     private final Way whole;
     private final Way withoutQuery;
     private final BooleanSupplier noProcessCanRun;
@@ -38,7 +44,8 @@ final class Observations {
             BooleanSupplier noProcessCanRun,
             Executor threads,
             LongSupplier clock) {
-        this.whole = new Way(whole, HANGS_AFTER, clock);
+        this.clock = clock;
+        this.whole = new Way(() -> notingLateAnswer(whole), HANGS_AFTER, clock);
         this.withoutQuery = new Way(withoutQuery, LIMIT, clock);
         this.noProcessCanRun = noProcessCanRun;
         this.threads = threads;
@@ -61,8 +68,27 @@ final class Observations {
         });
     }
 
+    private LocalServer notingLateAnswer(Callable<LocalServer> look) throws Exception {
+        long began = clock.getAsLong();
+        LocalServer seen = look.call();
+        long now = clock.getAsLong();
+        if (now - began >= LIMIT.toNanos() && seen.running() && !seen.silent()) {
+            lateAnswerNanos = OptionalLong.of(now);
+        }
+        return seen;
+    }
+
     private CompletableFuture<LocalServer> lesser() {
-        return withoutQuery.hangs() ? start(this::withoutDisk) : withoutQuery.call();
+        return withoutQuery.hangs()
+                ? start(this::withoutDisk)
+                : withoutQuery
+                        .call()
+                        .thenApply(seen -> seen.silent() && answersLate() ? seen.refusing() : seen);
+    }
+
+    private boolean answersLate() {
+        return lateAnswerNanos.stream()
+                .anyMatch(then -> clock.getAsLong() - then < LATE_ANSWER_COUNTS.toNanos());
     }
 
     private LocalServer withoutDisk() throws IOException {

@@ -28,7 +28,7 @@ class ObservationsTest {
     private static final LocalServer WHOLE = server(Postmaster.RUNNING);
     private static final LocalServer WITHOUT_QUERY = server(Postmaster.STARTING);
 
-    private final CountDownLatch disk = new CountDownLatch(1);
+    private volatile CountDownLatch disk = new CountDownLatch(1);
     private final Map<Thread, Semaphore> endedOrHangs = new ConcurrentHashMap<>();
     private final List<Thread> hanging = new ArrayList<>();
     private final List<String> warnings = new ArrayList<>();
@@ -104,6 +104,29 @@ class ObservationsTest {
                 .contains("doesn't end", "ObservationsTest.java:");
         diskResponds();
         assertThat(after(Duration.ZERO)).isEqualTo(WHOLE);
+    }
+
+    @Test
+    void aLateAnswerIsASignOfLifeForAMoment() throws InterruptedException {
+        LocalServer silent = server(Postmaster.RUNNING);
+        Observations slow =
+                new Observations(
+                        () -> whole().refusing(),
+                        () -> silent,
+                        () -> false,
+                        this::execute,
+                        nowNanos::get);
+        assertThat(slow.next().join().silent()).isTrue();
+
+        nowNanos.addAndGet(Duration.ofSeconds(3).toNanos());
+        diskResponds();
+        disk = new CountDownLatch(1);
+        newCallsHang = true;
+
+        assertThat(slow.next().join().silent()).isFalse();
+
+        nowNanos.addAndGet(Duration.ofSeconds(8).toNanos());
+        assertThat(slow.next().join().silent()).isTrue();
     }
 
     private LocalServer after(Duration time) {

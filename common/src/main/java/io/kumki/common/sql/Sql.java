@@ -1,5 +1,6 @@
 package io.kumki.common.sql;
 
+import java.io.IOException;
 import java.sql.Connection;
 import java.sql.PreparedStatement;
 import java.sql.ResultSet;
@@ -45,8 +46,12 @@ public final class Sql {
                 .flatMap(value -> value);
     }
 
-    /** The server's or driver's message in one line. */
+    /** The server's or driver's message in one line. The driver's often lacks its cause. */
     public static String message(SQLException failure) {
-        return String.valueOf(failure.getMessage()).replaceAll("\\s*\\R\\s*", " ");
+        String text = String.valueOf(failure.getMessage());
+        if (failure.getCause() instanceof IOException cause && text.endsWith("failed.")) {
+            text += " " + cause;
+        }
+        return text.replaceAll("\\s*\\R\\s*", " ");
     }
 }

@@ -18,7 +18,7 @@ import java.util.OptionalLong;
 
 /**
  * This member holds the leader key, and its server runs but can't commit. Another member takes over
- * after the {@linkplain Stalls#limit limit}. A server that only refuses the agent's login is alive,
+ * after the {@linkplain Stalls#limit limit}. A server that is slow, or refuses the agent, is alive
  * and keeps the leadership.
  */
 public final class StalledLeaderRules {
@@ -35,8 +35,7 @@ public final class StalledLeaderRules {
         if (stall == null) {
             return Decision.of(
                     "leader.server-silent",
-                    "the server refuses the agent's connection, so it is alive: this member keeps"
-                            + " the leadership; the agent's log names the error",
+                    "the server is alive, but refuses the agent or answers slowly: this member keeps the leadership; the agent's log has the details",
                     s.memory());
         }
         Optional<Decision> switchover = answersSwitchover(s, stall);

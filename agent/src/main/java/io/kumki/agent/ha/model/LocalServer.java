@@ -23,8 +23,8 @@ import java.util.TreeMap;
  * @param health its volumes, and the cause of its last crash
  * @param clientsHeldOff whether the server's {@code pg_hba.conf} lets in only the cluster's own
  *     roles
- * @param refuses whether it refused to answer, with an error of its own: it is alive, although
- *     nothing else is known of it
+ * @param refuses whether it is alive, although it gave no answer in time. It has sent an error or a
+ *     late answer, works on a login, or writes WAL
  * @param promotionAsked whether an agent has asked this standby for a promotion. The request can't
  *     be withdrawn, and may take effect minutes later
  */
@@ -495,7 +495,7 @@ public record LocalServer(
         return postmaster == Postmaster.STOPPED || postmaster == Postmaster.KILLED;
     }
 
-    /** Whether its processes exist but give neither an answer nor an error. */
+    /** Whether its processes exist but give neither an answer nor another sign of life. */
     public boolean silent() {
         return running() && answer.isEmpty() && !refuses;
     }

@@ -12,6 +12,7 @@ import java.net.UnixDomainSocketAddress;
 import java.nio.ByteBuffer;
 import java.nio.channels.SocketChannel;
 import java.nio.charset.StandardCharsets;
+import java.nio.file.Path;
 import java.time.Duration;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -19,8 +20,9 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Detects a postmaster that hangs while its sessions work. It opens a connection and sends nothing.
- * A working server closes it without a login or a log line. Only silence counts, not an error.
- * Thread-safe.
+ * A working server closes it without a login or a log line. Only silence counts, and only if the
+ * postmaster hasn't woken up meanwhile. Its child may be slow, as when a name server doesn't
+ * answer. Thread-safe.
  */
 final class AcceptWatch {
     private static final Logger LOG = LoggerFactory.getLogger(AcceptWatch.class);
@@ -35,6 +37,7 @@ final class AcceptWatch {
 
     private final Installation installation;
     private @Nullable Probe probe;
+    private String wakeUpsBefore = "";
 
     AcceptWatch(Installation installation) {
         this.installation = installation;
@@ -51,8 +54,19 @@ final class AcceptWatch {
                                     LOG,
                                     "can't check whether the server accepts connections; trying again"));
         }
-        probe.connections().startIfDue(INTERVAL, () -> knock(installation));
-        return probe.connections().hasRunFor(PATIENCE);
+        if (probe.connections().isDue(INTERVAL)) {
+            wakeUpsBefore = wakeUps(server);
+            probe.connections().startSoon(() -> knock(installation));
+        }
+        return probe.connections().hasRunFor(PATIENCE) && wakeUps(server).equals(wakeUpsBefore);
+    }
+
+    private static String wakeUps(ProcessIdentity server) {
+        return KernelFile.read(Path.of("/proc/" + server.pid() + "/status"))
+                .lines()
+                .filter(line -> line.startsWith("voluntary_ctxt_switches"))
+                .findFirst()
+                .orElse("");
     }
 
     /**

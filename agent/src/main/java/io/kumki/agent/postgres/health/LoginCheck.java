@@ -28,11 +28,21 @@ final class LoginCheck {
 
     private static final Duration STATEMENT_LIMIT = Duration.ofSeconds(2);
 
-    /** Too many open files, a full disk, no memory, and another error of the system. */
-    private static final Set<String> LACKS_RESOURCES = Set.of("53000", "53100", "53200", "58000");
+    /**
+     * Too many open files, a full disk, no memory, a missing file, and another error of the system.
+     */
+    private static final Set<String> LACKS_RESOURCES =
+            Set.of("53000", "53100", "53200", "58P01", "58000");
 
-    /** They report a full lock table as a lack of memory. Its size is the same on every member. */
-    private static final Set<String> LOCK_SOURCES = Set.of("lock.c", "predicate.c", "shmem.c");
+    /**
+     * Errors from these sources follow from settings that all members share. A full lock table is
+     * reported as a lack of memory, and a misspelt library as a missing file.
+     */
+    private static final Set<String> SHARED_SOURCES =
+            Set.of("lock.c", "predicate.c", "shmem.c", "dfmgr.c");
+
+    /** Every error from these sources means that the server's shared memory is damaged. */
+    private static final Set<String> MEMORY_SOURCES = Set.of("dsm.c", "dsm_impl.c", "dsa.c");
 
     private static final String IO_ERROR = "58030";
 
@@ -59,7 +69,7 @@ final class LoginCheck {
 
     private void login() {
         try (Connection _ =
-                PgConnections.open(
+                PgConnections.openPatiently(
                         PgConnections.Target.local(installation.config(), "login check"),
                         STATEMENT_LIMIT)) {
             trouble.over();
@@ -82,13 +92,14 @@ final class LoginCheck {
 
     static Optional<Stall.Cause> causeOf(ServerErrorMessage error) {
         String state = String.valueOf(error.getSQLState());
-        if (state.equals(IO_ERROR)
-                || state.equals(NO_PERMISSION) && "md.c".equals(error.getFile())) {
+        String source = String.valueOf(error.getFile());
+        if (state.equals(IO_ERROR) || state.equals(NO_PERMISSION) && source.equals("md.c")) {
             return Optional.of(Stall.Cause.STORAGE_FAILS);
         }
         return Optional.of(Stall.Cause.NO_SESSIONS)
                 .filter(_ ->
-                        LACKS_RESOURCES.contains(state)
-                                && !LOCK_SOURCES.contains(String.valueOf(error.getFile())));
+                        MEMORY_SOURCES.contains(source)
+                                || LACKS_RESOURCES.contains(state)
+                                        && !SHARED_SOURCES.contains(source));
     }
 }

@@ -24,8 +24,11 @@ import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The single query of each loop iteration, and the parser of its row. Positions are bytes, and sets
- * are JSON.
+ * The query of each loop iteration, and the parser of its row. Positions are bytes, and sets are
+ * JSON.
+ *
+ * <p>It calls the functions behind PostgreSQL's views. The views lock shared catalogs, so they wait
+ * as long as a {@code VACUUM FULL} does.
  */
 public final class MonitoringQuery {
 
@@ -37,13 +40,14 @@ public final class MonitoringQuery {
      */
     private static final String SYNC_COMMIT =
             """
+            SELECT set_config('lock_timeout', '100ms', true);
             SELECT CASE
               WHEN bool_or(lower(item) = 'synchronous_commit=remote_apply') THEN 'remote_apply'
               WHEN bool_or(setrole = (SELECT oid FROM pg_roles WHERE rolname = session_user)
                   OR setdatabase = (SELECT oid FROM pg_database WHERE datname = current_database()))
                 THEN (SELECT lower(setting) FROM pg_file_settings
                   WHERE lower(name) = 'synchronous_commit' ORDER BY seqno DESC LIMIT 1)
-              ELSE (SELECT reset_val FROM pg_settings WHERE name = 'synchronous_commit') END
+              ELSE (SELECT reset_val FROM pg_settings WHERE name = 'synchronous_commit') END AS value
             FROM pg_db_role_setting, unnest(setconfig) item
             WHERE lower(split_part(item, '=', 1)) = 'synchronous_commit'
             """;
@@ -57,11 +61,16 @@ public final class MonitoringQuery {
               WHEN failover THEN 'FAILOVER' ELSE 'NONE' END
             """;
 
+    private static final String IN_TRANSACTION =
+            "xact_start IS NOT NULL AND backend_type = 'client backend' AND application_name NOT LIKE 'Kumki %'";
+
     /** The clients' sessions that are in a transaction, without the agents' own. */
-    public static final String OPEN_TRANSACTIONS =
-            "FROM pg_stat_activity WHERE xact_start IS NOT NULL AND backend_type = 'client backend' AND application_name NOT LIKE 'Kumki %'";
+    public static final String OPEN_TRANSACTIONS = "FROM pg_stat_activity WHERE " + IN_TRANSACTION;
+
+    private static final String LOCK_NOT_AVAILABLE = "55P03";
 
     private final String sql;
+    private volatile Confirmation lastConfirmation = Confirmation.FLUSHED;
 
     /**
      * @param major 12 or later
@@ -73,6 +82,8 @@ public final class MonitoringQuery {
         String sync = major >= 17 ? SLOT_SYNC : "";
         this.sql =
                 """
+                WITH activity AS (SELECT pid, usesysid, application_name, client_addr, backend_type, backend_start, xact_start, wait_event
+                  FROM pg_stat_get_activity(NULL))
                 SELECT r.recovery,
                   CASE WHEN r.recovery THEN 0
                     ELSE ('x' || substr(pg_walfile_name(pg_current_wal_lsn()), 1, 8))::bit(32)::int END AS timeline,
@@ -83,7 +94,7 @@ public final class MonitoringQuery {
                   CASE WHEN r.recovery THEN pg_is_wal_replay_paused() ELSE false END AS paused,
                   to_char(pg_postmaster_start_time(), %1$s) AS started,
                   current_setting('server_version_num')::int AS version,
-                  CASE WHEN NOT r.recovery THEN (SELECT to_char(backend_start, %1$s) FROM pg_stat_activity
+                  CASE WHEN NOT r.recovery THEN (SELECT to_char(backend_start, %1$s) FROM activity
                      WHERE backend_type = 'checkpointer') END AS memory_start,
                   CASE WHEN r.recovery THEN current_setting('restore_command') END AS restore_command,
                   r.recovery AND current_setting('recovery_min_apply_delay') <> '0' AS delayed,
@@ -91,13 +102,12 @@ public final class MonitoringQuery {
                   CASE WHEN r.recovery THEN current_setting('primary_slot_name') END AS set_slot,
                   current_setting('synchronous_standby_names') AS sync_names,
                   CASE WHEN NOT r.recovery AND current_setting('synchronous_standby_names') <> '' THEN
-                    (SELECT wait_event IN ('CheckpointerMain', 'CheckpointWriteDelay') FROM pg_stat_activity
+                    (SELECT wait_event IN ('CheckpointerMain', 'CheckpointWriteDelay') FROM activity
                      WHERE backend_type = 'checkpointer') END AS checkpointer_idle,
                   CASE WHEN NOT r.recovery AND current_setting('synchronous_standby_names') <> '' THEN
-                    (%5$s) END AS sync_commit,
-                  CASE WHEN NOT r.recovery AND current_setting('synchronous_standby_names') <> '' THEN
-                    EXISTS (SELECT FROM pg_stat_activity WHERE wait_event = 'SyncRep') END AS commits_wait,
-                  (SELECT (extract(epoch FROM clock_timestamp() - min(xact_start)) * 1000)::bigint %6$s) AS oldest_transaction,
+                    EXISTS (SELECT FROM activity WHERE wait_event = 'SyncRep') END AS commits_wait,
+                  (SELECT (extract(epoch FROM clock_timestamp() - min(xact_start)) * 1000)::bigint
+                   FROM activity WHERE %5$s) AS oldest_transaction,
                   w.status AS receiver_status,
                   CASE WHEN w.latest_end_lsn IS NOT NULL THEN w.received_tli END AS receiver_timeline,
                   pg_wal_lsn_diff(w.%2$s, '0/0') AS receiver_written,
@@ -105,21 +115,20 @@ public final class MonitoringQuery {
                   w.slot_name AS receiver_slot, w.conninfo AS receiver_conninfo,
                   extract(epoch FROM w.last_msg_receipt_time - w.last_msg_send_time) AS clock_ahead,
                   (SELECT json_agg(json_build_object('slot_name', slot_name, 'slot_type', slot_type,
-                     'database', database, 'plugin', plugin,
+                     'database', (pg_identify_object_as_address('pg_database'::regclass, datoid, 0)).object_names[1], 'plugin', plugin,
                      'active', active, 'restart', pg_wal_lsn_diff(restart_lsn, '0/0'),
                      'confirmed', pg_wal_lsn_diff(confirmed_flush_lsn, '0/0'), 'xmin', xmin IS NOT NULL OR slot_type = 'physical' AND catalog_xmin IS NOT NULL%3$s))
-                     FROM pg_replication_slots WHERE NOT temporary%4$s) AS slots,
-                  (SELECT json_agg(json_build_object('usename', usename, 'application_name', application_name,
-                     'client_addr', host(client_addr), 'state', state, 'sync_state', sync_state,
+                     FROM pg_get_replication_slots() WHERE NOT temporary%4$s) AS slots,
+                  (SELECT json_agg(json_build_object('usename', pg_get_userbyid(usesysid), 'application_name', application_name,
+                     'client_addr', host(client_addr), 'state', sender.state, 'sync_state', sync_state,
                      'sync_priority', sync_priority, 'write', pg_wal_lsn_diff(write_lsn, '0/0'),
                      'flush', pg_wal_lsn_diff(flush_lsn, '0/0'), 'replay', pg_wal_lsn_diff(replay_lsn, '0/0'),
-                     'slot', (SELECT slot_name FROM pg_replication_slots WHERE active_pid = pid LIMIT 1)))
-                     FROM pg_stat_replication) AS senders
+                     'slot', (SELECT slot_name FROM pg_get_replication_slots() WHERE active_pid = pid LIMIT 1)))
+                     FROM activity JOIN pg_stat_get_wal_senders() sender USING (pid)) AS senders
                 FROM (SELECT pg_is_in_recovery() AS recovery) r
                   LEFT JOIN pg_stat_get_wal_receiver() w ON w.pid IS NOT NULL
                 """
-                        .formatted(
-                                TIME, written, wal + sync, synced, SYNC_COMMIT, OPEN_TRANSACTIONS);
+                        .formatted(TIME, written, wal + sync, synced, IN_TRANSACTION);
     }
 
     /**
@@ -152,11 +161,30 @@ public final class MonitoringQuery {
             if (!row.next()) {
                 throw new SQLException("the monitoring query gave no row");
             }
-            return reading(row, fallbackTimeline);
+            boolean waits = !row.getBoolean("recovery") && !text(row, "sync_names").isEmpty();
+            return reading(
+                    row, fallbackTimeline, waits ? confirmation(connection) : Confirmation.FLUSHED);
         }
     }
 
-    private static Reading reading(ResultSet row, int fallbackTimeline) throws SQLException {
+    /** It needs the catalogs. While one is locked, the last result stays. */
+    private Confirmation confirmation(Connection connection) throws SQLException {
+        try (PreparedStatement statement = connection.prepareStatement(SYNC_COMMIT)) {
+            statement.execute();
+            statement.getMoreResults();
+            try (ResultSet row = statement.getResultSet()) {
+                lastConfirmation = Confirmation.of(row.next() ? text(row, "value") : "");
+            }
+        } catch (SQLException e) {
+            if (!LOCK_NOT_AVAILABLE.equals(e.getSQLState())) {
+                throw e;
+            }
+        }
+        return lastConfirmation;
+    }
+
+    private static Reading reading(ResultSet row, int fallbackTimeline, Confirmation confirmation)
+            throws SQLException {
         ServerInfo info =
                 new ServerInfo(
                         text(row, "started"),
@@ -165,7 +193,7 @@ public final class MonitoringQuery {
                         new SyncSetting(
                                 text(row, "sync_names"),
                                 row.getBoolean("checkpointer_idle"),
-                                Confirmation.of(text(row, "sync_commit")),
+                                confirmation,
                                 row.getBoolean("commits_wait")),
                         text(row, "memory_start"),
                         Optional.ofNullable(row.getObject("oldest_transaction", Long.class))

@@ -23,6 +23,7 @@ import io.kumki.agent.postgres.rejoin.data.OutsidePlaces;
 import io.kumki.agent.postgres.settings.ConfigFiles;
 import io.kumki.agent.postgres.settings.Installation;
 import io.kumki.agent.postgres.settings.RecoverySettings;
+import io.kumki.common.sql.Sql;
 import io.kumki.dcs.cluster.ParameterChange;
 import java.io.IOException;
 import java.net.SocketException;
@@ -71,6 +72,7 @@ public final class ServerObserver {
     private final AtomicReference<@Nullable Received> received = new AtomicReference<>();
     private final AtomicReference<String> lastError = new AtomicReference<>("");
     private final AtomicBoolean shutOut = new AtomicBoolean();
+    private final WalProgress wal = new WalProgress(System::nanoTime);
     private final ClockWatch clocks = new ClockWatch();
     private final ReplayedTimeline replayed;
     private final AcceptWatch accepts;
@@ -134,7 +136,7 @@ public final class ServerObserver {
                 lastError.set("");
             } catch (SQLException e) {
                 shutOut.set(String.valueOf(e.getSQLState()).startsWith("28"));
-                refuses = isRefusal(e);
+                refuses = isRefusal(e) || isOnlySlow(postmaster.get());
                 state = process.postmaster().isPresent() ? stateBy(e) : withoutPostmaster();
                 logOnce(e);
             }
@@ -170,6 +172,13 @@ public final class ServerObserver {
                 || "08001".equals(e.getSQLState()) && e.getCause() instanceof SocketException;
     }
 
+    /** The sessions' commits don't excuse a postmaster that hangs, because no client can log in. */
+    private boolean isOnlySlow(ProcessIdentity postmaster) {
+        return !accepts.hangs(postmaster)
+                && (heartbeat.onlyAwaitsLogin(postmaster)
+                        || wal.advances(installation.walDirectory()));
+    }
+
     private Postmaster withoutPostmaster() {
         try {
             return orphans.remains(ORPHANS_END);
@@ -203,7 +212,11 @@ public final class ServerObserver {
                         state,
                         Optional.empty(),
                         pendingRestart.get());
-        return postmaster.map(running -> withPromotion(seen, running)).orElse(seen);
+        return postmaster
+                .map(running ->
+                        withPromotion(
+                                seen.withRefuses(seen.running() && isOnlySlow(running)), running))
+                .orElse(seen);
     }
 
     /** Whether the server refused the agent's last connection. */
@@ -276,7 +289,7 @@ public final class ServerObserver {
     }
 
     private void logOnce(SQLException e) {
-        String error = e.getSQLState() + " " + e.getMessage();
+        String error = e.getSQLState() + " " + Sql.message(e);
         if (!lastError.getAndSet(error).equals(error)) {
             LOG.atWarn().addKeyValue("error", error).log("local server gave no answer");
         }

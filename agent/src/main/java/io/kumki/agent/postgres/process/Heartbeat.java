@@ -3,16 +3,32 @@ package io.kumki.agent.postgres.process;
 import io.kumki.agent.postgres.files.ProcessIdentity;
 import io.kumki.agent.postgres.settings.Installation;
 import io.kumki.agent.postgres.sql.PgConnections;
+import io.kumki.common.background.Background;
+import java.net.SocketTimeoutException;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.time.Duration;
 import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.TimeoutException;
 import java.util.concurrent.locks.ReentrantLock;
 import org.jspecify.annotations.Nullable;
 
-/** One kept connection to the local server, used by one caller at a time, reopened when broken. */
+/**
+ * One kept connection to the local server, used by one caller at a time, reopened when broken. A
+ * slow login continues in the background, and serves a later caller.
+ */
 public final class Heartbeat {
+
+    /** How long one caller waits for a login. */
+    private static final Duration LOGIN_WAIT = Duration.ofSeconds(3);
+
+    /** Longer than PostgreSQL's default for {@code authentication_timeout}. */
+    private static final Duration LOGIN_LIMIT = Duration.ofSeconds(70);
+
+    private record Login(ProcessIdentity server, CompletableFuture<Connection> result) {}
 
     private final Installation installation;
     private final String purpose;
@@ -23,6 +39,10 @@ public final class Heartbeat {
 
     private @Nullable Connection connection;
     private volatile @Nullable ProcessIdentity server;
+    private volatile Optional<Login> login = Optional.empty();
+
+    /** The server that has let a query or a login run into its time limit, without any reply. */
+    private volatile @Nullable ProcessIdentity unresponsive;
 
     public Heartbeat(Installation installation, String purpose, Duration statementLimit) {
         this.installation = installation;
@@ -58,12 +78,12 @@ public final class Heartbeat {
             boolean fresh = connection == null || !postmaster.equals(server);
             Connection current = fresh ? reopen(postmaster) : connection();
             try {
-                return query.on(current);
+                return noted(postmaster, query, current);
             } catch (SQLException e) {
                 if (fresh || !broken(e)) {
                     throw e;
                 }
-                return query.on(reopen(postmaster));
+                return noted(postmaster, query, reopen(postmaster));
             }
         } catch (SQLException e) {
             if (broken(e)) {
@@ -85,6 +105,30 @@ public final class Heartbeat {
                 : Optional.empty();
     }
 
+    /** Whether a login is under way, and the server has replied to everything before it. */
+    public boolean onlyAwaitsLogin(ProcessIdentity postmaster) {
+        return login.map(Login::server).equals(Optional.of(postmaster))
+                && !postmaster.equals(unresponsive);
+    }
+
+    private <T> T noted(ProcessIdentity postmaster, Query<T> query, Connection open)
+            throws SQLException {
+        try {
+            T result = query.on(open);
+            unresponsive = null;
+            return result;
+        } catch (SQLException e) {
+            unresponsive = timedOut(e) ? postmaster : null;
+            throw e;
+        }
+    }
+
+    /** The driver gives no cause for a login that has run into its limit. */
+    private static boolean timedOut(SQLException e) {
+        return e.getCause() instanceof SocketTimeoutException
+                || "08001".equals(e.getSQLState()) && e.getCause() == null;
+    }
+
     private Connection connection() {
         Connection current = connection;
         if (current == null) {
@@ -95,12 +139,48 @@ public final class Heartbeat {
 
     private Connection reopen(ProcessIdentity postmaster) throws SQLException {
         drop();
-        Connection fresh =
-                PgConnections.open(
-                        PgConnections.Target.local(installation.config(), purpose), statementLimit);
-        connection = fresh;
-        server = postmaster;
-        return fresh;
+        Login pending =
+                login.filter(begun -> begun.server().equals(postmaster))
+                        .orElseGet(() -> beginLogin(postmaster));
+        try {
+            Connection fresh = pending.result().get(LOGIN_WAIT.toNanos(), TimeUnit.NANOSECONDS);
+            login = Optional.empty();
+            connection = fresh;
+            server = postmaster;
+            return fresh;
+        } catch (ExecutionException e) {
+            login = Optional.empty();
+            SQLException failure =
+                    e.getCause() instanceof SQLException own ? own : new SQLException(e.getCause());
+            unresponsive = timedOut(failure) ? postmaster : null;
+            throw failure;
+        } catch (TimeoutException e) {
+            throw new SQLException("the server hasn't finished the login yet", "08001", e);
+        } catch (InterruptedException e) {
+            Thread.currentThread().interrupt();
+            throw new SQLException("the login was interrupted", "08001", e);
+        }
+    }
+
+    private Login beginLogin(ProcessIdentity postmaster) {
+        abandonLogin();
+        PgConnections.Target target = PgConnections.Target.local(installation.config(), purpose);
+        Login begun =
+                new Login(
+                        postmaster,
+                        Background.virtual("login")
+                                .call(() -> PgConnections.open(target, statementLimit, LOGIN_LIMIT))
+                                .toCompletionStage()
+                                .toCompletableFuture());
+        login = Optional.of(begun);
+        return begun;
+    }
+
+    private void abandonLogin() {
+        login.ifPresent(begun -> {
+            var _ = begun.result().thenAccept(PgConnections::closeQuietly);
+        });
+        login = Optional.empty();
     }
 
     /** Connection trouble (class 08), or the server is going down or restarting (57P). */
@@ -119,6 +199,7 @@ public final class Heartbeat {
     public void close() {
         lock.lock();
         try {
+            abandonLogin();
             drop();
         } finally {
             lock.unlock();

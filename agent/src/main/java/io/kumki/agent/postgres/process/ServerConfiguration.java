@@ -181,7 +181,7 @@ public final class ServerConfiguration {
                     connection ->
                             PgConnections.rows(
                                     connection,
-                                    "SELECT txid_current() WHERE EXISTS (SELECT FROM pg_stat_activity WHERE wait_event = 'SyncRep')"));
+                                    "SELECT txid_current() WHERE EXISTS (SELECT FROM pg_stat_get_activity(NULL) WHERE wait_event = 'SyncRep')"));
         } catch (SQLException e) {
             LOG.atWarn()
                     .addKeyValue("error", e.getMessage())

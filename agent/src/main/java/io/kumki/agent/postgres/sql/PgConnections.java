@@ -9,6 +9,7 @@ import io.kumki.common.sql.SessionSettings;
 import io.kumki.common.tls.LibpqTls;
 import java.net.URLEncoder;
 import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.sql.Connection;
 import java.sql.DriverManager;
@@ -122,6 +123,10 @@ public final class PgConnections {
                     superusersData);
         }
 
+        private Path socketFile() {
+            return Path.of(hosts, ".s.PGSQL." + port);
+        }
+
         private boolean socket() {
             return hosts.startsWith("/");
         }
@@ -145,12 +150,17 @@ public final class PgConnections {
         return open(target, statementLimit, PATIENT_CONNECT);
     }
 
-    private static Connection open(Target target, Duration statementLimit, Duration login)
+    /** Like {@link #open}, with that limit for the login. */
+    public static Connection open(Target target, Duration statementLimit, Duration login)
             throws SQLException {
         Duration limit = bounded(statementLimit);
         Properties properties = properties(target, limit, login);
+        if (!limit.isZero() && login.compareTo(socketLimit(limit)) > 0) {
+            properties.setProperty("socketTimeout", Long.toString(login.toSeconds()));
+        }
         Connection connection = connect(target, properties, limit);
         try {
+            connection.setNetworkTimeout(Runnable::run, (int) socketLimit(limit).toMillis());
             int major = connection.getMetaData().getDatabaseMajorVersion();
             // This isn't set at the login, so that the agent can still read the users' value.
             rows(connection, SessionSettings.afterLogin(major) + WAIT_FOR_NO_STANDBY);
@@ -236,8 +246,7 @@ public final class PgConnections {
                 });
         if (target.socket()) {
             properties.setProperty("socketFactory", UnixSocketFactory.class.getName());
-            properties.setProperty(
-                    "socketFactoryArg", target.hosts() + "/.s.PGSQL." + target.port());
+            properties.setProperty("socketFactoryArg", target.socketFile().toString());
             properties.setProperty("sslmode", "disable");
             properties.setProperty("gssEncMode", "disable");
             properties.remove("sslNegotiation");
@@ -249,12 +258,16 @@ public final class PgConnections {
         String seconds = Long.toString(login.toSeconds());
         properties.setProperty("connectTimeout", seconds);
         properties.setProperty("loginTimeout", seconds);
-        // the server ends the statement itself; the socket's limit is for a server that is gone
-        properties.setProperty(
-                "socketTimeout", limit.isZero() ? "0" : Long.toString(limit.toSeconds() + 1));
+        properties.setProperty("sslResponseTimeout", Long.toString(login.toMillis()));
+        properties.setProperty("socketTimeout", Long.toString(socketLimit(limit).toSeconds()));
         properties.setProperty("tcpKeepAlive", "true");
         properties.setProperty("ApplicationName", target.applicationName());
         return properties;
+    }
+
+    /** The server ends a statement itself, so this limit is for a server that is gone. */
+    private static Duration socketLimit(Duration statementLimit) {
+        return statementLimit.isZero() ? Duration.ZERO : statementLimit.plusSeconds(1);
     }
 
     /** With the settings of the agent's sessions. */
@@ -304,8 +317,20 @@ public final class PgConnections {
                         .collect(Collectors.joining(","));
         String database = URLEncoder.encode(target.database(), StandardCharsets.UTF_8);
         ScramKeyCache.install();
-        return DriverManager.getConnection(
-                "jdbc:postgresql://" + hosts + "/" + database, properties);
+        try {
+            return DriverManager.getConnection(
+                    "jdbc:postgresql://" + hosts + "/" + database, properties);
+        } catch (SQLException e) {
+            if (target.socket() && Files.notExists(target.socketFile())) {
+                throw new SQLException(
+                        "the socket "
+                                + target.socketFile()
+                                + " doesn't exist. If the server is running, the file was deleted, and kumkictl restart creates it again",
+                        e.getSQLState(),
+                        e.getCause());
+            }
+            throw e;
+        }
     }
 
     /**

@@ -13,6 +13,9 @@ class LoginCheckTest {
     @CsvSource({
         "53200, mcxt.c, NO_SESSIONS",
         "53200, lock.c,",
+        "58P01, dsm_impl.c, NO_SESSIONS",
+        "55000, dsa.c, NO_SESSIONS",
+        "58P01, dfmgr.c,",
         "53300, postinit.c,",
         "28P01, auth.c,",
         "42501, postinit.c,",
