@@ -241,9 +241,7 @@ public final class Agent {
                                         .addKeyValue("reason", warning)
                                         .log("the configuration needs attention"));
                 fresh = reading.config();
-                if (fresh.standalone() != parts.node().standalone()) {
-                    throw new IllegalArgumentException("adding or removing etcd needs a restart");
-                }
+                requireSameMember(parts.node(), fresh);
                 restConfig = fresh.rest();
                 freshTls = PeerTls.options(fresh.ctl());
                 LogOutput.configure(fresh.log());
@@ -280,6 +278,20 @@ public final class Agent {
                     .onComplete(_ -> manager.reloaded());
             parts.loop.wake();
         });
+    }
+
+    /** The agent's keys in etcd and its lease belong to the member that it started as. */
+    private static void requireSameMember(NodeConfig running, NodeConfig fresh) {
+        if (fresh.standalone() != running.standalone()) {
+            throw new IllegalArgumentException("adding or removing etcd needs a restart");
+        }
+        String now = Stores.path(running).key("members/" + running.name());
+        String wanted = Stores.path(fresh).key("members/" + fresh.name());
+        if (!now.equals(wanted)) {
+            throw new IllegalArgumentException(
+                    "name, scope, namespace or citus.group would make this member %s instead of %s. Change it back, or restart the agent"
+                            .formatted(wanted, now));
+        }
     }
 
     /** Reads only the TLS files again, because the configuration may be half edited. */

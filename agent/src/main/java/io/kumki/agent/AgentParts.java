@@ -48,6 +48,7 @@ import io.kumki.agent.roles.OpenTransactions;
 import io.kumki.agent.roles.RoleAnnouncer;
 import io.kumki.agent.roles.RoleListener;
 import io.kumki.agent.settings.AgentConfiguration;
+import io.kumki.agent.start.ClusterClaim;
 import io.kumki.agent.start.JoinCheck;
 import io.kumki.agent.start.StartChecks;
 import io.kumki.agent.time.LoopClock;
@@ -127,6 +128,9 @@ final class AgentParts {
             StartChecks.requireCitus(configuration.postgres());
         }
         this.volume = StartChecks.lockVolume(configuration.postgres().files().dataDir());
+        if (!node.standalone() && new ClusterClaim(configuration.postgres()).check()) {
+            configuration.dataIsNewToClusters();
+        }
         Optional<ImageDuties> image = prepareImage();
         this.store = node.standalone() ? openFile() : openEtcd();
         this.peerTls = peerTls(node);

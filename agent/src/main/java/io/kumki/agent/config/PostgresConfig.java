@@ -49,6 +49,9 @@ public record PostgresConfig(
         Sockets sockets,
         Map<String, String> defaults) {
 
+    /** The server parameter that records the cluster's namespace in etcd. */
+    public static final String NAMESPACE = "kumki.namespace";
+
     public PostgresConfig {
         parameters = Collections.unmodifiableSortedMap(new TreeMap<>(parameters));
         recoveryConf = Collections.unmodifiableSortedMap(new TreeMap<>(recoveryConf));

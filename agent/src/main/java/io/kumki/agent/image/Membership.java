@@ -6,14 +6,12 @@ import io.kumki.agent.ha.model.LocalServer;
 import io.kumki.agent.postgres.bootstrap.Bootstrapper;
 import io.kumki.agent.postgres.files.AtomicFiles;
 import io.kumki.agent.postgres.files.DataDirectories;
-import io.kumki.agent.postgres.files.GeneratedConf;
 import io.kumki.agent.postgres.files.KumkiFile;
 import io.kumki.agent.postgres.rejoin.data.UnfinishedMarker;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
-import java.util.Optional;
 
 /**
  * Keeps a cluster member's volume from starting as a single writable server.
@@ -33,11 +31,15 @@ record Membership(Path dataDir, Path state) {
     /** Must precede the first contact with etcd. */
     void startAsMember(String scope) throws IOException, RefusedConfigException {
         refuseInterruptedFirstStart();
-        String before = previousScope().orElse(scope);
+        // if there is data, ClusterClaim has checked it
+        String before =
+                Files.exists(memberNote()) && !Identity.holdsCluster(dataDir)
+                        ? Files.readString(memberNote())
+                        : scope;
         if (scope.equals(Modes.DEFAULT_SCOPE) && !before.equals(scope)) {
             throw new RefusedConfigException(
-                    "This volume belongs to the cluster %1$s, and under the default scope it would become a second primary. Set KUMKI_SCOPE=%1$s. To rename the cluster, delete the file %2$s if it exists, and create the file %3$s"
-                            .formatted(before, memberNote(), dataDir.resolve(SINGLE)));
+                    "This volume belongs to the cluster %1$s, and under the default scope it would become a second primary. Set KUMKI_SCOPE=%1$s. To rename the cluster, delete the file %2$s"
+                            .formatted(before, memberNote()));
         }
         AtomicFiles.replace(memberNote(), scope, AtomicFiles.Access.OWNER);
         unmark();
@@ -61,19 +63,6 @@ record Membership(Path dataDir, Path state) {
             mark();
         }
         Files.deleteIfExists(memberNote());
-    }
-
-    /** Patroni's volumes have no note, nor has a new container that mounts only the data. */
-    private Optional<String> previousScope() throws IOException {
-        if (Files.exists(memberNote())) {
-            return Optional.of(Files.readString(memberNote()));
-        }
-        Path conf = dataDir.resolve("postgresql.conf");
-        return !Files.exists(dataDir.resolve(SINGLE))
-                        && Files.exists(conf)
-                        && GeneratedConf.isGenerated(conf)
-                ? Optional.ofNullable(GeneratedConf.read(conf).get("cluster_name"))
-                : Optional.empty();
     }
 
     /** The agent sets such a cluster aside and never starts it. */

@@ -59,6 +59,7 @@ public final class AgentConfiguration implements ConfigurationSource {
                     LOG,
                     "the copy of the dynamic configuration could not be written");
     private boolean confirmed;
+    private boolean newcomer;
     private Optional<ClusterSettings> recovered = Optional.empty();
     private Consumer<PostgresConfig> onPostgres = _ -> {};
     private @Nullable Self self;
@@ -89,6 +90,12 @@ public final class AgentConfiguration implements ConfigurationSource {
     /** Where the other members reach the REST API from now on. */
     public void advertise(String url) {
         apiUrl = url;
+        self = null;
+    }
+
+    /** Notes that the data has never belonged to a cluster. */
+    public void dataIsNewToClusters() {
+        newcomer = true;
         self = null;
     }
 
@@ -177,6 +184,7 @@ public final class AgentConfiguration implements ConfigurationSource {
                                         postgres.rejoin().removeDataDirectoryOnDivergedTimelines()),
                                 slots())
                         .withSite(site)
+                        .withNewcomer(newcomer)
                         .inCluster(
                                 node.scope()
                                         + node.citus()

@@ -86,6 +86,11 @@ class ServiceManagerIT {
             Files.writeString(node.config(), "scope: [");
             TestNode.signal("HUP", node.agentPid());
             awaitReloads(manager, 2);
+            Files.writeString(node.config(), cluster.yaml(node).replace("name: n1", "name: n9"));
+            TestNode.signal("HUP", node.agentPid());
+            awaitReloads(manager, 3);
+            assertThat(node.logText())
+                    .contains("/service/it/members/n9 instead of /service/it/members/n1");
             assertThat(node.leads()).as("%s", node.logTail()).isTrue();
 
             // SIGTERM hands over to the other member; a second one changes nothing
@@ -99,6 +104,13 @@ class ServiceManagerIT {
             assertThat(node.postmaster()).isEmpty();
             assertThat(cluster.awaitLeader(LIMIT)).isSameAs(other);
             assertThat(node.logText()).contains("SIGTERM: handing over");
+
+            // under another scope, the former leader would become a second primary
+            node.writeConfig(cluster.yaml(node).replace("scope: it", "scope: shop"));
+            node.start();
+            Await.until("the refusal", LIMIT, () -> !node.agentLives(), node::logTail);
+            assertThat(node.exitCode()).isEqualTo(1);
+            assertThat(node.logText()).contains("Set scope or KUMKI_SCOPE back to it");
         }
     }
 

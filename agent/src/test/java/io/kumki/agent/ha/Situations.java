@@ -120,6 +120,7 @@ public final class Situations {
     private Optional<String> unfit = Optional.empty();
     private Optional<String> unguarded = Optional.empty();
     private Optional<String> namesake = Optional.empty();
+    private boolean newcomer;
     private Self.RejoinPolicy rejoin = new Self.RejoinPolicy(true, false, false);
     private DataDirectory data;
     private Postmaster postmaster = Postmaster.RUNNING;
@@ -471,6 +472,12 @@ public final class Situations {
         config = Optional.empty();
         history = TimelineHistory.UNKNOWN;
         return status(ClusterStatus.NONE);
+    }
+
+    /** Its data had never belonged to a cluster when the agent started. */
+    public Situations newcomer() {
+        newcomer = true;
+        return this;
     }
 
     /** An agent started this primary's data as a standby. */
@@ -1088,7 +1095,8 @@ public final class Situations {
                         customBootstrap,
                         namesake,
                         "shop",
-                        view.siteOf(me)),
+                        view.siteOf(me),
+                        newcomer),
                 view,
                 ClusterSettings.of(settings),
                 new LocalServer(

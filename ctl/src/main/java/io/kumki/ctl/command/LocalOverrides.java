@@ -123,7 +123,10 @@ final class LocalOverrides {
         return keys.stream()
                 .map(key ->
                         "the file of %s overrides %s.%s, so this change has no effect there. Remove the key from each member's file that has it, and run kumkictl reload"
-                                .formatted(member, SECTION, key))
+                                        .formatted(member, SECTION, key)
+                                + (key.matches("pg_(hba|ident)")
+                                        ? ". In a container, put the rules into KUMKI_CONFIGURATION instead"
+                                        : ""))
                 .toList();
     }
 

@@ -9,7 +9,7 @@ public sealed interface ConfigWarning {
     /** About a server parameter. The member also publishes these. */
     record Parameter(String text) implements ConfigWarning {}
 
-    /** About a rule of {@code pg_hba} that is in force. The member also publishes these. */
+    /** About the rules of {@code pg_hba}. The member also publishes these. */
     record Access(String text) implements ConfigWarning {}
 
     /** About anything else. */

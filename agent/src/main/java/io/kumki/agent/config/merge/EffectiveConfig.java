@@ -5,6 +5,7 @@ import io.kumki.agent.config.NodeConfig;
 import io.kumki.agent.config.PostgresConfig;
 import io.kumki.agent.config.RefusedConfigException;
 import io.kumki.config.Section;
+import io.kumki.config.schema.PostgresKey;
 import io.kumki.dcs.cluster.ClusterSetting;
 import io.kumki.dcs.cluster.ClusterSettings;
 import io.kumki.dcs.cluster.ClusterSettings.Timing;
@@ -112,8 +113,22 @@ public record EffectiveConfig(
         Map<String, @Nullable Object> adjusted = withTiming(section, settings.timing(), warnings);
         List<ConfigWarning> findings = new ArrayList<>(merged.warnings());
         findings.addAll(LockedOutRoles.of(postgres));
+        findings.addAll(hiddenByImage(local, section.section("postgresql")));
         warnings.forEach(text -> findings.add(new ConfigWarning.General(text)));
         return new EffectiveConfig(postgres, settings, withVariables(local, adjusted), findings);
+    }
+
+    /** No file of the operator's shows that the image's rules override the cluster's. */
+    private static List<ConfigWarning> hiddenByImage(NodeConfig local, Section dynamic) {
+        return Stream.of(PostgresKey.PG_HBA, PostgresKey.PG_IDENT)
+                .filter(key ->
+                        local.image().filter(ImageSetup::managesRoles).isPresent()
+                                && !key.texts(dynamic).isEmpty())
+                .<ConfigWarning>map(key ->
+                        new ConfigWarning.Access(
+                                key.setting().path()
+                                        + " of the dynamic configuration is ignored, because the image has its own rules. Use ALLOW_IP_RANGE instead, or move the rules into KUMKI_CONFIGURATION, which is the chart's value configuration"))
+                .toList();
     }
 
     /** When a single server moves to etcd, its cached copy becomes the cluster's configuration. */
@@ -139,6 +154,11 @@ public record EffectiveConfig(
     private static SortedMap<String, String> forced(
             NodeConfig local, Map<String, ?> dynamic, ClusterSettings settings) {
         SortedMap<String, String> forced = new TreeMap<>();
+        if (!local.standalone()) {
+            forced.put(
+                    PostgresConfig.NAMESPACE,
+                    ("/" + local.namespace() + "/").replaceAll("/{2,}", "/"));
+        }
         if (LogicalSlotsWanted.on(local, dynamic)) {
             forced.put("hot_standby_feedback", "on");
         }

@@ -313,6 +313,7 @@ final class PostgresMerge {
 
     /** If the image writes the rules, these two parameters can only be dynamic ones. */
     private void keepImageRules(ImageSetup image, SortedMap<String, String> parameters) {
+
         if (image.restrictsClients() && parameters.remove("hba_file") != null) {
             warnings.add(
                     "hba_file is ignored because ALLOW_IP_RANGE, FORCE_SSL or EXTERNAL_ACCESS_ENABLE sets the rules; remove the parameter or these variables");

@@ -157,6 +157,7 @@ public final class ResultingConfig {
                 .removeAll(
                         Section.of(node.postgresql().get("default_parameters")).values().keySet());
         parameters.remove(ParameterMerge.OF_MACHINE);
+        parameters.remove(PostgresConfig.NAMESPACE);
         Map<String, Object> section = new LinkedHashMap<>();
         for (ClusterSetting setting : ClusterSetting.values()) {
             // maintenance mode is a state, and no file should carry it

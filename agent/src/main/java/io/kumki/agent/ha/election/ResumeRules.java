@@ -82,7 +82,7 @@ public final class ResumeRules {
         return control.isShutDownPrimary()
                 && ownsSyncKey
                 && control.timeline() >= s.memory().history().timelines().newest()
-                && (endsWithRelease(s, control) || isOnlyMember(s, control));
+                && (endsWithRelease(s, control) || isOnlyMember(s, control) || isAdopted(s));
     }
 
     /** The checkpoint identifies the data, so the member may have a new name. */
@@ -106,6 +106,13 @@ public final class ResumeRules {
         return status.retainSlots().equals(List.of(SlotNames.of(s.me())))
                 && status.writerIf(s.me()).filter(last -> wrote(last, control)).isPresent()
                 && status.leaderLsn().orElse(Lsn.ZERO).compareTo(control.checkpointLsn()) <= 0;
+    }
+
+    /** The cluster begins with this data, so no other member can have later commits. */
+    private static boolean isAdopted(Situation s) {
+        return s.self().newcomer()
+                && s.cluster().config().isEmpty()
+                && s.cluster().status().equals(ClusterStatus.NONE);
     }
 
     private static boolean wrote(Writer last, ControlData control) {

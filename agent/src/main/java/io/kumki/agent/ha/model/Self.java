@@ -25,6 +25,7 @@ import java.util.TreeMap;
  * @param namesake what shows that another agent has this name, and came first
  * @param cluster the arguments that name this cluster in a {@code kumkictl} command
  * @param site its zone or data centre
+ * @param newcomer its data had never belonged to a cluster when the agent started
  */
 @RecordBuilder
 public record Self(
@@ -40,7 +41,8 @@ public record Self(
         boolean customBootstrap,
         Optional<String> namesake,
         String cluster,
-        Optional<Site> site)
+        Optional<Site> site,
+        boolean newcomer)
         implements SelfBuilder.With {
 
     /** A member that is fit to lead. */
@@ -65,7 +67,8 @@ public record Self(
                 false,
                 Optional.empty(),
                 "CLUSTER",
-                Optional.empty());
+                Optional.empty(),
+                false);
     }
 
     /** Fit to lead, without a replica method that needs no source. */

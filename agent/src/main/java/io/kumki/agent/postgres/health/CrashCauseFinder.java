@@ -1,12 +1,11 @@
 package io.kumki.agent.postgres.health;
 
 import io.kumki.agent.ha.model.Health.Cause;
+import io.kumki.agent.postgres.files.ServerLogFile;
 import io.kumki.agent.postgres.process.ServerProcess;
 import java.io.IOException;
-import java.io.RandomAccessFile;
 import java.nio.ByteBuffer;
 import java.nio.channels.FileChannel;
-import java.nio.charset.StandardCharsets;
 import java.nio.file.FileSystemException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -171,14 +170,10 @@ public final class CrashCauseFinder {
 
     /** The collector's current file, else what was printed while the server started. */
     private static Optional<Path> serverLog(Path dataDir) {
-        Path list = dataDir.resolve("current_logfiles");
         try {
-            if (Files.isRegularFile(list)) {
-                for (String line : Files.readAllLines(list, StandardCharsets.ISO_8859_1)) {
-                    if (line.startsWith("stderr ")) {
-                        return Optional.of(dataDir.resolve(line.substring("stderr ".length())));
-                    }
-                }
+            Optional<Path> collected = ServerLogFile.current(dataDir);
+            if (collected.isPresent()) {
+                return collected;
             }
         } catch (IOException e) {
             LOG.atDebug().addKeyValue("error", e.toString()).log("no list of log files");
@@ -196,12 +191,8 @@ public final class CrashCauseFinder {
     }
 
     private static Optional<String> tail(Path log) {
-        try (RandomAccessFile file = new RandomAccessFile(log.toFile(), "r")) {
-            long from = Math.max(0, file.length() - TAIL_BYTES);
-            byte[] bytes = new byte[(int) (file.length() - from)];
-            file.seek(from);
-            file.readFully(bytes);
-            return Optional.of(new String(bytes, StandardCharsets.UTF_8));
+        try {
+            return Optional.of(ServerLogFile.tail(log, TAIL_BYTES));
         } catch (IOException e) {
             LOG.atWarn()
                     .addKeyValue("path", log)

@@ -5,6 +5,7 @@ import io.kumki.agent.linux.SystemCalls;
 import io.kumki.agent.postgres.files.KumkiFile;
 import io.kumki.agent.postgres.files.PostmasterPid;
 import io.kumki.agent.postgres.files.ProcessIdentity;
+import io.kumki.agent.postgres.files.ServerLogFile;
 import io.kumki.agent.postgres.files.VolumeLock;
 import io.kumki.agent.postgres.programs.ProgramCall;
 import io.kumki.agent.postgres.programs.Programs;
@@ -142,14 +143,17 @@ public final class ServerProcess {
         return started;
     }
 
-    /** The end of what the server printed while starting; empty if it went elsewhere. */
+    /** The end of what the server printed while starting, which may be in its collector's file. */
     String startOutput() {
-        Path log = installation.dataDir().resolve(START_LOG);
+        Path start = installation.dataDir().resolve(START_LOG);
         try {
-            String text = Files.readString(log, StandardCharsets.ISO_8859_1).strip();
-            return text.length() > LOG_TAIL ? text.substring(text.length() - LOG_TAIL) : text;
+            Path log = ServerLogFile.current(installation.dataDir()).orElse(start);
+            // a server that ends before its collector starts leaves the file of an earlier run
+            boolean collected =
+                    Files.getLastModifiedTime(log).compareTo(Files.getLastModifiedTime(start)) >= 0;
+            return ServerLogFile.tail(collected ? log : start, LOG_TAIL).strip();
         } catch (IOException e) {
-            return "";
+            return "its log can't be read: " + e;
         }
     }
 

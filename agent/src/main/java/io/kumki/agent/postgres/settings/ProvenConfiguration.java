@@ -1,5 +1,6 @@
 package io.kumki.agent.postgres.settings;
 
+import io.kumki.agent.config.PostgresConfig;
 import io.kumki.agent.postgres.files.ForeignText;
 import io.kumki.agent.postgres.files.GeneratedConf;
 import io.kumki.dcs.cluster.ParameterChange;
@@ -41,6 +42,7 @@ public record ProvenConfiguration(
                     "listen_addresses",
                     "port",
                     "cluster_name",
+                    PostgresConfig.NAMESPACE,
                     "unix_socket_directories",
                     "hba_file",
                     "ident_file",

@@ -111,6 +111,15 @@ public final class OrdinaryDayRows {
                         "its former lease still runs",
                         only().status(unreleased).namesakeLeads(),
                         "identity.waits-for-lease"),
+                row("an existing server is adopted", stopped("n2").neverLed().newcomer(), RESUMES),
+                row(
+                        "etcd is empty, but the data has been in a cluster",
+                        stopped("n2").neverLed(),
+                        AS_STANDBY),
+                row(
+                        "an existing server joins a cluster that has had a leader",
+                        stopped("n2").status(unreleased).newcomer(),
+                        AS_STANDBY),
                 row("a server without etcd starts", only().status(ClusterStatus.NONE), RESUMES));
     }
 
