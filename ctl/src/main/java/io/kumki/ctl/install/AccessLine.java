@@ -43,6 +43,15 @@ record AccessLine(List<String> fields) {
         return fields.getFirst().startsWith("host");
     }
 
+    /** Whether it is for all databases, roles and addresses. */
+    boolean coversEverything() {
+        return List.of(field(1).split(",\\s*", -1)).contains("all")
+                && field(2).equals("all")
+                && (!isOverNetwork()
+                        || field(3).matches("all|.*/0")
+                        || field(4).matches("0\\.0\\.0\\.0|::"));
+    }
+
     boolean admitsOtherMachines() {
         return isOverNetwork() && !field(3).matches("127\\..*|::1(/128)?|localhost|samehost");
     }

@@ -51,6 +51,27 @@ final class AccessRules {
                 admit(network), "hostssl replication replicator " + network + " scram-sha-256");
     }
 
+    /** They come before an adopted server's rules, if one of those could lock the members out. */
+    static List<String> aboveAdopted(List<String> networks) {
+        return networks.stream()
+                .flatMap(network ->
+                        Stream.of(
+                                "hostssl all %s %s scram-sha-256"
+                                        .formatted(
+                                                String.join(",", Clients.CLUSTER_ROLES), network),
+                                ofMembers(network).getLast()))
+                .toList();
+    }
+
+    /** The members' networks that these rules admit. */
+    private static List<String> networks(List<String> rules) {
+        return rules.stream()
+                .map(REPLICATION::matcher)
+                .filter(Matcher::matches)
+                .map(rule -> rule.group(1))
+                .toList();
+    }
+
     private static String admit(String network) {
         return "hostssl all all " + network + " scram-sha-256";
     }
@@ -72,6 +93,13 @@ final class AccessRules {
             return Optional.empty();
         }
         List<String> rules = new ArrayList<>(present);
+        if (rules.getFirst().equals(aboveAdopted(List.of(LOOPBACK)).getFirst())) {
+            List<String> known = aboveAdopted(networks(rules));
+            change(
+                    rules.subList(0, (int) rules.stream().takeWhile(known::contains).count()),
+                    aboveAdopted(networks(old)),
+                    aboveAdopted(networks(wanted)));
+        }
         change(nodes(rules), nodes(old), nodes(wanted));
         change(members(rules), members(old), members(wanted));
         change(clients(rules), clients(old), clients(wanted));

@@ -97,15 +97,16 @@ final class AdoptionChecks {
                     "pg_hba.conf has ldapbindpasswd or radiussecrets, which the dynamic configuration would show. "
                             + BY_HAND);
         }
-        if (server.setting("listen_addresses")
-                .orElse("localhost")
-                .matches("(localhost|127\\.0\\.0\\.1|::1|[, ])+")) {
+        if (!server.setting("listen_addresses")
+                .orElse("")
+                .matches("(.*[, ])?(\\*|0\\.0\\.0\\.0)([, ].*)?")) {
             any(
                     rules.stream()
                             .filter(rule ->
-                                    rule.admitsOtherMachines() && rule.method().equals("trust"))
+                                    rule.admitsOtherMachines()
+                                            && rule.method().matches("trust|ident"))
                             .toList(),
-                    "A member listens on all addresses, so other machines could log in without a password: %s. Remove that from pg_hba.conf");
+                    "A member listens on all addresses, so more machines could log in without a password: %s. Remove that from pg_hba.conf");
         }
         any(
                 server.texts("ipv6Clients"),

@@ -8,6 +8,7 @@ import io.kumki.ctl.setup.Clients;
 import io.kumki.ctl.setup.Passwords;
 import io.kumki.ctl.setup.Syntax;
 import io.kumki.ctl.setup.Template;
+import io.kumki.health.UnloggedTables;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -85,6 +86,11 @@ record AdoptionPlan(Bundle bundle, DebianServer debian, ExistingServer server) {
                     "give all members its settings: "
                             + String.join(", ", kept.parameters().keySet()));
         }
+        if (!kept.secrets().isEmpty()) {
+            changes.add(
+                    "keep these settings in postgresql.auto.conf, because they may hold secrets. New members copy them, and ALTER SYSTEM changes them on each: "
+                            + String.join(", ", kept.secrets().keySet()));
+        }
         if (!kept.replaced().isEmpty()) {
             changes.add("use the cluster's values for: " + String.join(", ", kept.replaced()));
         }
@@ -113,9 +119,17 @@ record AdoptionPlan(Bundle bundle, DebianServer debian, ExistingServer server) {
         List<String> needs = new ArrayList<>(List.of("this server's extensions"));
         server.texts("locales").forEach(locale -> needs.add("the locale " + locale));
         warnings.add("the other machines need " + String.join(", and ", needs) + ".");
+        if (!server.texts("unloggedIn").isEmpty()) {
+            warnings.add(
+                    "these unlogged tables keep their rows now, but a change of leader or a restore empties them: %s. %s."
+                            .formatted(
+                                    UnloggedTables.described(
+                                            server.texts("unloggedIn"), debian::unloggedTables),
+                                    UnloggedTables.REMEDY));
+        }
         if (!server.texts("slots").isEmpty()) {
             warnings.add(
-                    "these slots stay on this machine, so their consumers can't follow a failover: %s. With a physical one, the restart takes 30 s longer. See docs/options/slots.md."
+                    "these slots stay on this machine, so their consumers can't follow a failover: %s. See docs/options/slots.md."
                             .formatted(String.join(", ", server.texts("slots"))));
         }
         return warnings;

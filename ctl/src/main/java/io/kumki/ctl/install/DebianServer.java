@@ -4,7 +4,9 @@ import io.kumki.common.sql.SessionSettings;
 import io.kumki.ctl.console.CtlException;
 import io.kumki.ctl.setup.Adoption;
 import io.kumki.ctl.setup.Machine;
+import io.kumki.health.UnloggedTables;
 import java.nio.file.Path;
+import java.sql.SQLException;
 import java.util.List;
 import java.util.Map;
 
@@ -70,34 +72,46 @@ record DebianServer(String version, String name, String port, String state, Stri
 
     /** Runs the statements as the superuser, and stops at the first error. */
     LocalProgram sql(String statements) {
-        LocalProgram psql =
-                LocalProgram.run(
-                        Map.of(
-                                "PGCLIENTENCODING",
-                                "UTF8",
-                                "PGOPTIONS",
-                                SessionSettings.forSuperusersPrograms(
-                                                (int) Double.parseDouble(version))
-                                        + " -c search_path=pg_catalog"),
-                        List.of(
-                                "runuser",
-                                "-u",
-                                "postgres",
-                                "--",
-                                "psql",
-                                "--cluster",
-                                toString(),
-                                "-XwAtq",
-                                "-v",
-                                "ON_ERROR_STOP=1",
-                                "postgres"),
-                        statements);
+        LocalProgram psql = psql("postgres", statements);
         if (!psql.succeeded()) {
             throw new CtlException(
                     "psql failed on the server %s: %s. The system user postgres must be a superuser in the database postgres, with the rule: local all postgres peer"
                             .formatted(this, psql.errors()));
         }
         return psql;
+    }
+
+    String unloggedTables(String database) throws SQLException {
+        LocalProgram psql = psql(database, UnloggedTables.NAMES);
+        if (!psql.succeeded()) {
+            throw new SQLException(psql.errors());
+        }
+        return psql.output().strip();
+    }
+
+    /** Unlike an argument, the variable takes any name of a database. */
+    private LocalProgram psql(String database, String statements) {
+        String options = SessionSettings.forSuperusersPrograms((int) Double.parseDouble(version));
+        return LocalProgram.run(
+                Map.of(
+                        "PGCLIENTENCODING",
+                        "UTF8",
+                        "PGDATABASE",
+                        database,
+                        "PGOPTIONS",
+                        options + " -c search_path=pg_catalog"),
+                List.of(
+                        "runuser",
+                        "-u",
+                        "postgres",
+                        "--",
+                        "psql",
+                        "--cluster",
+                        toString(),
+                        "-XwAtq",
+                        "-v",
+                        "ON_ERROR_STOP=1"),
+                statements);
     }
 
     @Override

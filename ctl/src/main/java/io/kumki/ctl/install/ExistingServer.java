@@ -2,6 +2,7 @@ package io.kumki.ctl.install;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import io.kumki.ctl.setup.Template;
+import io.kumki.health.UnloggedTables;
 import java.util.Base64;
 import java.util.List;
 import java.util.Optional;
@@ -19,7 +20,9 @@ record ExistingServer(JsonNode facts) {
 
     /** The result is one JSON object. */
     static String query() {
-        return new Template("existing-server.sql").text();
+        return new Template("existing-server.sql")
+                .with("unlogged", UnloggedTables.DATABASES)
+                .text();
     }
 
     boolean isStandby() {

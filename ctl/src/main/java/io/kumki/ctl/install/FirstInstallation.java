@@ -128,7 +128,7 @@ record FirstInstallation(Session session, Bundle bundle, InstallRequest request)
         if (plan.adopted().isPresent()) {
             AdoptionPlan adopted = plan.adopted().get();
             adopted.debian().sql(adopted.statements());
-            Takeover.note(adopted.debian());
+            Takeover.note(adopted);
         }
         HERE.note(InstalledFiles.Pending.start);
         if (plan.awaited().isEmpty()) {

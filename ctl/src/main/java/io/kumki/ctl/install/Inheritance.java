@@ -1,7 +1,8 @@
 package io.kumki.ctl.install;
 
-import io.kumki.ctl.setup.Clients;
+import io.kumki.config.schema.Secrets;
 import io.kumki.ctl.setup.Description;
+import io.kumki.ctl.setup.Template;
 import io.kumki.dcs.cluster.ControlledParameters;
 import java.util.ArrayList;
 import java.util.List;
@@ -9,11 +10,14 @@ import java.util.Set;
 import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.regex.Pattern;
+import java.util.stream.Collectors;
 
 /**
  * What an adopted server passes on to the cluster's dynamic configuration, so that every member
  * serves its applications in the same way.
  *
+ * @param secrets the settings that may hold one. Any client can read the dynamic configuration, so
+ *     these stay in {@code postgresql.auto.conf}, which the other members get with their copy
  * @param accessRules they come before the cluster's rules, so each keeps its effect
  * @param userMaps the lines of {@code pg_ident.conf}
  * @param slots the names of its replication slots, which the agent must leave alone
@@ -21,6 +25,7 @@ import java.util.regex.Pattern;
  */
 record Inheritance(
         SortedMap<String, String> parameters,
+        SortedMap<String, String> secrets,
         List<String> accessRules,
         List<String> userMaps,
         List<String> slots,
@@ -58,6 +63,7 @@ record Inheritance(
 
     static Inheritance of(ExistingServer server, Description cluster) {
         SortedMap<String, String> parameters = new TreeMap<>();
+        SortedMap<String, String> secrets = new TreeMap<>();
         List<String> replaced = new ArrayList<>();
         server.settings()
                 .forEach((name, value) -> {
@@ -70,12 +76,15 @@ record Inheritance(
                                     && name.matches("archive_(mode|command|library)");
                     if (ofBackups || OF_CLUSTER.matcher(name).matches() || isTooLow(name, value)) {
                         replaced.add(name);
+                    } else if (mayHoldSecret(server, name, value)) {
+                        secrets.put(name, value);
                     } else {
                         parameters.put(name, value);
                     }
                 });
         return new Inheritance(
                 parameters,
+                secrets,
                 rules(AccessLine.parse(server.text("accessFile")), cluster),
                 AccessLine.parse(server.text("identFile")).stream()
                         .map(AccessLine::toString)
@@ -92,6 +101,33 @@ record Inheritance(
                 .toList();
     }
 
+    /** No pattern finds every key in a command, or in an application's own setting. */
+    private static boolean mayHoldSecret(ExistingServer server, String name, String value) {
+        return !value.isEmpty()
+                && (name.endsWith("_command")
+                        || server.texts("freeTexts").contains(name)
+                        || !value.equals(Secrets.masked(name, value)));
+    }
+
+    /** The lines for {@code postgresql.auto.conf}. */
+    String secretLines() {
+        return secrets.entrySet().stream()
+                .map(setting ->
+                        setting.getKey()
+                                + " = "
+                                + Template.quoted(setting.getValue())
+                                        .replace("\\", "\\\\")
+                                        .replace("\n", "\\n")
+                                + "\n")
+                .collect(Collectors.joining());
+    }
+
+    /** Without the secrets. */
+    @Override
+    public String toString() {
+        return "Inheritance" + parameters.keySet();
+    }
+
     /** Such as {@code wal_level=minimal}, with which no standby could follow. */
     private static boolean isTooLow(String name, String value) {
         return ControlledParameters.rule(name)
@@ -100,23 +136,20 @@ record Inheritance(
     }
 
     private static List<String> rules(List<AccessLine> lines, Description cluster) {
-        // a refusal at the end only repeats PostgreSQL's default, and would hide the cluster's
-        // rules
-        List<AccessLine> kept =
-                lines.reversed().stream()
-                        .dropWhile(line -> line.method().equals("reject"))
-                        .toList()
-                        .reversed();
+        // At the end, a refusal of everything only repeats PostgreSQL's default, and would hide the
+        // cluster's rules.
+        List<AccessLine> kept = new ArrayList<>(lines);
+        int refusals =
+                (int)
+                        lines.reversed().stream()
+                                .takeWhile(line -> line.method().equals("reject"))
+                                .count();
+        kept.subList(kept.size() - refusals, kept.size()).removeIf(AccessLine::coversEverything);
         List<String> rules = new ArrayList<>();
         if (kept.stream()
                 .anyMatch(line -> line.isOverNetwork() && !BY_PASSWORD.contains(line.method()))) {
             // such a rule could lock the members out
-            for (String network : AccessRules.ownNetworks(cluster)) {
-                rules.add(
-                        "hostssl all %s %s scram-sha-256"
-                                .formatted(String.join(",", Clients.CLUSTER_ROLES), network));
-                rules.add("hostssl replication replicator %s scram-sha-256".formatted(network));
-            }
+            rules.addAll(AccessRules.aboveAdopted(AccessRules.ownNetworks(cluster)));
         }
         kept.forEach(line -> rules.add(line.toString()));
         return rules;

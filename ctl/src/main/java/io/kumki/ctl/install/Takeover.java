@@ -28,19 +28,25 @@ record Takeover(Session session, Bundle bundle) {
     /** Names the server as {@code VERSION/NAME}. */
     private static final Path RECORD = Path.of("/etc/kumki/installed/adopted");
 
+    /** The settings that stay in {@code postgresql.auto.conf}, until that file has them. */
+    private static final Path SECRETS = Path.of("/etc/kumki/installed/adopted_settings");
+
     private static final Duration ETCD_LIMIT = Duration.ofSeconds(60);
 
     private static final String KEPT = ".before-kumki";
 
+    private static final String AUTO_CONF = "postgresql.auto.conf";
+
     /** The agent would read these. The dynamic configuration has their content now. */
     private static final List<String> IN_DATA =
-            List.of("postgresql.auto.conf", "postgresql.conf", "pg_ident.conf");
+            List.of(AUTO_CONF, "postgresql.conf", "pg_ident.conf");
 
     private static final String EMPTIED =
-            "# The adopted server's settings are in the dynamic configuration (kumkictl show-config).\n";
+            "# The adopted server's settings, except those below, are in the dynamic configuration (kumkictl show-config).\n";
 
-    static void note(DebianServer server) throws IOException {
-        HERE.write(RECORD, server + "\n", Disk.Access.PUBLIC);
+    static void note(AdoptionPlan plan) throws IOException {
+        HERE.write(SECRETS, plan.inheritance().secretLines(), Disk.Access.PRIVATE);
+        HERE.write(RECORD, plan.debian() + "\n", Disk.Access.PUBLIC);
         HERE.note(InstalledFiles.Pending.takeover);
     }
 
@@ -70,17 +76,19 @@ record Takeover(Session session, Bundle bundle) {
                 Disk.Access.PUBLIC);
         Path dataDir = Path.of(installed.config().value("postgresql.data_dir").orElseThrow());
         for (String file : IN_DATA) {
-            empty(dataDir.resolve(file), debian.resolve("data_directory." + file + KEPT));
+            String text = EMPTIED + (file.equals(AUTO_CONF) ? HERE.text(SECRETS) : "");
+            replace(dataDir.resolve(file), text, debian.resolve("data_directory." + file + KEPT));
         }
         Files.move(debian.resolve("postgresql.conf"), debian.resolve("postgresql.conf" + KEPT));
+        Files.deleteIfExists(SECRETS);
     }
 
     /** The copy is outside the data directory, and may have any encoding. */
-    private static void empty(Path file, Path copy) throws IOException {
+    private static void replace(Path file, String text, Path copy) throws IOException {
         if (Files.exists(file) && Files.notExists(copy)) {
             Disk.write(copy, Files.readAllBytes(file), Disk.Access.POSTGRES);
         }
-        HERE.write(file, EMPTIED, Disk.Access.POSTGRES);
+        HERE.write(file, text, Disk.Access.POSTGRES);
     }
 
     private void awaitEtcd(Session installed) {

@@ -8,6 +8,8 @@ SELECT json_build_object(
                FROM (SELECT name, setting FROM pg_file_settings WHERE applied
                      UNION ALL
                      SELECT name, current_setting(name) FROM pg_settings WHERE source = 'command line') given),
+  'freeTexts', ARRAY(SELECT lower(name) FROM pg_file_settings WHERE applied AND name ~ '[.]'
+                     EXCEPT SELECT lower(name) FROM pg_settings WHERE vartype <> 'string'),
   'mistakes', ARRAY(SELECT concat_ws(' ', sourcefile || ':' || sourceline, name, '(' || error || ')')
                     FROM pg_file_settings WHERE error IS NOT NULL
                     UNION ALL
@@ -16,6 +18,7 @@ SELECT json_build_object(
   'passwords', (SELECT json_object_agg(rolname, coalesce(rolpassword, '')) FROM pg_authid),
   'md5Roles', ARRAY(SELECT rolname FROM pg_authid WHERE rolcanlogin AND rolpassword LIKE 'md5%' ORDER BY 1),
   'databases', ARRAY(SELECT datname FROM pg_database ORDER BY 1),
+  'unloggedIn', ARRAY({{unlogged}}),
   'locales', ARRAY(SELECT DISTINCT locale FROM pg_database, unnest(ARRAY[datcollate::text, datctype::text]) locale
                    WHERE locale !~ '^(C|POSIX)([.]|$)' ORDER BY 1),
   'tablespaces', ARRAY(SELECT spcname FROM pg_tablespace WHERE spcname NOT IN ('pg_default', 'pg_global') ORDER BY 1),

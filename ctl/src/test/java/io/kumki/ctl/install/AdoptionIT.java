@@ -58,13 +58,16 @@ class AdoptionIT {
                 SET password_encryption = 'scram-sha-256';
                 CREATE ROLE app LOGIN PASSWORD 'mine';
                 ALTER SYSTEM SET work_mem = '9MB';
+                LOAD 'plpgsql';
+                ALTER SYSTEM SET plpgsql.extra_warnings = 'all';
+                CREATE UNLOGGED TABLE carts ();
                 SELECT pg_create_physical_replication_slot('mine');
                 """);
 
         sql(plan().statements());
 
         AdoptionPlan again = plan();
-        assertThat(again.statements()).isEqualTo("BEGIN;\nCOMMIT;\n");
+        assertThat(again.statements()).endsWith(";\nBEGIN;\nCOMMIT;\n");
         assertThat(AdoptionChecks.obstacles(again.server(), bundle)).isEmpty();
         assertThat(again.server().accepts("app", "mine")).isTrue();
         assertThat(
@@ -77,6 +80,8 @@ class AdoptionIT {
                 .containsEntry("work_mem", "9MB")
                 .doesNotContainKey("shared_buffers");
         assertThat(again.inheritance().accessRules()).contains("local all all trust");
+        assertThat(again.inheritance().secrets()).containsOnlyKeys("plpgsql.extra_warnings");
+        assertThat(again.server().texts("unloggedIn")).containsExactly("postgres");
         assertThat(again.inheritance().slots()).containsExactly("mine");
         assertThat(again.dataDir()).isEqualTo(home.resolve("data"));
     }

@@ -12,6 +12,7 @@ import io.kumki.ctl.setup.Adoption;
 import io.kumki.ctl.setup.Bundle;
 import java.io.IOException;
 import java.nio.file.Path;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -29,7 +30,7 @@ class AdoptionTest {
     private static final String PLAIN =
             """
             {"standby": false, "dataDir": "/data", "accessFile": "", "identFile": "", "settings": {}, "mistakes": [], "passwords": {"postgres": ""},
-             "md5Roles": [], "databases": [], "locales": [], "tablespaces": [], "slots": [], "ipv6Clients": []}
+             "freeTexts": [], "unloggedIn": [], "md5Roles": [], "databases": [], "locales": [], "tablespaces": [], "slots": [], "ipv6Clients": []}
             """;
 
     @TempDir static Path home;
@@ -75,6 +76,8 @@ class AdoptionTest {
                     accessFile: host all a,@admins all md5 | reads another file
                     accessFile: host all all all ldap ldapbindpasswd=x | would show
                     accessFile: host all all 10.0.0.0 255.0.0.0 trust | without a password
+                    {settings: {listen_addresses: 10.0.0.1}, accessFile: host all all 0.0.0.0/0 trust} | without a password
+                    accessFile: host all all 10.0.0.0/8 ident | without a password
                     ipv6Clients: ["fd00::1"] | use IPv6: fd00::1
                     tablespaces: [fast] | tablespaces: fast
                     slots: [pg_2] | slots: pg_2
@@ -127,6 +130,48 @@ class AdoptionTest {
 
         assertThat(kept.parameters()).isEqualTo(Map.of("work_mem", "9MB"));
         assertThat(kept.replaced()).containsExactly("ssl_cert_file", "wal_level", "wal_log_hints");
+    }
+
+    @Test
+    void whatMayHoldASecretStaysOutOfTheDynamicConfiguration() throws IOException {
+        Inheritance kept =
+                Inheritance.of(
+                        server(
+                                """
+                                settings: {app.signing: it's, app.pin_token: '1234', pg_stat_statements.max: '100'}
+                                freeTexts: [app.signing]
+                                """),
+                        bundle(home).cluster());
+
+        assertThat(kept.parameters()).containsOnlyKeys("pg_stat_statements.max");
+        assertThat(kept.secretLines()).isEqualTo("app.pin_token = '1234'\napp.signing = 'it''s'\n");
+    }
+
+    @Test
+    void aFinalRejectionStaysUnlessItCoversEverythingAndStillAdmitsNewMembers() throws IOException {
+        ExistingServer server =
+                server(
+                        """
+                        accessFile: |
+                          host all admin all reject
+                          host all all 0.0.0.0/0 reject
+                          host all all 10.9.0.0/16 reject
+                          local all all reject
+                        """);
+        List<String> old = AccessRules.of(bundle(home));
+        List<String> wanted =
+                old.stream().map(rule -> rule.replace("10.0.0.0/24", "10.7.0.0/24")).toList();
+        List<String> rules =
+                new ArrayList<>(Inheritance.of(server, bundle(home).cluster()).accessRules());
+        assertThat(rules.subList(4, rules.size()))
+                .containsExactly("host all admin all reject", "host all all 10.9.0.0/16 reject");
+        rules.addAll(old);
+
+        assertThat(AccessRules.updated(rules, old, wanted))
+                .contains(
+                        rules.stream()
+                                .map(rule -> rule.replace("10.0.0.0/24", "10.7.0.0/24"))
+                                .toList());
     }
 
     @Test
