@@ -59,7 +59,8 @@ final class SharedFiles {
 
     /**
      * Without the reset, a client would get the settings and named statements of the one before it.
-     * Idle connections count towards {@code max_connections}, and block {@code DROP DATABASE}.
+     * Idle connections count towards {@code max_connections}, and block {@code DROP DATABASE}. A
+     * {@code tcp_user_timeout} would end a {@code COPY} that waits for a lock.
      */
     private static final String DEFAULTS =
             """
@@ -67,9 +68,9 @@ final class SharedFiles {
             server_idle_timeout = 20
             client_login_timeout = 300
             server_connect_timeout = 3
-            tcp_user_timeout = 30000
             tcp_keepidle = 10
             tcp_keepintvl = 5
+            tcp_keepcnt = 4
             dns_max_ttl = 2
             dns_nxdomain_ttl = 1
             ignore_startup_parameters = extra_float_digits

@@ -81,10 +81,17 @@ final class TableTrial {
         }
         if (fault == TableFault.PRIMARY_DIES || fault == TableFault.REBOOT) {
             String way = kumki ? "POOLER" : "DIRECT";
-            groups.put("libpq", List.of(Client.libpq(urls.url(way + "_URL", cast.primaryFirst()))));
+            groups.put(
+                    "libpq",
+                    List.of(
+                            Client.libpq(
+                                    urls.url(way + "_URL_WITH_TIMEOUT", cast.primaryFirst()))));
             groups.put(
                     "pgjdbc",
-                    List.of(Client.jdbc(urls.url(way + "_JDBC_URL", cast.primaryFirst()))));
+                    List.of(
+                            Client.jdbc(
+                                    urls.url(
+                                            way + "_JDBC_URL_WITH_TIMEOUT", cast.primaryFirst()))));
         }
     }
 

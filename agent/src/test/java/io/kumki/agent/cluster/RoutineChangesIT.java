@@ -278,7 +278,7 @@ class RoutineChangesIT {
         String url =
                 variable(application, "POOLER_JDBC_URL")
                         .replaceFirst("//[^/]*/", "//" + machine.address + ":6432/")
-                        .replace("socketTimeout=7", "prepareThreshold=0")
+                        .replace("tcpKeepAlive=true", "prepareThreshold=0")
                         .replace("connectTimeout=2", "connectTimeout=30")
                         .replace("ca.crt", directory + "/clients/ca.crt");
         return DriverManager.getConnection(

@@ -94,7 +94,8 @@ public final class BundleFile {
                 cluster,
                 machine,
                 Passwords.parse(entry.apply(Passwords.FILE), Passwords.FILE),
-                StorageOptions.parse(entry.apply(StorageOptions.FILE), StorageOptions.FILE),
+                StorageOptions.parseLiterally(
+                        entry.apply(StorageOptions.FILE), StorageOptions.FILE),
                 Credentials.read(Credentials.Names.NODE, entry),
                 Credentials.read(Credentials.Names.ETCD, entry),
                 cluster.layout().citus()

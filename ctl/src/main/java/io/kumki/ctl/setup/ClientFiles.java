@@ -1,40 +1,58 @@
 package io.kumki.ctl.setup;
 
 import java.io.IOException;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
+import java.util.TreeMap;
+import java.util.regex.Pattern;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 
 /** The files for applications, HAProxy and Prometheus. */
 public final class ClientFiles {
 
+    /** Probes only a silent connection, so it ends none whose server is alive. */
+    private static final String LIBPQ =
+            "connect_timeout=3&keepalives_idle=10&keepalives_interval=5&keepalives_count=4";
+
+    private static final String JDBC = "connectTimeout=2&tcpKeepAlive=true";
+
     /**
-     * The kernel ends a connection to a machine that has been silent for 5 s. A long query isn't
-     * affected.
+     * The kernel also ends a connection whose server has read nothing for 5 s, as behind a lock.
      */
-    private static final String LIBPQ_LIMITS =
+    private static final String LIBPQ_WITH_TIMEOUT =
             "connect_timeout=3&tcp_user_timeout=5000&keepalives_idle=2&keepalives_interval=1";
 
     /**
      * pgjdbc can't tell a dead machine from a long query. This limit outlasts a fast failover
      * behind a pooler.
      */
-    private static final String JDBC_LIMITS = "connectTimeout=2&socketTimeout=7";
+    private static final String JDBC_WITH_TIMEOUT = "connectTimeout=2&socketTimeout=7";
 
-    /** For statements that take longer. */
-    private static final String JDBC_WITHOUT_LIMIT = "connectTimeout=2&tcpKeepAlive=true";
+    /** The variables whose time limits depend on the release that first wrote the file. */
+    private static final Pattern OLD_VARIABLE =
+            Pattern.compile("(?m)^((?:POOLER|DIRECT)(?:_JDBC)?_URL)='[^?']*\\?([^']*)'");
+
+    private static final String KEPT_LIMITS =
+            "\n# Some of these strings end long work, because they keep their tcp_user_timeout or socketTimeout. Use the BATCH strings for that.";
 
     private ClientFiles() {}
 
     /** The application's connection string for libpq, without its password. */
     public static String url(Description cluster, int port) {
+        return url(cluster, port, LIBPQ);
+    }
+
+    private static String url(Description cluster, int port, String limits) {
         return "postgresql://%s@%s/%s?sslmode=verify-full&sslrootcert=ca.crt&%s%s"
                 .formatted(
                         cluster.clients().role(),
                         String.join(",", hosts(cluster, port)),
                         cluster.clients().database(),
-                        LIBPQ_LIMITS,
+                        limits,
                         port == Machine.POOLER_PORT ? "" : "&target_session_attrs=read-write");
     }
 
@@ -63,6 +81,17 @@ public final class ClientFiles {
      */
     public static String connections(
             Description installed, Clients application, Optional<String> password) {
+        return connections(installed, application, password, Map.of());
+    }
+
+    /**
+     * @param kept the time limits that variables already have
+     */
+    private static String connections(
+            Description installed,
+            Clients application,
+            Optional<String> password,
+            Map<String, String> kept) {
         Description cluster =
                 new Description(
                         installed.name(),
@@ -70,7 +99,23 @@ public final class ClientFiles {
                         application,
                         installed.options(),
                         installed.revision());
-        return new Template("connections.env")
+        Template file = new Template("connections.env");
+        Map.of("POOLER", Machine.POOLER_PORT, "DIRECT", Machine.POSTGRES_PORT)
+                .forEach((way, port) -> {
+                    String libpq = way + "_URL";
+                    String jdbc = way + "_JDBC_URL";
+                    file.with(libpq, url(cluster, port, kept.getOrDefault(libpq, LIBPQ)))
+                            .with(jdbc, jdbcUrl(cluster, port, kept.getOrDefault(jdbc, JDBC)))
+                            .with(libpq + "_WITH_TIMEOUT", url(cluster, port, LIBPQ_WITH_TIMEOUT))
+                            .with(
+                                    jdbc + "_WITH_TIMEOUT",
+                                    jdbcUrl(cluster, port, JDBC_WITH_TIMEOUT));
+                });
+        boolean limited =
+                kept.values().stream()
+                        .anyMatch(limits ->
+                                limits.matches(".*(tcp_user_timeout|socketTimeout)=[1-9].*"));
+        return file.with("kept", limited ? KEPT_LIMITS : "")
                 .with("name", cluster.name())
                 .with("role", cluster.clients().role())
                 .with("database", cluster.clients().database())
@@ -79,12 +124,27 @@ public final class ClientFiles {
                         password.map(text ->
                                         "export PGPASSWORD='" + text.replace("'", "'\\''") + "'")
                                 .orElse("# The password is unchanged."))
-                .with("pooler", url(cluster, Machine.POOLER_PORT))
-                .with("direct", url(cluster, Machine.POSTGRES_PORT))
-                .with("pooler_jdbc", jdbcUrl(cluster, Machine.POOLER_PORT, JDBC_LIMITS))
-                .with("direct_jdbc", jdbcUrl(cluster, Machine.POSTGRES_PORT, JDBC_LIMITS))
-                .with("batch_jdbc", jdbcUrl(cluster, Machine.POSTGRES_PORT, JDBC_WITHOUT_LIMIT))
+                .with("BATCH_URL", url(cluster, Machine.POSTGRES_PORT))
+                .with("BATCH_JDBC_URL", jdbcUrl(cluster, Machine.POSTGRES_PORT, JDBC))
                 .text();
+    }
+
+    /** Applications may have copied these strings, so a new file must behave as they do. */
+    private static Map<String, String> limitsIn(Path file) {
+        Map<String, String> limits = new TreeMap<>();
+        OLD_VARIABLE
+                .matcher(Files.exists(file) ? Disk.read(file) : "")
+                .results()
+                .forEach(variable ->
+                        limits.put(
+                                variable.group(1),
+                                Stream.of(variable.group(2).split("&", -1))
+                                        .filter(option ->
+                                                option.matches(
+                                                        "(?i)\\w*(timeout|keepalive)\\w*=\\w+"))
+                                        .collect(Collectors.joining("&"))));
+        limits.values().removeIf(String::isEmpty);
+        return limits;
     }
 
     /** Any machine's bundle gives the same files. */
@@ -116,7 +176,8 @@ public final class ClientFiles {
                 connections(
                         cluster,
                         cluster.clients(),
-                        Optional.of(bundle.passwords().of(Passwords.Use.application))),
+                        Optional.of(bundle.passwords().of(Passwords.Use.application)),
+                        limitsIn(directory.resolve("connections.env"))),
                 Disk.Access.PRIVATE);
         Disk.write(directory.resolve("ca.crt"), bundle.node().authorities(), Disk.Access.PUBLIC);
     }

@@ -84,14 +84,14 @@ public record ClusterDirectory(Path path) {
 
     /** Writes the next revision. A change that is refused writes nothing. */
     public List<Bundle> update(UnaryOperator<Description> change, Instant now) throws IOException {
-        return update(change, _ -> new Secrets(passwords(), storage()), now);
+        return update(change, next -> new Secrets(passwords(), storage(next)), now);
     }
 
     /** Writes the next revision, with new passwords for the cluster's own roles. */
     public List<Bundle> renewPasswords(Instant now) throws IOException {
         return update(
                 UnaryOperator.identity(),
-                next -> new Secrets(passwords().renewed(next.revision().number()), storage()),
+                next -> new Secrets(passwords().renewed(next.revision().number()), storage(next)),
                 now);
     }
 
@@ -108,7 +108,7 @@ public record ClusterDirectory(Path path) {
                         throw new CtlException(
                                 "the cluster was set up with --no-backups, so it has no storage options. See docs/tasks/backup.md");
                     }
-                    StorageOptions all = given.namesType() ? given : given.over(storage());
+                    StorageOptions all = given.namesType() ? given : given.over(storage(next));
                     return new Secrets(passwords(), all.writtenIn(next.revision().number()));
                 },
                 now);
@@ -169,7 +169,10 @@ public record ClusterDirectory(Path path) {
             Disk.write(secret(Passwords.FILE), secrets.passwords().text(), Disk.Access.PRIVATE);
         }
         if (revision == 1 || secrets.storage().changedIn() == revision) {
-            Disk.write(secret(StorageOptions.FILE), secrets.storage().text(), Disk.Access.PRIVATE);
+            Disk.write(
+                    secret(StorageOptions.FILE),
+                    secrets.storage().quotedText(),
+                    Disk.Access.PRIVATE);
         }
         // before the bundles, so that none is ever newer than the description
         Disk.write(
@@ -211,8 +214,14 @@ public record ClusterDirectory(Path path) {
         return readSecret(Passwords.FILE, Passwords::parse);
     }
 
-    private StorageOptions storage() {
-        return readSecret(StorageOptions.FILE, StorageOptions::parse);
+    private StorageOptions storage(Description cluster) {
+        return readSecret(
+                StorageOptions.FILE,
+                (text, file) ->
+                        cluster.options().edition() == Edition.FIRST
+                                        && !StorageOptions.wasChanged(text)
+                                ? StorageOptions.parseLiterally(text, file)
+                                : StorageOptions.parse(text, file));
     }
 
     private Credentials issue(String kind, Revision revision, List<String> hosts, Instant now) {

@@ -9,6 +9,8 @@ import java.util.Objects;
 import java.util.Optional;
 import java.util.SortedMap;
 import java.util.TreeMap;
+import java.util.function.Function;
+import java.util.function.UnaryOperator;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
@@ -37,10 +39,9 @@ public record StorageOptions(SortedMap<String, String> values, int changedIn) {
     private static final Pattern VALUE =
             Pattern.compile("(?:\"([^\"]*)\"|'([^']*)'|([^\"'].*?))(?:\\s+[#;].*)?");
 
-    /** What pgBackRest and {@link #VALUE} both read as it is. Word processors add the rest. */
+    /** Word processors and stray quotes add the rest. */
     private static final Pattern PLAIN =
-            Pattern.compile(
-                    "(?![\"'#; ])(?!.* [#;])(?:[ ]|[^\\p{C}\\p{Z}\\p{Pi}\\p{Pf}])++(?<![ \"'])");
+            Pattern.compile("(?![\"'#; ])(?:[ ]|[^\\p{C}\\p{Z}\\p{Pi}\\p{Pf}])++(?<![ \"'])");
 
     /** Only for finding misspelled names. A newer pgBackRest may have more. */
     private static final List<String> KNOWN =
@@ -80,6 +81,19 @@ public record StorageOptions(SortedMap<String, String> values, int changedIn) {
      * line. It doesn't show the value, which may be a secret.
      */
     public static StorageOptions parse(String text, String file) {
+        return parse(text, file, StorageOptions::value);
+    }
+
+    /**
+     * Like {@link #parse}, but a value is the whole rest of its line, as for pgBackRest. Bundles
+     * have that form, and so has the file that a cluster of the first edition began with.
+     */
+    static StorageOptions parseLiterally(String text, String file) {
+        return parse(text, file, value -> Optional.of(value).filter(all -> all.matches("\\P{C}+")));
+    }
+
+    private static StorageOptions parse(
+            String text, String file, Function<String, Optional<String>> reader) {
         SortedMap<String, String> values = new TreeMap<>();
         int changedIn = 0;
         List<String> lines = text.replace("\uFEFF", "").lines().map(String::strip).toList();
@@ -88,13 +102,17 @@ public record StorageOptions(SortedMap<String, String> values, int changedIn) {
             if (line.matches(CHANGED + "\\d{1,9}")) {
                 changedIn = Integer.parseInt(line.substring(CHANGED.length()));
             } else if (!line.matches("(\\[global]\\s*)?([#;].*)?")) {
-                read(line, file + ": line " + (i + 1), values);
+                read(line, file + ": line " + (i + 1), reader, values);
             }
         }
         return new StorageOptions(values, changedIn);
     }
 
-    private static void read(String line, String place, Map<String, String> values) {
+    private static void read(
+            String line,
+            String place,
+            Function<String, Optional<String>> reader,
+            Map<String, String> values) {
         String[] parts = line.split("\\s*=\\s*", 2);
         String name = parts[0];
         Optional<String> meant = Spelling.meant(name, KNOWN).filter(known -> !known.equals(name));
@@ -109,7 +127,7 @@ public record StorageOptions(SortedMap<String, String> values, int changedIn) {
                             + " must be a storage option, such as repo1-type=s3 or repo1-s3-bucket=NAME. Kumki sets the path and the encryption");
         }
         String value =
-                value(parts[1])
+                reader.apply(parts[1])
                         .orElseThrow(() ->
                                 new CtlException(
                                         "%s has no usable value for %s. Write it after the =, without quotes or invisible characters"
@@ -134,6 +152,11 @@ public record StorageOptions(SortedMap<String, String> values, int changedIn) {
                 .filter(Objects::nonNull)
                 .findFirst()
                 .filter(PLAIN.asMatchPredicate());
+    }
+
+    /** Whether {@code kumkictl storage change} has written this file. */
+    static boolean wasChanged(String text) {
+        return text.contains(CHANGED);
     }
 
     /** Whether these options describe a whole repository, and not only a change to one. */
@@ -168,9 +191,22 @@ public record StorageOptions(SortedMap<String, String> values, int changedIn) {
         return values.getOrDefault(TYPE, "posix");
     }
 
+    /** For pgBackRest and for bundles. */
     public String text() {
+        return text(UnaryOperator.identity());
+    }
+
+    /** For {@link #parse}, which would otherwise see a comment in some values. */
+    String quotedText() {
+        return text(value ->
+                value(value).equals(Optional.of(value))
+                        ? value
+                        : (value.contains("\"") ? "'%s'" : "\"%s\"").formatted(value));
+    }
+
+    private String text(UnaryOperator<String> form) {
         return values.entrySet().stream()
-                        .map(option -> option.getKey() + "=" + option.getValue() + "\n")
+                        .map(option -> option.getKey() + "=" + form.apply(option.getValue()) + "\n")
                         .collect(Collectors.joining())
                 + (changedIn == 0 ? "" : CHANGED + changedIn + "\n");
     }

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import java.io.IOException;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.time.Instant;
@@ -14,6 +15,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
 
 class ClusterDirectoryTest {
 
@@ -182,6 +184,56 @@ class ClusterDirectoryTest {
 
     private static boolean trusts(Bundle one, Bundle other) {
         return one.node().trusts(other.node().own()) && one.etcd().trusts(other.etcd().own());
+    }
+
+    @Test
+    void onlyAStringWhoseNameSaysSoEndsLongWork() throws Exception {
+        place.init();
+
+        assertThat(Files.readAllLines(place.directory().resolve("clients/connections.env")))
+                .filteredOn(line -> line.matches(".*(tcp_user_timeout|socketTimeout).*"))
+                .hasSize(4)
+                .allMatch(line -> line.contains("_WITH_TIMEOUT="));
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"connectTimeout=3", "connectTimeout=2&socketTimeout=7"})
+    void aRoutineCommandKeepsTheLimitsOfAnEarlierRelease(String limits) throws Exception {
+        place.init();
+        Path file = place.directory().resolve("clients/connections.env");
+        String old =
+                Files.readAllLines(file).stream()
+                        .filter(line -> line.startsWith("DIRECT_JDBC_URL="))
+                        .findFirst()
+                        .orElseThrow()
+                        .replace("connectTimeout=2&tcpKeepAlive=true", limits);
+        Files.writeString(file, old + "\n");
+
+        place.succeed("certificates renew");
+
+        assertThat(Files.readAllLines(file)).contains(old);
+        assertThat(Files.readString(file).contains("Some of these strings end long work"))
+                .isEqualTo(limits.contains("socketTimeout"));
+    }
+
+    @Test
+    void aStorageFileOfTheFirstEditionIsReadAsItWasWritten() throws Exception {
+        place.init();
+        Path description = place.directory().resolve("cluster.yml");
+        Files.writeString(
+                description, Files.readString(description).replaceFirst("(?m)^edition:.*", ""));
+        String key = "repo1-sftp-private-key-passphrase";
+        Files.writeString(
+                place.directory().resolve("secrets/storage.conf"),
+                "repo1-type=sftp\n" + key + "=correct horse #7 staple\n");
+        Path change = Files.writeString(place.directory().resolve("change"), "repo1-sftp-host=b");
+
+        for (String command :
+                List.of("certificates renew", "storage change " + change, "certificates renew")) {
+            place.succeed(command);
+            assertThat(place.bundle("pg-1").storage().values())
+                    .containsEntry(key, "correct horse #7 staple");
+        }
     }
 
     @Test

@@ -34,7 +34,6 @@ class StorageOptionsTest {
                 "repo1-s3-key=\u201CSECRET\u201D",
                 "repo1-s3-key=SECRET\u00A0",
                 "repo1-s3-key=SEC\u200BRET",
-                "repo1-s3-key=\"SECRET #1\"",
                 "repo1-s3-key= # SECRET",
                 "repo1-s3-key=",
                 "repo1-s3-key: SECRET",
