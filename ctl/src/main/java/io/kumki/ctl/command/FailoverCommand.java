@@ -2,14 +2,34 @@ package io.kumki.ctl.command;
 
 import io.kumki.ctl.console.CtlException;
 import io.kumki.dcs.cluster.ClusterView;
+import io.kumki.dcs.cluster.Member;
 import io.kumki.dcs.cluster.MemberName;
 import java.time.OffsetDateTime;
 import java.util.Optional;
+import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
+import picocli.CommandLine.Option;
 
 /** Makes a named member the leader, whether or not there is one. */
 @Command(name = "failover", description = "Make a member the leader, even without a healthy one.")
 final class FailoverCommand extends LeaderChange {
+
+    @Option(
+            names = "--site",
+            paramLabel = "SITE",
+            description = "ask for the candidate among the members of this site")
+    private @Nullable String site;
+
+    @Override
+    public Integer call() {
+        refuseCandidateWith(site);
+        return super.call();
+    }
+
+    @Override
+    boolean offers(Member member) {
+        return site == null || member.site().equals(Optional.of(siteNamed(site)));
+    }
 
     @Override
     String action() {

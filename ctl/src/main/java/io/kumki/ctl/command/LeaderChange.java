@@ -109,13 +109,20 @@ abstract class LeaderChange extends ClusterCommand {
         return WaitLimit.DEFAULT;
     }
 
+    /** Whether the operator may name this member as the candidate. */
+    boolean offers(Member member) {
+        return true;
+    }
+
     /** Where the next leader should be, if the members may choose it. */
     Optional<Site> site(ClusterView view) {
         return Optional.empty();
     }
 
-    boolean namesCandidate() {
-        return candidate != null;
+    void refuseCandidateWith(@Nullable String site) {
+        if (site != null && candidate != null) {
+            throw new CtlException("--site and --candidate exclude each other. Give one of them");
+        }
     }
 
     @Override
@@ -208,7 +215,7 @@ abstract class LeaderChange extends ClusterCommand {
         List<String> names =
                 view.members().values().stream()
                         .filter(member -> !leader.equals(Optional.of(member.name())))
-                        .filter(member -> !member.tags().nofailover())
+                        .filter(member -> !member.tags().nofailover() && offers(member))
                         .map(member -> member.name().value())
                         .toList();
         if (names.isEmpty()) {

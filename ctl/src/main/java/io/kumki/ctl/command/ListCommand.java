@@ -14,6 +14,7 @@ import io.kumki.dcs.cluster.Roster;
 import java.util.List;
 import java.util.Optional;
 import java.util.OptionalInt;
+import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
@@ -55,6 +56,12 @@ final class ListCommand extends ClusterCommand {
             names = {"-a", "--all"},
             description = "list all clusters in the namespace")
     private boolean all;
+
+    @Option(
+            names = "--site",
+            paramLabel = "SITE",
+            description = "list only the members of this site")
+    private @Nullable String site;
 
     @Override
     public Integer call() {
@@ -102,7 +109,8 @@ final class ListCommand extends ClusterCommand {
                             extended,
                             replay
                                     ? Optional.of(ReplayTime.ask(session(), groups))
-                                    : Optional.empty()));
+                                    : Optional.empty(),
+                            Optional.ofNullable(site).map(ClusterCommand::siteNamed)));
             if (format == OutputFormat.pretty && !cluster.allGroups()) {
                 nameVanished(cluster, groups.view(cluster.group().orElse(0)));
             }

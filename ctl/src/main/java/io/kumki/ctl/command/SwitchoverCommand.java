@@ -43,9 +43,7 @@ final class SwitchoverCommand extends LeaderChange {
 
     @Override
     public Integer call() {
-        if (site != null && namesCandidate()) {
-            throw new CtlException("--site and --candidate exclude each other. Give one of them");
-        }
+        refuseCandidateWith(site);
         return super.call();
     }
 

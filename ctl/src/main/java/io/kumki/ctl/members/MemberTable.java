@@ -13,6 +13,7 @@ import io.kumki.dcs.cluster.ClusterView;
 import io.kumki.dcs.cluster.FailoverRequest;
 import io.kumki.dcs.cluster.Member;
 import io.kumki.dcs.cluster.ParameterChange;
+import io.kumki.dcs.cluster.Site;
 import java.time.Clock;
 import java.time.ZoneId;
 import java.util.ArrayList;
@@ -70,13 +71,20 @@ public final class MemberTable {
     private final Groups groups;
     private final Style style;
     private final boolean allColumns;
+    private final Optional<Site> only;
     private final List<MemberRow> rows;
     private final boolean withPorts;
 
     private final List<Column> columns = new ArrayList<>();
     private final List<BiFunction<MemberRow, String, Object>> cells = new ArrayList<>();
 
-    private MemberTable(ClusterAccess cluster, Groups groups, Style style, boolean allColumns) {
+    private MemberTable(
+            ClusterAccess cluster,
+            Groups groups,
+            Style style,
+            boolean allColumns,
+            Optional<Site> only) {
+        this.only = only;
         this.cluster = cluster;
         this.groups = groups;
         this.style = style;
@@ -94,17 +102,22 @@ public final class MemberTable {
     /** The table, and in the drawn styles the service lines below it; no line feed at the end. */
     public static String format(
             ClusterAccess cluster, Groups groups, Style style, boolean allColumns) {
-        return format(cluster, groups, style, allColumns, Optional.empty());
+        return format(cluster, groups, style, allColumns, Optional.empty(), Optional.empty());
     }
 
-    /** With two more columns if {@code times} is present. */
+    /**
+     * With two more columns if {@code times} is present.
+     *
+     * @param only the site whose members it shows; empty for all
+     */
     public static String format(
             ClusterAccess cluster,
             Groups groups,
             Style style,
             boolean allColumns,
-            Optional<Map<Member, ReplayTime>> times) {
-        MemberTable table = new MemberTable(cluster, groups, style, allColumns);
+            Optional<Map<Member, ReplayTime>> times,
+            Optional<Site> only) {
+        MemberTable table = new MemberTable(cluster, groups, style, allColumns, only);
         table.chooseColumns();
         times.ifPresent(table::addTimes);
         if (!style.drawn()) {
@@ -121,6 +134,7 @@ public final class MemberTable {
     private List<MemberRow> rowsOf(int group) {
         ClusterView view = groups.view(group);
         return view.members().values().stream()
+                .filter(member -> only.isEmpty() || member.site().equals(only))
                 .map(member -> MemberRow.of(group, member, view))
                 .sorted(MemberRow.BY_SITE)
                 .toList();

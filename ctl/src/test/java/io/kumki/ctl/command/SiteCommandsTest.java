@@ -113,6 +113,20 @@ class SiteCommandsTest {
     }
 
     @Test
+    void a_site_narrows_the_list_and_the_candidates_of_a_failover() {
+        assertThat(run("list --site b").out())
+                .contains("postgresql1")
+                .doesNotContain("postgresql2");
+        assertThat(run("failover --site b").out()).contains("Candidate ['postgresql1']");
+        assertRefused("failover --site b --candidate postgresql1", "exclude each other");
+    }
+
+    @Test
+    void two_forms_of_an_accent_name_the_same_site() {
+        assertThat(new Site("Zu\u0308rich").essence()).isEqualTo(new Site("Z\u00fcrich").essence());
+    }
+
+    @Test
     void a_rehearsal_shows_members_and_etcd() {
         assertThat(run("rehearse --site a"))
                 .isEqualTo(

@@ -1,5 +1,6 @@
 package io.kumki.dcs.cluster;
 
+import java.text.Normalizer;
 import java.util.Collection;
 import java.util.Locale;
 import java.util.Optional;
@@ -49,11 +50,12 @@ public record Site(String value) implements Comparable<Site> {
     }
 
     /**
-     * Equal for names that differ only in case or separators, such as dc1 and DC-1. A separator
-     * between digits counts, because 1-11 isn't 11-1.
+     * Equal for names that differ only in case, separators or the Unicode form of an accent, such
+     * as dc1 and DC-1. A separator between digits counts, because 1-11 isn't 11-1.
      */
     public String essence() {
-        return value.toLowerCase(Locale.ROOT)
+        return Normalizer.normalize(value, Normalizer.Form.NFKC)
+                .toLowerCase(Locale.ROOT)
                 .replaceAll("[-_. ]+", "-")
                 .replaceAll("(?<![0-9])-|-(?![0-9])", "");
     }

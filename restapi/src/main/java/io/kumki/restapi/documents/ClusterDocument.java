@@ -132,7 +132,11 @@ public final class ClusterDocument {
         fields.put("at", at);
         request.leader().ifPresent(leader -> fields.put("from", leader.value()));
         request.candidate().ifPresent(candidate -> fields.put("to", candidate.value()));
-        request.site().ifPresent(site -> fields.put("site", site.value()));
+        request.site()
+                .ifPresent(site -> {
+                    fields.putIfAbsent("to", "site " + site.value());
+                    fields.put("site", site.value());
+                });
         return fields;
     }
 

@@ -244,7 +244,7 @@ function renderNotices() {
   if (node?.failsafe_mode_is_active) warn("Failsafe mode is active because etcd is unreachable.");
   const planned = cluster?.scheduled_switchover;
   if (planned) {
-    warn("A switchover is scheduled", planned.from ? ` from ${planned.from}` : "", planned.to ? ` to ${planned.to}` : "",
+    warn("A switchover is scheduled", planned.from ? ` from ${planned.from}` : "", planned.to && !planned.site ? ` to ${planned.to}` : "",
       planned.site ? ` to the site ${planned.site}` : "", ": ", when(planned.at));
   }
   fill($("notices"), said, () => said.map(([kind, sentence], index) => {

@@ -56,7 +56,8 @@ class SiteRoutesTest {
     @Test
     void aScheduledSwitchoverKeepsItsSite() {
         assertThat(switchover("'site': '010', " + LATER).status()).isEqualTo(202);
-        assertThat(api.get("/cluster").body()).contains("\"from\": \"n1\", \"site\": \"010\"}");
+        assertThat(api.get("/cluster").body())
+                .contains("\"from\": \"n1\", \"to\": \"site 010\", \"site\": \"010\"}");
     }
 
     @Test
