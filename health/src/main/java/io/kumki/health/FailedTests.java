@@ -14,6 +14,7 @@ final class FailedTests {
             case pooled_login -> Check.pooler;
             case citus_groups, citus_roles -> Check.citus;
             case rewind, libraries, repository -> Check.standbys;
+            case collations -> Check.parameters;
             case backup_files, archive -> Check.backups;
         };
     }
@@ -27,6 +28,7 @@ final class FailedTests {
             case citus_roles -> "whether the Citus workers admit the applications' roles";
             case rewind -> "whether " + member + " could rewind from " + test.subject();
             case libraries -> "whether " + member + " has the databases' libraries";
+            case collations -> "whether " + member + " has the databases' collations";
             case repository -> "whether " + member + " reaches the backups' repository";
             case backup_files -> "whether the newest backup has its files";
             case archive -> "whether the archived WAL has a gap";
@@ -89,20 +91,27 @@ final class FailedTests {
                                                     + member
                                                     + " weren't checked: "
                                                     + why,
-                                            "Read its log.")
+                                            "Give it all libraries that the leader has. Then no database needs to be read.")
                                     .openly("the libraries of " + member + " weren't checked")
                             : warning(
                                     test,
                                     member + " lacks a library that the leader has",
                                     why,
                                     "Install the same extensions on all members.");
+            case collations ->
+                    Check.parameters
+                            .warning(
+                                    "%s has another version of the collation \"%s\" than the database %s was built with, so its text indexes can give wrong results there"
+                                            .formatted(member, why, subject),
+                                    "Give all members the same C and ICU libraries. If the leader has new ones, see \"After an upgrade of the operating system\" in docs/tasks/operate.md.")
+                            .openly(member + " has another version of a collation");
             case repository ->
                     warning(
                             test,
                             member
-                                    + " can't read the backups' repository, so it couldn't archive as the leader",
+                                    + " can't use the backups' repository, so it couldn't archive as the leader",
                             why,
-                            "Give it the leader's settings for pgBackRest, and check its mount or its network.");
+                            "Give it the leader's settings for pgBackRest, and check its mount, its network and its right to write.");
             case backup_files -> backup(test, why);
             case archive ->
                     warning(

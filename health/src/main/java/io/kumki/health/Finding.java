@@ -169,6 +169,10 @@ public record Finding(
         return condition ? answers(answer, questions) : this;
     }
 
+    public Finding withCode(String name) {
+        return withCodeIf(true, name);
+    }
+
     Finding withCodeIf(boolean condition, String name) {
         return condition
                 ? new Finding(

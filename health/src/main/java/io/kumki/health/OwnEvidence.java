@@ -10,14 +10,17 @@ import java.util.Optional;
  * @param accessRules the rules for clients, in the file's order; empty if they are unknown, or
  *     while the agent blocks clients
  * @param transactions on a primary
+ * @param libraries the files that its server can load; empty if they are unknown
  */
 public record OwnEvidence(
         List<SelfTest> tests,
         Optional<List<AccessRule>> accessRules,
-        Optional<TransactionAges> transactions) {
+        Optional<TransactionAges> transactions,
+        List<String> libraries) {
 
     public OwnEvidence {
         tests = List.copyOf(tests);
+        libraries = List.copyOf(libraries);
         accessRules = accessRules.map(List::copyOf);
     }
 }

@@ -16,6 +16,7 @@ final class OwnEvidenceJson {
     static Map<String, Object> write(OwnEvidence own) {
         Map<String, Object> fields = new LinkedHashMap<>();
         fields.put("tests", own.tests().stream().map(OwnEvidenceJson::write).toList());
+        fields.put("libraries", own.libraries());
         own.accessRules()
                 .ifPresent(rules ->
                         fields.put(
@@ -63,7 +64,8 @@ final class OwnEvidenceJson {
                                 new TransactionAges(
                                         ids.asLong(),
                                         fields.path("multixact_id_age").asLong(),
-                                        seconds(fields.path("prepared_seconds")))));
+                                        seconds(fields.path("prepared_seconds")))),
+                texts(fields.path("libraries")));
     }
 
     private static Stream<SelfTest> test(JsonNode fields) {

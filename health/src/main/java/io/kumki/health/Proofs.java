@@ -12,6 +12,7 @@ import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import java.util.stream.Stream;
 
 /**
@@ -135,7 +136,12 @@ public record Proofs(ClusterView view, List<Report> reports, Map<Member, MemberF
                                             other.name().equals(test.subject())
                                                     && isCandidate(other))
                             : isCandidate(member) && isLeader(test.subject());
-            case libraries -> isCandidate(member) && !leaderLacks(test);
+            case libraries ->
+                    isCandidate(member)
+                            && (test.subject().isEmpty()
+                                    ? test.proves() || !hasLeadersLibraries(member)
+                                    : !leaderFailsToo(test));
+            case collations -> test.recent() && (leads || !leaderFailsToo(test));
             case repository -> isCandidate(member);
             case backup_files, archive -> leads && BackupChecks.lastBackup(reports).isPresent();
         };
@@ -148,21 +154,32 @@ public record Proofs(ClusterView view, List<Report> reports, Map<Member, MemberF
                 .anyMatch(test -> test.kind() == kind && test.proves());
     }
 
-    /** A failover changes nothing about a library that no member has. */
-    private boolean leaderLacks(SelfTest library) {
-        return !library.subject().isEmpty()
-                && leader().flatMap(this::own).stream()
-                        .flatMap(own -> own.tests().stream())
-                        .anyMatch(test ->
-                                test.kind() == Kind.libraries
-                                        && test.subject().equals(library.subject()));
+    /** A failover changes nothing about a library or a collation that the leader lacks too. */
+    private boolean leaderFailsToo(SelfTest failed) {
+        return leader().flatMap(this::own).stream()
+                .flatMap(own -> own.tests().stream())
+                .anyMatch(test ->
+                        test.kind() == failed.kind() && test.subject().equals(failed.subject()));
     }
 
-    private static Optional<Finding> judge(Shown shown) {
+    /** Then it doesn't matter which of them the databases use. */
+    private boolean hasLeadersLibraries(Report standby) {
+        List<String> its = own(standby).map(OwnEvidence::libraries).orElse(List.of());
+        return leader().flatMap(this::own)
+                .map(OwnEvidence::libraries)
+                .filter(leaders -> !leaders.isEmpty() && Set.copyOf(its).containsAll(leaders))
+                .isPresent();
+    }
+
+    private Optional<Finding> judge(Shown shown) {
         SelfTest test = shown.test();
         String member = shown.member().name();
         if (test.recent()) {
-            return test.failure().map(why -> FailedTests.finding(member, test, why));
+            boolean otherOrder = test.kind() == Kind.collations && isCandidate(shown.member());
+            return test.failure()
+                    .map(why ->
+                            FailedTests.finding(member, test, why)
+                                    .answersIf(otherOrder, Answer.at_risk, Question.failover));
         }
         String problem =
                 FailedTests.claim(member, test)

@@ -34,7 +34,12 @@ public record SelfTest(
         rewind(Question.failover, Duration.ofMinutes(30)),
         /** The databases' libraries are installed. The subject of a failure is one that isn't. */
         libraries(Question.failover, Duration.ofMinutes(30)),
-        /** The backups' repository can be read. */
+        /**
+         * It only has failures. The subject is a database, and the text names its collation whose
+         * version differs from this machine's.
+         */
+        collations(Question.failover, Duration.ofMinutes(30)),
+        /** The backups' repository can be read and written. */
         repository(Question.failover, Duration.ofMinutes(30)),
         /** The newest backup has its files. The subject is the newest one that does. */
         backup_files(Question.restore, Duration.ofHours(1)),

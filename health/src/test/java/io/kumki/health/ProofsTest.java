@@ -41,6 +41,8 @@ class ProofsTest {
                     0 | 'test': 'backup_files', 'subject': 'older', 'age_seconds': 0, 'error': 'secret' | warning yes yes at_risk
                     0 | 'test': 'backup_files', 'age_seconds': 3601 | unknown yes yes unknown
                     0 | 'test': 'archive', 'age_seconds': 0, 'error': 'secret' | warning yes yes at_risk
+                    2 | 'test': 'collations', 'subject': 'secret', 'age_seconds': 0, 'error': 'secret' | warning yes at_risk yes
+                    0 | 'test': 'collations', 'subject': 'secret', 'age_seconds': 0, 'error': 'secret' | warning yes yes yes
                     0 | 'test': 'of a newer agent', 'age_seconds': 0, 'error': 'secret' | healthy yes yes yes
                     """)
     void oneTest(int member, String test, String summary) {
@@ -93,6 +95,17 @@ class ProofsTest {
                 .isEqualTo(Question.Answer.unknown);
         assertThat(coordinator.with(List.of(WorkerVerdicts.missing(1, "refused"))).status())
                 .isEqualTo(Verdict.Status.unknown);
+    }
+
+    @Test
+    void aStandbyWithAllLibrariesOfTheLeaderNeedsNoVisitToEachDatabase() {
+        String unread = "'tests': [{'test': 'libraries', 'age_seconds': 0, 'error': 'unread'}]";
+        scene.facts(0, "'evidence': {'libraries': ['a.so', 'b.so']}");
+        scene.facts(2, "'evidence': {'libraries': ['a.so', 'b.so', 'c.so'], " + unread + "}");
+        assertThat(scene.summary()).isEqualTo("healthy yes yes yes");
+
+        scene.facts(2, "'evidence': {'libraries': ['a.so'], " + unread + "}");
+        assertThat(scene.summary()).isEqualTo("unknown yes unknown yes");
     }
 
     @Test

@@ -1021,6 +1021,7 @@ paths:
       security: [{basic: []}, {}]
       parameters:
         - {name: fresh, in: query, description: With any value the member repeats its self-tests, schema: {type: string}}
+        - {$ref: '#/components/parameters/Losses'}
       responses:
         '200':
           description: for other members and kumkictl doctor
@@ -1028,15 +1029,15 @@ paths:
             application/json:
               schema:
                 type: object
-                required: [parameters, slots, sections, findings]
                 properties:
+                  losses: {type: array, items: {$ref: '#/components/schemas/HealthFinding'}, description: what a change of leader would lose}
                   parameters: {type: object, additionalProperties: {type: string}}
                   slots: {type: array, items: {type: object, additionalProperties: true}}
                   archiver_fails_on: {type: string}
                   socket_in_data: {type: string}
                   archived_until: {type: string}
                   error: {type: string, description: why PostgreSQL couldn't be asked}
-                  evidence: {type: object, additionalProperties: true, description: 'its self-tests, its access rules, and the age of its transactions'}
+                  evidence: {type: object, additionalProperties: true, description: 'its self-tests, its access rules, its libraries, and the age of its transactions'}
                   sections: {type: object, additionalProperties: true}
                   findings: {type: array, items: {$ref: '#/components/schemas/HealthFinding'}}
         '401': {$ref: '#/components/responses/Unauthorized'}
@@ -1651,6 +1652,11 @@ components:
       name: fresh
       in: query
       description: Kumki only. With any value the server is queried for this answer; otherwise the status may be a second old
+      schema: {type: string}
+    Losses:
+      name: losses
+      in: query
+      description: With any value the answer has only the field losses
       schema: {type: string}
     LastEventId:
       name: Last-Event-ID

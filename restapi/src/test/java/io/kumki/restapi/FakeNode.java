@@ -11,6 +11,7 @@ import io.kumki.dcs.cluster.Member;
 import io.kumki.dcs.cluster.MemberName;
 import io.kumki.dcs.cluster.ProcedureState;
 import io.kumki.dcs.cluster.ScheduledRestart;
+import io.kumki.health.Finding;
 import io.kumki.health.MemberFacts;
 import io.kumki.health.TransactionAges;
 import io.kumki.health.Verdict;
@@ -175,6 +176,11 @@ public final class FakeNode implements NodeView, NodeControl {
                     public Future<MemberFacts> facts(Freshness freshness) {
                         return Future.succeededFuture(
                                 MemberFacts.NONE.with(verdict.findings().getFirst()));
+                    }
+
+                    @Override
+                    public Future<List<Finding>> losses() {
+                        return Future.succeededFuture(verdict.findings());
                     }
 
                     @Override

@@ -248,7 +248,7 @@ public record PgBackRest(
                             .plus(settings.program())
                             .plus(List.of("--log-level-console=off", "--log-level-stderr=error"))
                             .plus(arguments)
-                            .within(QUERY_LIMIT));
+                            .idleAtMost(QUERY_LIMIT));
             // unlike Files.lines, this accepts bytes that aren't UTF-8
             try (BufferedReader text =
                     new BufferedReader(

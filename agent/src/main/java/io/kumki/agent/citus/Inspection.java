@@ -97,9 +97,7 @@ final class Inspection implements AutoCloseable {
                 run(OF_JOBS, CitusNode.COORDINATOR, local);
             }
             rows.stream()
-                    .filter(row ->
-                            row.group() != CitusNode.COORDINATOR
-                                    && row.metadata() != NodeRow.Metadata.NONE)
+                    .filter(row -> row.group() != CitusNode.COORDINATOR)
                     .forEach(worker -> visit(worker, local));
         } catch (SQLException e) {
             unchecked(CitusNode.COORDINATOR, e);
@@ -117,6 +115,10 @@ final class Inspection implements AutoCloseable {
             Connection connection = PgConnections.open(database.at(worker.address()), SQL_LIMIT);
             primaries.put(worker.group(), connection);
             run(OF_PRIMARIES, worker.group(), connection);
+            if (worker.metadata() == NodeRow.Metadata.NONE) {
+                // it connects to no other node
+                return;
+            }
             List<String> roles = new Authinfo(connection).copyFrom(new Authinfo(local));
             if (!roles.isEmpty()) {
                 LOG.atInfo()

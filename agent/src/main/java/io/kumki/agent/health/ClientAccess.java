@@ -67,7 +67,8 @@ record ClientAccess(Client client, Optional<Obstacle> obstacle, Optional<Duratio
 
     /**
      * A superuser's session may be the application's, unless it is a tool's. The database {@code
-     * postgres} is the application's only if there is no other.
+     * postgres} is the application's only if there is no other. It looks for possible roles in only
+     * ten databases, because each costs a test of all roles.
      */
     private static final String CLIENTS =
             """
@@ -77,31 +78,40 @@ record ClientAccess(Client client, Optional<Obstacle> obstacle, Optional<Duratio
              WHERE backend_type = 'client backend' AND datname IS NOT NULL
                AND (ordinary OR rolsuper AND application_name !~* '^(kumki|patroni|pgbackrest|psql|pg_)')
             UNION ALL
-            SELECT CASE WHEN other.rolname IS NULL THEN 'OWNER' ELSE 'POSSIBLE' END, datname, coalesce(other.rolname, owner.rolname, ''), ''
-              FROM pg_database d LEFT JOIN users owner ON owner.oid = datdba
-              LEFT JOIN LATERAL (SELECT rolname FROM users WHERE ordinary AND owner.ordinary IS NOT TRUE AND has_database_privilege(oid, d.oid, 'CONNECT')
-                                  ORDER BY oid DESC LIMIT 100) other ON true
-             WHERE NOT datistemplate
-               AND (datname <> 'postgres' OR NOT EXISTS (SELECT FROM pg_database WHERE NOT datistemplate AND datname <> 'postgres'))
+            SELECT CASE WHEN other.rolname IS NULL AND (owner_is_ordinary OR sampled) THEN 'OWNER' ELSE 'POSSIBLE' END, datname,
+                   coalesce(other.rolname, CASE WHEN owner_is_ordinary OR sampled THEN owner END, ''), ''
+            FROM (SELECT d.oid, datname, u.rolname AS owner, ordinary IS TRUE AS owner_is_ordinary,
+                         row_number() OVER (PARTITION BY ordinary IS TRUE ORDER BY d.oid) <= 10 AS sampled
+                  FROM pg_database d LEFT JOIN users u ON u.oid = datdba
+                  WHERE NOT datistemplate
+                    AND (datname <> 'postgres' OR NOT EXISTS (SELECT FROM pg_database WHERE NOT datistemplate AND datname <> 'postgres'))) d
+            LEFT JOIN LATERAL (SELECT rolname FROM users
+                               WHERE sampled AND NOT owner_is_ordinary AND ordinary AND has_database_privilege(oid, d.oid, 'CONNECT')
+                               ORDER BY oid DESC LIMIT 100) other ON true
             """;
 
     /** It has no row for a database or role that was dropped. */
     private static final String OBSTACLES =
             """
+            WITH read_only AS MATERIALIZED (
+              SELECT setdatabase, setrole, setting ~* '=(on|t|y|1)' AS value FROM pg_db_role_setting, unnest(setconfig) setting
+              WHERE starts_with(setting, 'default_transaction_read_only='))
             SELECT c.number, CASE
                      WHEN NOT d.datallowconn OR d.datconnlimit = 0 AND r.rolsuper IS NOT TRUE THEN 'closed'
                      WHEN NOT r.rolcanlogin OR r.rolconnlimit = 0 AND NOT r.rolsuper THEN 'no_login'
                      WHEN r.rolvaliduntil < now() AND r.rolpassword IS NOT NULL THEN 'expired'
                      WHEN NOT has_database_privilege(r.oid, d.oid, 'CONNECT') THEN 'no_privilege'
-                     WHEN (SELECT setting ~* '=(on|t|y|1)' FROM pg_db_role_setting, unnest(setconfig) setting
-                            WHERE setting ~* '^default_transaction_read_only=' AND setdatabase IN (0, d.oid) AND setrole IN (0, r.oid)
-                            ORDER BY setrole = 0, setdatabase = 0 LIMIT 1) THEN 'read_only' END,
+                     WHEN coalesce(of_both.value, of_role.value, of_database.value, of_all.value) THEN 'read_only' END,
                    CASE WHEN isfinite(r.rolvaliduntil) AND r.rolpassword IS NOT NULL
                         THEN floor(extract(epoch FROM r.rolvaliduntil - now()))::bigint END
               FROM unnest(?::text[], ?::text[]) WITH ORDINALITY c (database, role, number)
               JOIN pg_database d ON d.datname = c.database
               LEFT JOIN pg_authid r ON r.rolname = c.role
-             WHERE c.role = '' OR r.oid IS NOT NULL
+             LEFT JOIN read_only of_both ON (of_both.setdatabase, of_both.setrole) = (d.oid, r.oid)
+            LEFT JOIN read_only of_role ON (of_role.setdatabase, of_role.setrole) = (0, r.oid)
+            LEFT JOIN read_only of_database ON (of_database.setdatabase, of_database.setrole) = (d.oid, 0)
+            LEFT JOIN read_only of_all ON (of_all.setdatabase, of_all.setrole) = (0, 0)
+            WHERE c.role = '' OR r.oid IS NOT NULL
              ORDER BY 1
             """;
 

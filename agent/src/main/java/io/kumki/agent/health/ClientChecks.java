@@ -14,6 +14,8 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
+import java.util.stream.Collectors;
 
 /**
  * Reports the clients that can no longer log in or write. Thread-safe.
@@ -45,12 +47,12 @@ final class ClientChecks {
         while (workedNanos.size() > MOST_REMEMBERED) {
             workedNanos.pollFirstEntry();
         }
-        List<String> owned =
+        Set<String> owned =
                 all.stream()
                         .map(ClientAccess::client)
                         .filter(client -> !client.source().wasSeen())
                         .map(Client::database)
-                        .toList();
+                        .collect(Collectors.toSet());
         boolean anyWrites =
                 owned.isEmpty()
                         || all.stream()

@@ -61,6 +61,7 @@ public final class ClusterHealth implements HealthControl, Evidence.Members {
     private final SharedWork<Examination> examinations;
     private final SharedWork<MemberFacts> facts;
     private final SharedWork<MemberFacts> newFacts;
+    private final SharedWork<List<Finding>> losses;
 
     public ClusterHealth(OperatorStore store, HttpPeers peers, LoopClock clock, LocalFacts local) {
         this.store = store;
@@ -68,6 +69,7 @@ public final class ClusterHealth implements HealthControl, Evidence.Members {
         this.clock = clock;
         this.local = local;
         this.examinations = new SharedWork<>(this::check, clock::nanos);
+        this.losses = new SharedWork<>(local::losses, clock::nanos);
         this.facts = new SharedWork<>(() -> local.read(Freshness.RECENT), clock::nanos);
         this.newFacts = new SharedWork<>(() -> local.read(Freshness.NEW), clock::nanos);
     }
@@ -169,6 +171,11 @@ public final class ClusterHealth implements HealthControl, Evidence.Members {
     @Override
     public Future<MemberFacts> facts(Freshness freshness) {
         return (freshness == Freshness.NEW ? newFacts : facts).get(Duration.ZERO);
+    }
+
+    @Override
+    public Future<List<Finding>> losses() {
+        return losses.get(Duration.ZERO);
     }
 
     @Override

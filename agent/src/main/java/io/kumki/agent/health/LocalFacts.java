@@ -6,8 +6,11 @@ import io.kumki.agent.config.PostgresConfig;
 import io.kumki.agent.health.ClientAccess.Client;
 import io.kumki.agent.health.ClientAccess.Source;
 import io.kumki.agent.postgres.sql.PgConnections;
+import io.kumki.agent.settings.SlotDefinitions;
 import io.kumki.common.sql.Sql;
+import io.kumki.dcs.cluster.ClusterSettings.SynchronousMode;
 import io.kumki.dcs.cluster.ClusterView;
+import io.kumki.dcs.cluster.DynamicConfig;
 import io.kumki.health.AccessRule;
 import io.kumki.health.CertificateChecks;
 import io.kumki.health.FencingCheck;
@@ -15,6 +18,7 @@ import io.kumki.health.Finding;
 import io.kumki.health.Finding.Check;
 import io.kumki.health.MemberFacts;
 import io.kumki.health.OwnEvidence;
+import io.kumki.health.Question;
 import io.kumki.health.ServerFacts;
 import io.kumki.health.TransactionAges;
 import io.kumki.restapi.CitusStatus;
@@ -52,6 +56,9 @@ public final class LocalFacts {
 
     private static final Duration OPERATORS_PATIENCE = Duration.ofSeconds(7);
 
+    /** The search for unlogged tables lists the files of all databases. */
+    private static final Duration UNLOGGED_LIFE = Duration.ofMinutes(5);
+
     private static final String POOLER_ROLE = "kumki_pooler";
 
     private final Supplier<NodeConfig> node;
@@ -62,6 +69,10 @@ public final class LocalFacts {
     private final InstalledVersions versions;
     private final Rechecks rechecks;
     private final ClientChecks clients = new ClientChecks();
+    private final DatabaseSurvey survey = new DatabaseSurvey();
+    private volatile Optional<Unlogged> unlogged = Optional.empty();
+
+    private record Unlogged(List<Finding> findings, long atNanos) {}
 
     public LocalFacts(
             Supplier<NodeConfig> node,
@@ -79,7 +90,9 @@ public final class LocalFacts {
 
     /** What the local server has said so far. */
     private static final class Answers {
+        final ServerQuestions questions = new ServerQuestions();
         final List<Finding> findings = new ArrayList<>();
+        List<String> libraries = List.of();
         Optional<Instant> archived = Optional.empty();
         Optional<List<AccessRule>> rules = Optional.empty();
         Optional<TransactionAges> transactions = Optional.empty();
@@ -102,19 +115,21 @@ public final class LocalFacts {
         NodeConfig config = node.get();
         NodeSnapshot now = view.snapshot();
         view.pooler().ifPresent(PoolerControl::refresh);
-        rechecks.start(plans.of(config, postgres.get(), now), freshness);
+        rechecks.start(plans.of(config, postgres.get(), now, survey), freshness);
         Answers answers = new Answers();
         answers.findings.addAll(ofAgent(config, now));
         ServerFacts server = ServerFacts.failed("its state is " + now.server().state());
         if (now.server().state().equals("running")) {
-            try (Connection connection =
-                    PgConnections.open(
-                            PgConnections.Target.local(postgres.get(), "health"), SQL_LIMIT)) {
+            if (freshness == Freshness.NEW) {
+                unlogged = Optional.empty();
+            }
+            try (Connection connection = connect()) {
                 server = ask(connection, config, answers);
             } catch (SQLException e) {
                 server = ServerFacts.failed(Sql.message(e));
             }
         }
+        answers.findings.addAll(answers.questions.findings());
         return new MemberFacts(
                 server,
                 SharedSettings.of(config),
@@ -125,7 +140,54 @@ public final class LocalFacts {
                                 rechecks.results(
                                         freshness == Freshness.NEW ? OPERATORS_PATIENCE : PATIENCE),
                                 answers.rules,
-                                answers.transactions)));
+                                answers.transactions,
+                                answers.libraries)));
+    }
+
+    /** Blocks. A standby has none. */
+    List<Finding> losses() throws SQLException {
+        try (Connection connection = connect()) {
+            if (!isPrimary(connection)) {
+                return List.of();
+            }
+            return Stream.concat(
+                            lostSlots(connection).stream(),
+                            Losses.ofUnloggedTables(connection, postgres.get()).stream())
+                    .toList();
+        }
+    }
+
+    private Connection connect() throws SQLException {
+        return PgConnections.open(PgConnections.Target.local(postgres.get(), "health"), SQL_LIMIT);
+    }
+
+    private static boolean isPrimary(Connection connection) throws SQLException {
+        return Sql.value(connection, "SELECT 1 WHERE NOT pg_is_in_recovery()").isPresent();
+    }
+
+    private Optional<ClusterView> cluster() {
+        return view.snapshot().cluster().map(NodeSnapshot.CachedCluster::view);
+    }
+
+    private List<Finding> lostSlots(Connection primary) throws SQLException {
+        Optional<DynamicConfig> config = cluster().flatMap(ClusterView::config);
+        return config.isEmpty()
+                ? List.of()
+                : Losses.ofSlots(
+                        primary,
+                        SlotDefinitions.policy(config.get().values(), postgres.get().useSlots()));
+    }
+
+    private List<Finding> unloggedTables(Connection primary) throws SQLException {
+        long now = view.nowNanos();
+        Optional<Unlogged> recent =
+                unlogged.filter(last -> now - last.atNanos() < UNLOGGED_LIFE.toNanos());
+        if (recent.isPresent()) {
+            return recent.get().findings();
+        }
+        List<Finding> found = Losses.ofUnloggedTables(primary, postgres.get());
+        unlogged = Optional.of(new Unlogged(found, now));
+        return found;
     }
 
     private List<Finding> ofAgent(NodeConfig config, NodeSnapshot now) {
@@ -151,47 +213,74 @@ public final class LocalFacts {
             statement.execute("RESET synchronous_commit"); // to the value that clients get
         }
         ServerFacts server = ServerFacts.read(connection);
-        answers.findings.addAll(SecurityChecks.ofServer(connection));
-        if (config.citus().isPresent()) {
-            versions.ofCitus(connection).ifPresent(answers.findings::add);
-        }
-        // applications may log in as the superuser too
-        Set<String> neverClients = new TreeSet<>(ownRoles());
-        postgres.get().superuser().username().ifPresent(neverClients::remove);
-        answers.rules = LocalAccessRules.read(connection, neverClients);
-        boolean primary =
-                Sql.value(connection, "SELECT 1 WHERE NOT pg_is_in_recovery()").isPresent();
+        boolean primary = isPrimary(connection);
+        ServerQuestions questions = answers.questions;
         if (primary) {
-            askPrimary(connection, answers);
+            questions.check("its commits", () -> WriteChecks.of(connection), Question.write);
+            questions.check(
+                    "its transactions", () -> transactions(connection, answers), Question.write);
         }
-        if (answers.rules.isPresent()) {
-            answers.findings.addAll(ofClients(connection, primary, answers.rules.get()));
-        }
+        Question ofRole = primary ? Question.write : Question.failover;
+        questions.check("its clients", () -> access(connection, primary, answers), ofRole);
         if (view.backup().isPresent()) {
-            Optional<Finding> diverted = Archiving.diverted(connection);
-            diverted.ifPresent(answers.findings::add);
-            Optional<Instant> archived =
-                    diverted.isEmpty() ? Archiving.until(connection) : Optional.empty();
-            boolean coordinates =
-                    config.citus().filter(own -> own.group() == CitusNode.COORDINATOR).isPresent();
-            answers.archived =
-                    archived.isPresent() && coordinates
-                            ? Archiving.lastRestorePoint(
-                                    config.citus().orElseThrow(), postgres.get(), archived.get())
-                            : archived;
+            questions.check(
+                    "its archived files",
+                    () -> archive(connection, config, answers),
+                    primary ? Question.restore : Question.failover);
+        }
+        questions.check("its security settings", () -> SecurityChecks.ofServer(connection));
+        if (config.citus().isPresent()) {
+            questions.check("its extensions", () -> versions.ofCitus(connection).stream().toList());
+        }
+        answers.libraries =
+                questions
+                        .ask("its libraries", () -> Libraries.of(connection).names())
+                        .orElse(List.of());
+        if (primary && cluster().filter(known -> known.members().size() > 1).isPresent()) {
+            if (view.snapshot().settings().synchronousMode() != SynchronousMode.OFF) {
+                questions.check(
+                        "the settings of its roles",
+                        () -> AsynchronousCommits.of(connection),
+                        Question.failover);
+            }
+            questions.check("its logical slots", () -> lostSlots(connection));
+            questions.check("its unlogged tables", () -> unloggedTables(connection));
         }
         return server;
     }
 
-    private void askPrimary(Connection connection, Answers answers)
-            throws SQLException, InterruptedException {
-        answers.findings.addAll(WriteChecks.of(connection));
-        TransactionChecks transactions = TransactionChecks.read(connection);
+    private static List<Finding> transactions(Connection primary, Answers answers)
+            throws SQLException {
+        TransactionChecks transactions = TransactionChecks.read(primary);
         answers.transactions = Optional.of(transactions.ages());
-        answers.findings.addAll(transactions.findings());
+        return transactions.findings();
+    }
+
+    private List<Finding> access(Connection connection, boolean primary, Answers answers)
+            throws SQLException {
+        // applications may log in as the superuser too
+        Set<String> neverClients = new TreeSet<>(ownRoles());
+        postgres.get().superuser().username().ifPresent(neverClients::remove);
+        answers.rules = LocalAccessRules.read(connection, neverClients);
         if (answers.rules.isEmpty()) {
-            answers.findings.add(WriteChecks.CLIENTS_BLOCKED);
+            return primary ? List.of(WriteChecks.CLIENTS_BLOCKED) : List.of();
         }
+        return ofClients(connection, primary, answers.rules.get());
+    }
+
+    private List<Finding> archive(Connection connection, NodeConfig config, Answers answers)
+            throws SQLException {
+        Optional<Finding> diverted = Archiving.diverted(connection);
+        Optional<Instant> archived =
+                diverted.isEmpty() ? Archiving.until(connection) : Optional.empty();
+        boolean coordinates =
+                config.citus().filter(own -> own.group() == CitusNode.COORDINATOR).isPresent();
+        answers.archived =
+                archived.isPresent() && coordinates
+                        ? Archiving.lastRestorePoint(
+                                config.citus().orElseThrow(), postgres.get(), archived.get())
+                        : archived;
+        return diverted.stream().toList();
     }
 
     /** The pooler's clients write, also on a standby. A standby's own clients don't. */

@@ -3,6 +3,7 @@ package io.kumki.agent.health;
 import com.fasterxml.jackson.databind.JsonNode;
 import io.kumki.agent.backup.BackupFiles;
 import io.kumki.agent.backup.PgBackRest;
+import io.kumki.agent.backup.WriteTrial;
 import io.kumki.agent.config.PostgresConfig;
 import io.kumki.agent.postgres.rejoin.HistoryFile;
 import io.kumki.agent.restore.BackupChoice;
@@ -15,11 +16,12 @@ import java.time.ZoneOffset;
 import java.util.List;
 import java.util.Optional;
 
-/** Reads the backups' repository, and changes nothing there. Calls block. */
+/** Tests the backups' repository, and changes none of its backups. Calls block. */
 record RepositoryTests(PgBackRest tool) {
 
-    List<SelfTest> read() throws IOException {
+    List<SelfTest> readAndWrite() throws IOException {
         PgBackRest.list(tool.info());
+        new WriteTrial(tool).run();
         return List.of(SelfTest.passed(Kind.repository, ""));
     }
 

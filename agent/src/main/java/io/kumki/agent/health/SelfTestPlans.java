@@ -53,7 +53,8 @@ public record SelfTestPlans(
 
     private static final Duration POOLERS_ANSWER = Duration.ofMillis(2500);
 
-    List<Plan> of(NodeConfig node, PostgresConfig postgres, NodeSnapshot now) {
+    List<Plan> of(
+            NodeConfig node, PostgresConfig postgres, NodeSnapshot now, DatabaseSurvey survey) {
         Optional<ClusterView> cluster = now.cluster().map(NodeSnapshot.CachedCluster::view);
         List<Plan> plans = new ArrayList<>();
         if (node.pooler().isPresent() && cluster.flatMap(ClusterView::leader).isPresent()) {
@@ -82,7 +83,7 @@ public record SelfTestPlans(
                             List.of(postgres),
                             LIFE,
                             SLOW_RETRY,
-                            new LibraryTest(postgres)::run));
+                            () -> survey.run(postgres)));
         }
         Optional<BackupStatus> backups = view.backup();
         if (node.backup().isPresent()
@@ -189,7 +190,7 @@ public record SelfTestPlans(
                             List.of(tests.tool().settings()),
                             REPOSITORY_LIFE,
                             RETRY,
-                            tests::read));
+                            tests::readAndWrite));
         }
         int timeline = now.server().answer().map(NodeSnapshot.Answer::timeline).orElse(0);
         return now.server()

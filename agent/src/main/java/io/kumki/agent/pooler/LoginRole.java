@@ -18,6 +18,7 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.SortedMap;
 import java.util.TreeMap;
+import java.util.stream.Collectors;
 import org.postgresql.util.PasswordUtil;
 
 /**
@@ -68,11 +69,16 @@ final class LoginRole {
         // a member with an older PgBouncer has led before, and may still need the function
         boolean everywhere = !program.hasAuthDatabase() || LoginFunction.isEverywhere(connection);
         List<String> failures = new ArrayList<>();
-        for (List<Optional<String>> row :
+        List<List<Optional<String>>> databases =
                 PgConnections.rows(
                         connection,
                         "SELECT oid, datname FROM pg_database WHERE datallowconn AND datconnlimit <> -2 AND datname <> 'template0'"
-                                + (everywhere ? "" : " AND datname = current_database()"))) {
+                                + (everywhere ? "" : " AND datname = current_database()"));
+        prepared.retainAll(
+                databases.stream()
+                        .map(row -> row.getFirst().orElseThrow())
+                        .collect(Collectors.toSet()));
+        for (List<Optional<String>> row : databases) {
             String oid = row.get(0).orElseThrow();
             String database = row.get(1).orElseThrow();
             // with a newer PgBouncer, all logins depend on this database

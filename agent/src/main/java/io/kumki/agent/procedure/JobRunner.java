@@ -5,7 +5,9 @@ import io.kumki.agent.ha.procedure.JobFacts;
 import io.kumki.agent.ha.procedure.JobFacts.Task;
 import io.kumki.agent.ha.procedure.JobResult;
 import io.kumki.agent.postgres.programs.Cancellation;
+import io.kumki.dcs.cluster.ProcedureRun;
 import java.util.HashMap;
+import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.function.Consumer;
@@ -19,6 +21,8 @@ public final class JobRunner<J> {
     private @Nullable Run<J> run;
     private Optional<String> step = Optional.empty();
     private long stepSinceNanos;
+    private List<?> progress = List.of();
+    private long progressNanos;
 
     /** Does the work. The simulation replaces it. */
     @FunctionalInterface
@@ -46,7 +50,11 @@ public final class JobRunner<J> {
     }
 
     public JobFacts<J> facts() {
-        return new JobFacts<>(Optional.ofNullable(run).map(now -> now.task), ended, stepSinceNanos);
+        return new JobFacts<>(
+                Optional.ofNullable(run).map(now -> now.task),
+                ended,
+                stepSinceNanos,
+                progressNanos);
     }
 
     /**
@@ -64,6 +72,15 @@ public final class JobRunner<J> {
         if (!now.equals(step)) {
             step = now;
             stepSinceNanos = s.nowNanos();
+        }
+        List<?> reached =
+                List.of(
+                        step,
+                        s.cluster().procedures().run().map(ProcedureRun::awaited),
+                        run == null ? 0L : run.cancellation.progress());
+        if (!reached.equals(progress)) {
+            progress = reached;
+            progressNanos = s.nowNanos();
         }
         if (run == null || run.result == null) {
             return true;

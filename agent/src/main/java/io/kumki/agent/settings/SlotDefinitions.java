@@ -17,7 +17,7 @@ import org.jspecify.annotations.Nullable;
  * Permanent and ignored slots of the dynamic configuration. An invalid definition is reported and
  * skipped. Its slot is kept, because the operator meant to have one.
  */
-final class SlotDefinitions {
+public final class SlotDefinitions {
 
     /** Older names first; the first that isn't empty is taken alone. */
     private static final List<String> KEYS =
@@ -43,6 +43,12 @@ final class SlotDefinitions {
      * @param problems for people: key, value and remedy of what was skipped
      */
     record Read(Self.SlotPolicy policy, List<String> problems) {}
+
+    /** Without the report of invalid definitions. */
+    public static Self.SlotPolicy policy(
+            Map<String, ? extends @Nullable Object> dynamic, boolean used) {
+        return read(dynamic, used).policy();
+    }
 
     static Read read(Map<String, ? extends @Nullable Object> dynamic, boolean used) {
         SlotDefinitions all = new SlotDefinitions();

@@ -34,9 +34,10 @@ final class BundleReader {
     private BundleReader() {}
 
     /**
+     * @param progressed called for each file
      * @return the number of linked relations
      */
-    static int read(UpgradeShelf shelf, String digest, SecretKey key)
+    static int read(UpgradeShelf shelf, String digest, SecretKey key, Runnable progressed)
             throws IOException, GeneralSecurityException {
         if (!BundleWriter.digest(shelf.bundle()).equals(digest)) {
             throw new IOException(
@@ -61,11 +62,13 @@ final class BundleReader {
                                         Files.newInputStream(shelf.bundle()), BUFFER_BYTES),
                                 cipher))) {
             for (ZipEntry entry = zip.getNextEntry(); entry != null; entry = zip.getNextEntry()) {
+                progressed.run();
                 Path path = inside(shelf.next(), entry.getName());
                 if (entry.getName().equals(BundleWriter.LINKS)) {
                     return linkAll(
                             shelf,
-                            new BufferedReader(new InputStreamReader(zip, StandardCharsets.UTF_8)));
+                            new BufferedReader(new InputStreamReader(zip, StandardCharsets.UTF_8)),
+                            progressed);
                 }
                 if (!entry.isDirectory()) {
                     try (OutputStream out =
@@ -81,7 +84,8 @@ final class BundleReader {
         throw new IOException("the files from the leader are incomplete");
     }
 
-    private static int linkAll(UpgradeShelf shelf, BufferedReader lines) throws IOException {
+    private static int linkAll(UpgradeShelf shelf, BufferedReader lines, Runnable progressed)
+            throws IOException {
         int count = 0;
         for (String line = lines.readLine(); line != null; line = lines.readLine()) {
             String[] words = line.split(" ", 3);
@@ -92,6 +96,7 @@ final class BundleReader {
                         fork.isEmpty() ? Integer.parseInt(words[2]) : 0);
             }
             count++;
+            progressed.run();
         }
         return count;
     }

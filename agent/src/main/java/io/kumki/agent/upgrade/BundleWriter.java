@@ -1,18 +1,20 @@
 package io.kumki.agent.upgrade;
 
+import io.kumki.agent.postgres.programs.ProgramCall;
 import io.kumki.agent.postgres.rejoin.data.ClusterLinks;
 import java.io.BufferedOutputStream;
+import java.io.BufferedReader;
 import java.io.IOException;
 import java.io.OutputStream;
+import java.io.Writer;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.nio.file.attribute.BasicFileAttributes;
 import java.security.DigestInputStream;
 import java.security.GeneralSecurityException;
 import java.security.MessageDigest;
+import java.time.Duration;
 import java.util.ArrayList;
-import java.util.HashMap;
 import java.util.HexFormat;
 import java.util.Iterator;
 import java.util.List;
@@ -29,7 +31,10 @@ import javax.crypto.SecretKey;
 /**
  * Packs what a standby needs to build the same new directory: the files that pg_upgrade wrote, and
  * a list of the relations that it linked. The list names relations, because a standby's forks and
- * sizes may differ from the primary's. Blocks.
+ * sizes may differ from the primary's.
+ *
+ * <p>Millions of names don't fit into the agent's heap. So the linked files of both directories go
+ * into a list on disk, where sorting by inode puts each new name after its old one. Blocks.
  */
 final class BundleWriter {
     /**
@@ -40,12 +45,36 @@ final class BundleWriter {
 
     private static final Pattern RELATION = Pattern.compile("\\d+");
     private static final int BUFFER_BYTES = 1 << 16;
-    private final UpgradeShelf shelf;
-    private final Map<Object, String> oldByInode = new HashMap<>();
-    private final StringBuilder links = new StringBuilder();
+    private static final String OLD = "a";
+    private static final String NEW = "b";
 
-    private BundleWriter(UpgradeShelf shelf) {
+    private final UpgradeShelf shelf;
+    private final OutputStream bundle;
+
+    private BundleWriter(UpgradeShelf shelf, OutputStream bundle) {
         this.shelf = shelf;
+        this.bundle = bundle;
+    }
+
+    /**
+     * A ZIP entry without the directory at the end, for which a stream remembers all entries.
+     * {@link BundleReader} doesn't read the directory.
+     */
+    private final class Entry extends ZipOutputStream {
+        Entry(String name) throws IOException {
+            super(bundle);
+            setLevel(Deflater.BEST_SPEED);
+            putNextEntry(new ZipEntry(name));
+        }
+
+        @Override
+        public void close() throws IOException {
+            try {
+                closeEntry();
+            } finally {
+                def.end();
+            }
+        }
     }
 
     @FunctionalInterface
@@ -55,20 +84,31 @@ final class BundleWriter {
 
     static void write(UpgradeShelf shelf, SecretKey key)
             throws IOException, GeneralSecurityException {
-        BundleWriter writer = new BundleWriter(shelf);
-        walk(shelf.live(), writer::remember);
         Cipher cipher = TransferKeys.stream(Cipher.ENCRYPT_MODE, key);
-        try (ZipOutputStream zip =
-                new ZipOutputStream(
-                        new BufferedOutputStream(
-                                new CipherOutputStream(
-                                        Files.newOutputStream(shelf.bundle()), cipher),
-                                BUFFER_BYTES))) {
-            zip.setLevel(Deflater.BEST_SPEED);
-            walk(shelf.next(), path -> writer.add(zip, path));
-            zip.putNextEntry(new ZipEntry(LINKS));
-            zip.write(writer.links.toString().getBytes(StandardCharsets.UTF_8));
+        Path list = shelf.shelf().resolve("inodes");
+        try (OutputStream out =
+                new BufferedOutputStream(
+                        new CipherOutputStream(Files.newOutputStream(shelf.bundle()), cipher),
+                        BUFFER_BYTES)) {
+            BundleWriter writer = new BundleWriter(shelf, out);
+            try (Writer inodes = Files.newBufferedWriter(list)) {
+                walk(shelf.live(), path -> writer.listOld(path, inodes));
+                walk(shelf.next(), path -> writer.add(path, inodes));
+            }
+            Sandbox.run(
+                    "sort",
+                    ProgramCall.of(
+                                    List.of(
+                                            "sort",
+                                            "-S32M",
+                                            "-T" + shelf.shelf(),
+                                            "-o" + list,
+                                            list.toString()))
+                            .inEnglish()
+                            .idleAtMost(Duration.ofMinutes(5)));
+            writer.addLinks(list);
         }
+        Files.delete(list);
     }
 
     static String digest(Path bundle) throws IOException, GeneralSecurityException {
@@ -80,33 +120,46 @@ final class BundleWriter {
         }
     }
 
-    private void remember(Path path) throws IOException {
+    private void listOld(Path path, Writer inodes) throws IOException {
         if (isRelation(path) && isLinked(path)) {
-            oldByInode.put(inode(path), shelf.live().relativize(path).toString());
+            inodes.write(inode(path) + " " + OLD + " " + shelf.live().relativize(path) + "\n");
         }
     }
 
-    private void add(ZipOutputStream zip, Path path) throws IOException {
+    private void add(Path path, Writer inodes) throws IOException {
         String name = shelf.next().relativize(path).toString();
         if (name.startsWith("pg_replslot/") || Files.isSymbolicLink(path)) {
             return;
         }
         if (Files.isDirectory(path)) {
-            zip.putNextEntry(new ZipEntry(name + "/"));
+            new Entry(name + "/").close();
         } else if (!isLinked(path)) {
-            zip.putNextEntry(new ZipEntry(name));
-            Files.copy(path, zip);
-        } else if (isRelation(path) && !isUnlogged(path)) {
-            String old = oldByInode.get(inode(path));
-            if (old == null) {
-                throw new IOException(path + " is a link to a file outside the old data");
+            try (Entry entry = new Entry(name)) {
+                Files.copy(path, entry);
             }
-            links.append(name)
-                    .append(' ')
-                    .append(old)
-                    .append(' ')
-                    .append(leastSegments(path))
-                    .append('\n');
+        } else if (isRelation(path) && !isUnlogged(path)) {
+            inodes.write(inode(path) + " " + NEW + " " + name + "\n");
+        }
+    }
+
+    private void addLinks(Path sorted) throws IOException {
+        try (BufferedReader lines = Files.newBufferedReader(sorted);
+                Entry entry = new Entry(LINKS)) {
+            String[] old = {""};
+            for (String line = lines.readLine(); line != null; line = lines.readLine()) {
+                String[] words = line.split(" ", 3);
+                if (words[1].equals(OLD)) {
+                    old = words;
+                    continue;
+                }
+                Path path = shelf.next().resolve(words[2]);
+                if (!old[0].equals(words[0])) {
+                    throw new IOException(path + " is a link to a file outside the old data");
+                }
+                entry.write(
+                        (words[2] + " " + old[2] + " " + leastSegments(path) + "\n")
+                                .getBytes(StandardCharsets.UTF_8));
+            }
         }
     }
 
@@ -131,8 +184,9 @@ final class BundleWriter {
         return (Integer) Files.getAttribute(file, "unix:nlink") > 1;
     }
 
-    private static Object inode(Path file) throws IOException {
-        return Files.readAttributes(file, BasicFileAttributes.class).fileKey();
+    private static String inode(Path file) throws IOException {
+        Map<String, Object> identity = Files.readAttributes(file, "unix:dev,ino");
+        return identity.get("dev") + ":" + identity.get("ino");
     }
 
     /** In a tablespace, it visits only the directory of the data's version. */

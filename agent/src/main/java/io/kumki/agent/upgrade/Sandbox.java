@@ -34,6 +34,9 @@ public final class Sandbox implements AutoCloseable {
 
     private static final Duration LIMIT = Duration.ofDays(1);
 
+    /** Below the step's limit, so that the step sees the program's progress in time. */
+    private static final Duration SYNC_STALL = Duration.ofMinutes(5);
+
     private final PostgresConfig config;
     private final UpgradeShelf shelf;
     private final String superuser;
@@ -82,7 +85,8 @@ public final class Sandbox implements AutoCloseable {
         run(
                 "initdb --sync-only",
                 call(major, "initdb", "--sync-only", "--pgdata=" + data)
-                        .plus(major >= 17 ? List.of("--sync-method=syncfs") : List.of()));
+                        .plus(major >= 17 ? List.of("--sync-method=syncfs") : List.of())
+                        .idleAtMost(SYNC_STALL));
     }
 
     /** Starts a server with these further settings, and stops it cleanly after the visit. */

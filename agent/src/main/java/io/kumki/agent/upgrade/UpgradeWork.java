@@ -207,6 +207,7 @@ final class UpgradeWork {
                     part = part(order, size)) {
                 out.write(part);
                 size += part.length;
+                order.cancellation.progressed();
             }
         }
         mustEndAtCheckpoint(order);
@@ -217,7 +218,8 @@ final class UpgradeWork {
                         UpgradeValues.text(order.run(), DIGEST),
                         TransferKeys.unwrap(
                                 UpgradeValues.text(order.run(), WRAPPED_KEY + order.s.me()),
-                                keys.orElseThrow()));
+                                keys.orElseThrow()),
+                        order.cancellation::progressed);
         DataFormat.mustMatch(order.config, order.shelf.live(), order.shelf.next());
         return "received " + (size >> 10) + " KiB, and linked " + relations + " relations";
     }

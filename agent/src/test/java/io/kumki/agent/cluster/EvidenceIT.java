@@ -12,6 +12,8 @@ import io.kumki.dcs.etcd.EtcdProcess;
 import java.nio.file.DirectoryStream;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.nio.file.attribute.PosixFilePermission;
+import java.nio.file.attribute.PosixFilePermissions;
 import java.sql.Connection;
 import java.sql.DriverManager;
 import java.sql.SQLException;
@@ -19,6 +21,7 @@ import java.sql.Statement;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
+import java.util.Set;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.MethodOrderer;
@@ -174,9 +177,58 @@ class EvidenceIT {
         Path config = second.dir.resolve("pgbackrest.conf");
         String good = Files.readString(config);
         Files.writeString(config, good.replace("/repo\n", "/elsewhere\n"));
-        watched.awaitEvidence("n2 can't read the backups' repository", "failover", "at_risk");
+        watched.awaitEvidence("n2 can't use the backups' repository", "failover", "at_risk");
         Files.writeString(config, good);
         watched.awaitNoProblem();
+
+        // the leader archives into a directory below it, which stays writable
+        Path archive = cluster.home().resolve("repo/archive/it");
+        Set<PosixFilePermission> mode = Files.getPosixFilePermissions(archive);
+        Files.setPosixFilePermissions(archive, PosixFilePermissions.fromString("r-x------"));
+        watched.awaitEvidence("n2 can't use the backups' repository", "failover", "at_risk");
+        Files.setPosixFilePermissions(archive, mode);
+        watched.awaitNoProblem();
+    }
+
+    @Test
+    @Order(5)
+    void aDatabaseWhoseCommitsWaitForNoStandby() throws Exception {
+        first.execute("ALTER ROLE app IN DATABASE shop SET synchronous_commit = off");
+        watched.awaitEvidence(
+                "synchronous_commit is off or local for the role app in the database shop",
+                "failover",
+                "at_risk");
+        first.execute("ALTER ROLE app IN DATABASE shop RESET ALL");
+        watched.awaitNoProblem();
+    }
+
+    @Test
+    @Order(5)
+    void aCollationOfAnotherVersion() throws Exception {
+        first.execute("CREATE COLLATION public.old (provider = icu, locale = 'en', version = '1')");
+        first.execute("CREATE TABLE public.names (name text COLLATE public.old PRIMARY KEY)");
+        Await.until(
+                "a warning",
+                LIMIT,
+                () ->
+                        watched.doctor()
+                                .contains(
+                                        "n1 has another version of the collation \"old\" than the database postgres"),
+                watched::doctor);
+        first.execute("DROP COLLATION public.old CASCADE; DROP TABLE public.names");
+        second.awaitReplayOf(first);
+        watched.awaitNoProblem();
+    }
+
+    @Test
+    @Order(5)
+    void aHardenedCatalogLetsPooledClientsIn() throws Exception {
+        first.execute("REVOKE SELECT ON pg_roles FROM PUBLIC");
+        try (Connection client =
+                application(second.json("/patroni").at("/pooler/primary/port").asInt())) {
+            assertThat(TestPoolers.query(client, "SELECT current_user")).isEqualTo("app");
+        }
+        first.execute("GRANT SELECT ON pg_roles TO PUBLIC");
     }
 
     @Test

@@ -47,7 +47,7 @@ class BundleTest {
     @Test
     void aStandbyLinksItsOwnForksAndKeepsItsOwnFiles() throws Exception {
         put(standby.live(), "log/monday", "kept");
-        assertThat(BundleReader.read(standby, digest, key)).isOne();
+        assertThat(BundleReader.read(standby, digest, key, () -> {})).isOne();
         standby.install();
         standby.install();
         standby.discard();
@@ -64,7 +64,7 @@ class BundleTest {
 
     @Test
     void anInstallationContinuesAfterItsFirstRename() throws Exception {
-        BundleReader.read(standby, digest, key);
+        BundleReader.read(standby, digest, key, () -> {});
         put(standby.shelf(), "stage", "INSTALLING");
         Files.move(standby.live(), standby.shelf().resolve("old"));
         assertThatThrownBy(standby::discard).hasMessageContaining("being installed");
@@ -76,7 +76,7 @@ class BundleTest {
     @Test
     void aMissingSegmentIsAFailureThatLeavesTheOldData() throws Exception {
         Files.delete(standby.live().resolve("base/5/7.1"));
-        assertThatThrownBy(() -> BundleReader.read(standby, digest, key))
+        assertThatThrownBy(() -> BundleReader.read(standby, digest, key, () -> {}))
                 .hasMessageContaining("7.1 is missing");
         standby.discard();
         assertThat(standby.live().resolve("base/5/7")).hasContent("standby 7");
@@ -90,7 +90,7 @@ class BundleTest {
         assertThatThrownBy(() -> TransferKeys.unwrap(wrapped, TransferKeys.pair()))
                 .isInstanceOf(GeneralSecurityException.class);
         Files.writeString(standby.bundle(), "x", StandardOpenOption.APPEND);
-        assertThatThrownBy(() -> BundleReader.read(standby, digest, key))
+        assertThatThrownBy(() -> BundleReader.read(standby, digest, key, () -> {}))
                 .hasMessageContaining("digest");
         assertThat(standby.next()).doesNotExist();
     }

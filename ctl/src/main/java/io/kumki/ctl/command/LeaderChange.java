@@ -2,6 +2,7 @@ package io.kumki.ctl.command;
 
 import io.kumki.ctl.console.CtlException;
 import io.kumki.ctl.console.Progress;
+import io.kumki.ctl.doctor.LossWarnings;
 import io.kumki.ctl.explain.PhaseTimes;
 import io.kumki.ctl.output.Timestamps;
 import io.kumki.ctl.rest.ApiAnswer;
@@ -149,6 +150,10 @@ abstract class LeaderChange extends ClusterCommand {
                 site.isPresent() ? Optional.empty() : candidate(view, cluster.name());
         checkCandidate(view, chosen);
         Wish wish = new Wish(leader, chosen, time(view), waitLimit(), site);
+        // a script's failover mustn't wait for a leader that may be dead
+        if (leader.isPresent() || !force) {
+            new LossWarnings(session()).ofLeaderChange(view);
+        }
         if (!force) {
             confirm(view, cluster.name(), wish);
         }

@@ -1,6 +1,7 @@
 package io.kumki.ctl.command;
 
 import io.kumki.ctl.doctor.Candidates;
+import io.kumki.ctl.doctor.LossWarnings;
 import io.kumki.ctl.members.Reports;
 import io.kumki.ctl.members.ShownRole;
 import io.kumki.ctl.output.Column;
@@ -82,6 +83,7 @@ final class RehearseCommand extends ClusterCommand {
                         print("Citus group: " + group);
                     }
                     summarize(rehearsal);
+                    new LossWarnings(session()).ofLeaderChange(rehearsal.view());
                     rehearsal.standbys().stream()
                             .flatMap(standby -> risks.getOrDefault(standby, List.of()).stream())
                             .forEach(risk -> print(line(risk)));

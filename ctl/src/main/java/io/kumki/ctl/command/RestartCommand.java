@@ -2,6 +2,7 @@ package io.kumki.ctl.command;
 
 import io.kumki.ctl.console.CtlException;
 import io.kumki.ctl.console.Progress;
+import io.kumki.ctl.doctor.LossWarnings;
 import io.kumki.ctl.output.Timestamps;
 import io.kumki.ctl.procedure.GroupProcedures;
 import io.kumki.ctl.procedure.ProcedureClient;
@@ -118,6 +119,7 @@ final class RestartCommand extends MembersCommand {
                 return DONE;
             }
             Map<String, String> arguments = rollingArguments();
+            warnOfSwitchover(cluster.read());
             return planned.run(
                     session(),
                     cluster.read().members().values(),
@@ -139,6 +141,7 @@ final class RestartCommand extends MembersCommand {
                 return DONE;
             }
             Map<String, String> arguments = rollingArguments();
+            all.groups().forEach(group -> warnOfSwitchover(group.read()));
             return planned.run(
                     session(),
                     all.groups().stream()
@@ -149,6 +152,15 @@ final class RestartCommand extends MembersCommand {
                                 arguments, ProcedureFlow.Mode.of(dryRun, forced()), this::remedy);
                         return DONE;
                     });
+        }
+    }
+
+    private void warnOfSwitchover(ClusterView view) {
+        if (!pending
+                || view.leaderMember()
+                        .filter(leader -> leader.status().restartPending())
+                        .isPresent()) {
+            new LossWarnings(session()).ofLeaderChange(view);
         }
     }
 

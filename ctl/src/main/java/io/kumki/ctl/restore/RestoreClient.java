@@ -1,6 +1,7 @@
 package io.kumki.ctl.restore;
 
 import io.kumki.ctl.console.CtlException;
+import io.kumki.ctl.doctor.LossWarnings;
 import io.kumki.ctl.output.Timestamps;
 import io.kumki.ctl.procedure.ProcedureFlow;
 import io.kumki.ctl.session.ClusterAccess;
@@ -8,6 +9,7 @@ import io.kumki.ctl.session.Session;
 import io.kumki.ctl.session.Waiting;
 import io.kumki.dcs.cluster.ClusterView;
 import io.kumki.dcs.cluster.GroupRestores;
+import io.kumki.dcs.cluster.MemberName;
 import io.kumki.dcs.cluster.ProcedureStatus;
 import io.kumki.dcs.cluster.RestoreState;
 import io.kumki.dcs.cluster.RestoreState.Generation;
@@ -20,6 +22,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.SortedMap;
 import java.util.TreeMap;
+import java.util.function.BiFunction;
 import java.util.function.Function;
 import java.util.stream.Stream;
 
@@ -29,8 +32,8 @@ import java.util.stream.Stream;
  */
 public record RestoreClient(Session session, ClusterAccess cluster, ProcedureFlow.Mode mode) {
 
-    /** The leader reads the repository and waits for its archiver. */
-    private static final Duration CHECK_LIMIT = Duration.ofMinutes(2);
+    /** For a member that doesn't say that it is at work. One that does has a limit of its own. */
+    private static final Duration ANSWER_LIMIT = Duration.ofMinutes(2);
 
     /** Returns false if the agents had to undo it. */
     public boolean run(RestorePlan plan) {
@@ -55,16 +58,25 @@ public record RestoreClient(Session session, ClusterAccess cluster, ProcedureFlo
     private void showCheck(long number, RestorePlan plan) {
         Waiting.until(
                 session,
-                CHECK_LIMIT,
+                ANSWER_LIMIT,
                 () ->
-                        views().values().stream()
-                                .flatMap(view ->
-                                        own(view, number)
-                                                .flatMap(request ->
-                                                        new RestoreStatus(view)
-                                                                .silent(request).stream()))
-                                .findFirst()
-                                .map(name -> "the check of " + name));
+                        awaited(
+                                number,
+                                (view, request) ->
+                                        new RestoreStatus(view).silent(request).stream()));
+        Waiting.until(
+                session,
+                Duration.ofDays(1),
+                () ->
+                        awaited(
+                                number,
+                                (view, request) ->
+                                        Stream.of(request.member())
+                                                .filter(name ->
+                                                        !request.detail().isEmpty()
+                                                                && !request.reports()
+                                                                        .containsKey(name)
+                                                                && view.member(name).isPresent())));
         views().values().stream()
                 .flatMap(view -> own(view, number))
                 .forEach(request ->
@@ -72,7 +84,17 @@ public record RestoreClient(Session session, ClusterAccess cluster, ProcedureFlo
                                 .forEach((name, report) ->
                                         flow().printReport(name, report.ok(), report.text())));
         ProcedureFlow.allowed(() -> new GroupRestores(views()).start(number));
+        views().values().forEach(new LossWarnings(session)::ofRestore);
         print(plan.effect());
+    }
+
+    private Optional<String> awaited(
+            long number,
+            BiFunction<ClusterView, RestoreState.Request, Stream<MemberName>> members) {
+        return views().values().stream()
+                .flatMap(view -> own(view, number).flatMap(request -> members.apply(view, request)))
+                .findFirst()
+                .map(name -> "the check of " + name);
     }
 
     private static Stream<RestoreState.Request> own(ClusterView view, long number) {

@@ -110,7 +110,7 @@ class CheckCommandsTest {
                         200,
                         "{'sections': {}, 'evidence': {'tests': [{'test': 'repository', 'age_seconds': 0, 'error': 'denied'}]}}"
                                 .replace('\'', '"'));
-        String risk = "postgresql2 can't read the backups' repository";
+        String risk = "postgresql2 can't use the backups' repository";
         assertThat(run("rehearse").out()).contains("Warning: " + risk, "denied");
         assertThat(run("rehearse -f json").out()).contains("\"Risks\": \"" + risk);
     }

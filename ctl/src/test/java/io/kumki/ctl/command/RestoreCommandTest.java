@@ -17,6 +17,7 @@ import io.kumki.dcs.cluster.RestoreState.Stage;
 import java.time.Instant;
 import java.util.Map;
 import java.util.Optional;
+import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -131,6 +132,24 @@ class RestoreCommandTest {
     void aSilentMemberPreventsIt() {
         standbyReports(Optional.empty());
         changesNothing("--to-time 04:00 --force", 1, "no answer from [postgresql1]");
+    }
+
+    @Test
+    void aLeaderThatReadsTheRepositoryGetsTheTimeThatItNeeds() {
+        AtomicInteger reads = new AtomicInteger();
+        int moreThanTwoMinutes = 1000;
+        store.beforeEachRead(view ->
+                view.restore()
+                        .requestIn(Phase.CHECKING)
+                        .map(request ->
+                                request.with(new MemberName("postgresql1"), new Report(true, "")))
+                        .map(request ->
+                                reads.incrementAndGet() < moreThanTwoMinutes
+                                        ? request.at(Phase.CHECKING, "reading the repository")
+                                        : request.with(LEADER, new Report(true, "all files exist")))
+                        .map(request -> view.withRestore(view.restore().with(request)))
+                        .orElse(view));
+        changesNothing("--to-time 04:00 --dry-run", 0, "all files exist");
     }
 
     @Test

@@ -17,6 +17,9 @@ record VerdictHandler(NodeView view) {
     }
 
     Future<Answer> facts(Endpoint.Call call) {
+        if (call.query().get("losses").isPresent()) {
+            return health().losses().map(losses -> Answer.json(200, FactsJson.writeLosses(losses)));
+        }
         Freshness freshness =
                 call.query().get("fresh").isPresent() ? Freshness.NEW : Freshness.RECENT;
         return health().facts(freshness).map(facts -> Answer.json(200, FactsJson.write(facts)));

@@ -13,7 +13,7 @@ import java.util.Set;
 interface CommitLog {
 
     /** The registered primary of a group. */
-    record Participant(int group, String host, int port) {}
+    record Participant(int group, String host, int port, boolean hasMetadata) {}
 
     /** The records of one participant's parts, as they were when this was opened. */
     interface Records extends AutoCloseable {

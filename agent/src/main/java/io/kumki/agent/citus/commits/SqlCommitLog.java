@@ -25,12 +25,15 @@ final class SqlCommitLog implements CommitLog {
     private static final Duration STEP_LIMIT = Duration.ofSeconds(10);
 
     /**
-     * The node's group, and the prepared parts of one other group. On another node, the database's
-     * owner chooses the search path, so all names are qualified.
+     * The node's group, the number of nodes in its metadata, and the prepared parts of one other
+     * group. On another node, the database's owner chooses the search path, so all names are
+     * qualified.
      */
     private static final String PARTS =
             """
             SELECT pg_catalog.concat_ws(' ', (SELECT groupid FROM pg_catalog.pg_dist_local_group %s),
+                (SELECT pg_catalog.count(*) FROM pg_catalog.pg_dist_node),
+
                 (SELECT pg_catalog.string_agg(gid, ' ') FROM pg_catalog.pg_prepared_xacts
                   WHERE pg_catalog.nameeq(database, pg_catalog.current_database())
                     AND pg_catalog.starts_with(gid, 'citus_%d_')))
@@ -81,8 +84,10 @@ final class SqlCommitLog implements CommitLog {
     public List<Participant> participants() throws SQLException {
         return Sql.rows(
                 connection,
-                row -> new Participant(row.getInt(1), row.getString(2), row.getInt(3)),
-                "SELECT groupid, nodename, nodeport FROM pg_dist_node WHERE noderole = 'primary' AND isactive ORDER BY groupid");
+                row ->
+                        new Participant(
+                                row.getInt(1), row.getString(2), row.getInt(3), row.getBoolean(4)),
+                "SELECT groupid, nodename, nodeport, hasmetadata FROM pg_dist_node WHERE noderole = 'primary' AND isactive ORDER BY groupid");
     }
 
     @Override
@@ -149,7 +154,9 @@ final class SqlCommitLog implements CommitLog {
 
     private Set<String> partsIn(String answer, Participant participant) throws SQLException {
         List<String> words = Arrays.asList(answer.split(" ", -1));
-        if (!words.getFirst().equals(Integer.toString(participant.group()))) {
+        // a worker without metadata has the coordinator's group, but lists no nodes
+        boolean bare = !participant.hasMetadata() && (answer + " ").startsWith("0 0 ");
+        if (!bare && !words.getFirst().equals(Integer.toString(participant.group()))) {
             throw new SQLException(
                     answer.isEmpty()
                             ? "its commits wait for a synchronous standby"

@@ -36,6 +36,15 @@ final class CitusParameters {
         }
         // shard moves use logical replication
         parameters.put("wal_level", "logical");
+        // shard splits use Citus as an output plugin
+        String plugins = "output_plugin_libraries";
+        if (parameters.containsKey(plugins)) {
+            parameters.put(
+                    plugins,
+                    Stream.concat(items(parameters, plugins), Stream.of("citus"))
+                            .distinct()
+                            .collect(Collectors.joining(", ")));
+        }
         parameters.put(
                 "citus.local_hostname",
                 items(parameters, "unix_socket_directories")

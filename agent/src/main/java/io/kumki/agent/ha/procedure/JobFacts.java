@@ -11,8 +11,11 @@ import java.util.Optional;
  * @param running the task whose effects the loop's observation may not show yet
  * @param ended the last result of each job. A restarted agent has none
  * @param stepSinceNanos when this agent first saw the run's current phase and step
+ * @param progressNanos when that step began, a member last reported on it, or the task last made
+ *     progress
  */
-public record JobFacts<J>(Optional<Task<J>> running, Map<J, Ended> ended, long stepSinceNanos) {
+public record JobFacts<J>(
+        Optional<Task<J>> running, Map<J, Ended> ended, long stepSinceNanos, long progressNanos) {
     public JobFacts {
         ended = Map.copyOf(ended);
     }

@@ -181,7 +181,17 @@ public final class RestoreSteps {
         if (request.phase() == Phase.CHECKING) {
             return facts.report(Job.CHECK, request.number())
                     .map(report ->
-                            state.with(request.with(s.me(), objection(s, request).orElse(report))));
+                            state.with(request.with(s.me(), objection(s, request).orElse(report))))
+                    .or(() ->
+                            Optional.of(
+                                            state.with(
+                                                    request.at(
+                                                            Phase.CHECKING,
+                                                            "reading the repository")))
+                                    .filter(_ ->
+                                            request.member().equals(s.me())
+                                                    && !request.undoes()
+                                                    && facts.jobs().runs(Job.CHECK)));
         }
         Optional<String> failure = failure(s, facts, request);
         if (failure.isPresent() || !request.member().equals(s.me())) {

@@ -30,7 +30,7 @@ public final class UpgradeSteps {
     /** How long a step waits for something that takes a second in a healthy cluster. */
     private static final Duration PATIENCE = Duration.ofSeconds(60);
 
-    /** For the steps whose time grows with the data, except pg_upgrade itself. */
+    /** How long a step whose time grows with the data may make no progress. */
     private static final Duration WORK_LIMIT = Duration.ofMinutes(10);
 
     /** How long the clients wait for a synchronous standby, unless the mode is strict. */
@@ -99,21 +99,26 @@ public final class UpgradeSteps {
                 && !run.reported(s.me())) {
             return Optional.empty();
         }
-        boolean converting =
-                UpgradeJob.CONVERT.isStepOf(run)
-                        && run.awaited().stream().allMatch(s.cluster().leadership()::heldBy);
+        // a member that still links watches its own progress
+        boolean othersWork =
+                UpgradeJob.LINK.isStepOf(run) && run.reported(s.me()) && !run.awaited().isEmpty()
+                        || UpgradeJob.CONVERT.isStepOf(run)
+                                && run.awaited().stream()
+                                        .allMatch(s.cluster().leadership()::heldBy);
+        boolean brief = UpgradeJob.HOLD.isStepOf(run) || UpgradeJob.CONVERT.isStepOf(run);
         Duration limit =
-                UpgradeJob.HOLD.isStepOf(run) || UpgradeJob.CONVERT.isStepOf(run)
+                brief
                         ? PATIENCE
                         : WORK_LIMIT.plus(
                                 UpgradeJob.PREPARE.isStepOf(run)
                                         ? run.waitLimit().time()
                                         : Duration.ZERO);
-        return !converting && took(s, facts, limit)
+        long since = brief ? facts.jobs().stepSinceNanos() : facts.jobs().progressNanos();
+        return !othersWork && s.since(since).compareTo(limit) > 0
                 ? Optional.of(
                         "the step \""
                                 + run.detail()
-                                + "\" took more than "
+                                + "\" made no progress for "
                                 + limit.toSeconds()
                                 + " s; it waited for "
                                 + run.awaited())

@@ -29,10 +29,15 @@ public final class ServerLogFile {
 
     /** At most that many bytes from the end. */
     public static String tail(Path log, long mostBytes) throws IOException {
+        long length = Files.size(log);
+        return between(log, Math.max(0, length - mostBytes), length);
+    }
+
+    /** The text between two offsets in bytes. */
+    public static String between(Path log, long from, long to) throws IOException {
         try (RandomAccessFile file = new RandomAccessFile(log.toFile(), "r")) {
-            long length = file.length();
-            byte[] bytes = new byte[(int) Math.min(length, mostBytes)];
-            file.seek(length - bytes.length);
+            byte[] bytes = new byte[Math.toIntExact(Math.max(0, to - from))];
+            file.seek(from);
             file.readFully(bytes);
             return new String(bytes, StandardCharsets.UTF_8);
         }

@@ -5,12 +5,16 @@ import java.util.List;
 import java.util.Optional;
 import java.util.function.Supplier;
 
-/** Asks running work to stop. Thread-safe; a hook registered after the cancel runs at once. */
+/**
+ * Asks running work to stop, and counts its progress. Thread-safe; a hook registered after the
+ * cancel runs at once.
+ */
 public final class Cancellation {
 
     private final List<Runnable> hooks = new ArrayList<>();
     private final Supplier<Optional<String>> lost;
     private boolean cancelled;
+    private long steps;
 
     public Cancellation() {
         this(Optional::empty);
@@ -31,6 +35,15 @@ public final class Cancellation {
 
     public synchronized boolean cancelled() {
         return cancelled;
+    }
+
+    /** The work calls it after each small step, so that long work isn't taken for stuck. */
+    public synchronized void progressed() {
+        steps++;
+    }
+
+    public synchronized long progress() {
+        return steps;
     }
 
     /** Removes a hook when its step has ended, so that long work doesn't collect them. */

@@ -15,14 +15,14 @@ import java.util.TreeMap;
  * @param command the program and its arguments; never a password among them
  * @param environment overrides the agent's environment, from which the agent's own variables are
  *     removed
- * @param limit ended after this
+ * @param limit when it is ended
  * @param cancellation ended when cancelled
  * @param grace between asking it to end (SIGTERM) and killing it
  */
 public record ProgramCall(
         List<String> command,
         SortedMap<String, String> environment,
-        Duration limit,
+        Limit limit,
         Cancellation cancellation,
         Optional<Path> workingDirectory,
         Duration grace) {
@@ -37,11 +37,17 @@ public record ProgramCall(
         environment = Collections.unmodifiableSortedMap(new TreeMap<>(environment));
     }
 
+    /**
+     * @param idle whether only time without progress counts. A program that uses CPU time makes
+     *     progress
+     */
+    public record Limit(Duration time, boolean idle) {}
+
     public static ProgramCall of(List<String> command) {
         return new ProgramCall(
                 command,
                 Collections.emptySortedMap(),
-                DEFAULT_LIMIT,
+                new Limit(DEFAULT_LIMIT, false),
                 new Cancellation(),
                 Optional.empty(),
                 DEFAULT_GRACE);
@@ -58,7 +64,18 @@ public record ProgramCall(
         return with("LANG", "C").with("LC_ALL", "C");
     }
 
-    public ProgramCall within(Duration newLimit) {
+    public ProgramCall within(Duration time) {
+        return limitedBy(new Limit(time, false));
+    }
+
+    /**
+     * For work that grows with the data. It is ended once it has made no progress for this long.
+     */
+    public ProgramCall idleAtMost(Duration time) {
+        return limitedBy(new Limit(time, true));
+    }
+
+    private ProgramCall limitedBy(Limit newLimit) {
         return new ProgramCall(
                 command, environment, newLimit, cancellation, workingDirectory, grace);
     }

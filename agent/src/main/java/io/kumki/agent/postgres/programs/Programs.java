@@ -5,9 +5,11 @@ import java.io.IOException;
 import java.time.Duration;
 import java.util.LinkedHashSet;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
+import java.util.concurrent.Future;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import java.util.regex.Pattern;
@@ -107,8 +109,10 @@ public final class Programs {
             Family family, ProgramCall call, CompletableFuture<Void> cancelled) {
         boolean interrupted = false;
         try {
-            CompletableFuture.anyOf(family.process.onExit(), cancelled)
-                    .get(call.limit().toNanos(), TimeUnit.NANOSECONDS);
+            awaitWithinLimit(
+                    CompletableFuture.anyOf(family.process.onExit(), cancelled),
+                    family.process,
+                    call);
             if (!cancelled.isDone()) {
                 return Ending.EXITED;
             }
@@ -126,6 +130,24 @@ public final class Programs {
             Thread.currentThread().interrupt();
         }
         return cancelled.isDone() || interrupted ? Ending.CANCELLED : Ending.TIMED_OUT;
+    }
+
+    private static void awaitWithinLimit(Future<?> end, Process process, ProgramCall call)
+            throws InterruptedException, ExecutionException, TimeoutException {
+        Optional<Duration> used = Optional.empty();
+        while (true) {
+            try {
+                end.get(call.limit().time().toNanos(), TimeUnit.NANOSECONDS);
+                return;
+            } catch (TimeoutException e) {
+                Optional<Duration> now = process.info().totalCpuDuration();
+                if (!call.limit().idle() || now.equals(used)) {
+                    throw e;
+                }
+                used = now;
+                call.cancellation().progressed();
+            }
+        }
     }
 
     /** Ends a process and what it started: SIGTERM, after the grace time SIGKILL. */

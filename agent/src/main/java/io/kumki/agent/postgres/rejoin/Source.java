@@ -208,6 +208,22 @@ public final class Source {
         }
     }
 
+    /**
+     * Makes the server write one WAL record. A rewound standby must replay up to the source's
+     * insert position. At the start of a page, that position is past the last record, so an idle
+     * source would keep the standby waiting.
+     */
+    public void writeRecord() {
+        try (Connection connection =
+                PgConnections.open(target(rewindRole(), "rewind"), STATEMENT_LIMIT)) {
+            PgConnections.rows(connection, "SELECT pg_catalog.txid_current()");
+        } catch (SQLException e) {
+            LOG.atInfo()
+                    .addKeyValue("error", e.getMessage())
+                    .log("the rewound standby may have to wait for the primary's next write");
+        }
+    }
+
     private int checkpointedTimeline() throws SQLException {
         try (Connection connection =
                 PgConnections.open(target(rewindRole(), "rewind"), STATEMENT_LIMIT)) {

@@ -67,6 +67,9 @@ public record ProvenConfiguration(
         }
         last.keySet().removeAll(RecoverySettings.NAMES);
         last.remove("include");
+        if (!failed.containsKey(CitusPlugin.LIST)) {
+            last.remove(CitusPlugin.LIST, CitusPlugin.WITH_CITUS);
+        }
         last.entrySet().removeAll(installation.config().defaults().entrySet());
         SortedMap<String, String> parameters = new TreeMap<>(failed);
         SortedMap<String, ParameterChange> changes = new TreeMap<>();

@@ -108,6 +108,30 @@ class DistributedCommitsIT {
     }
 
     @Test
+    void aWorkerWithoutMetadataIsFinishedTooButNotMistakenForAnotherServer() throws SQLException {
+        prepare(1, true);
+        worker.sql("UPDATE pg_dist_local_group SET groupid = 0");
+        try {
+            assertThatThrownBy(this::pass)
+                    .as("a new, empty server")
+                    .hasMessageContaining("belongs to group 0");
+            coordinator.sql("UPDATE pg_dist_node SET hasmetadata = false");
+            worker.sql("INSERT INTO pg_dist_node VALUES (1)");
+            assertThatThrownBy(this::pass)
+                    .as("a coordinator")
+                    .hasMessageContaining("belongs to group 0");
+            worker.sql("DELETE FROM pg_dist_node");
+
+            pass();
+
+            assertThat(accounts()).isEqualTo("1");
+        } finally {
+            worker.sql("UPDATE pg_dist_local_group SET groupid = 1");
+            coordinator.sql("UPDATE pg_dist_node SET hasmetadata = true");
+        }
+    }
+
+    @Test
     void aPartWaitsForItsProcessEvenIfCitusDoesNotListIt() throws SQLException {
         try (Connection session = connect(coordinator)) {
             session.setAutoCommit(false);

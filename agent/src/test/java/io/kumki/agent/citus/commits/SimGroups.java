@@ -182,7 +182,8 @@ final class SimGroups {
         }
         passes++;
         try {
-            CommitRecovery.run(new Log(origin, there), new Participant(there.group, there.name, 0));
+            CommitRecovery.run(
+                    new Log(origin, there), new Participant(there.group, there.name, 0, true));
         } catch (SQLException e) {
             note(origin, "gives up: " + e.getMessage());
         } finally {
@@ -245,7 +246,7 @@ final class SimGroups {
 
         @Override
         public List<Participant> participants() {
-            return List.of(new Participant(there.group, there.name, 0));
+            return List.of(new Participant(there.group, there.name, 0, true));
         }
 
         @Override

@@ -38,6 +38,8 @@ class CitusParametersTest {
                         Map.of(
                                 "max_prepared_transactions",
                                 "9",
+                                "output_plugin_libraries",
+                                "wal2json",
                                 "unix_socket_directories",
                                 "., /run"));
 
@@ -45,6 +47,7 @@ class CitusParametersTest {
 
         assertThat(parameters)
                 .containsEntry("max_prepared_transactions", "9")
+                .containsEntry("output_plugin_libraries", "wal2json, citus")
                 .containsEntry("citus.local_hostname", "/run");
     }
 }

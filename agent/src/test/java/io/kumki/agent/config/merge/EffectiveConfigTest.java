@@ -23,15 +23,26 @@ class EffectiveConfigTest {
         assertThat(merge("", "").postgres().parameters())
                 .isEqualTo(
                         Map.of(
-                                "max_connections", "100",
-                                "max_wal_senders", "10",
-                                "max_replication_slots", "10",
-                                "max_worker_processes", "8",
-                                "max_prepared_transactions", "0",
-                                "wal_level", "hot_standby",
-                                "wal_log_hints", "on",
-                                "track_commit_timestamp", "off",
-                                "hot_standby", "on"));
+                                "kumki.namespace",
+                                "/service/",
+                                "max_connections",
+                                "100",
+                                "max_wal_senders",
+                                "10",
+                                "max_replication_slots",
+                                "10",
+                                "max_worker_processes",
+                                "8",
+                                "max_prepared_transactions",
+                                "0",
+                                "wal_level",
+                                "hot_standby",
+                                "wal_log_hints",
+                                "on",
+                                "track_commit_timestamp",
+                                "off",
+                                "hot_standby",
+                                "on"));
     }
 
     @Test

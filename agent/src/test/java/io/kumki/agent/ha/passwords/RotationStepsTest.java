@@ -76,7 +76,11 @@ class RotationStepsTest {
         return new RotationSteps(
                 member.get(),
                 run,
-                new JobFacts<>(Optional.empty(), Map.of(), Situations.NOW - took.toNanos()),
+                new JobFacts<>(
+                        Optional.empty(),
+                        Map.of(),
+                        Situations.NOW - took.toNanos(),
+                        Situations.NOW),
                 true);
     }
 }

@@ -164,7 +164,7 @@ public class RestoreDecisionsTest {
         }
 
         RestoreFacts facts() {
-            return new RestoreFacts(disk, new JobFacts<>(running, results, 0), "");
+            return new RestoreFacts(disk, new JobFacts<>(running, results, 0, 0), "");
         }
     }
 

@@ -84,7 +84,8 @@ class RollingOrderTest {
                 new RollingSteps(
                                 s,
                                 Runs.withLeader(s, run),
-                                new JobFacts<>(Optional.empty(), Map.of(), s.nowNanos()))
+                                new JobFacts<>(
+                                        Optional.empty(), Map.of(), s.nowNanos(), s.nowNanos()))
                         .next();
 
         assertThat(next.map(ProcedureRun::detail).orElse("waits")).startsWith(expected);

@@ -18,6 +18,7 @@ import io.kumki.dcs.cluster.MemberName;
 import io.kumki.dcs.cluster.ProcedureKind;
 import io.kumki.dcs.cluster.ProcedureRun;
 import io.kumki.dcs.cluster.ProcedureState;
+import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -38,6 +39,8 @@ public class UpgradeDecisionsTest {
     static final class Given {
         Situation s;
         UpgradeDisk disk = UpgradeDisk.CLEAN;
+        Duration took = Duration.ZERO;
+        Duration idle = Duration.ZERO;
         final Map<UpgradeJob, JobFacts.Ended> ended = new TreeMap<>();
 
         Given(Situations situation) {
@@ -97,6 +100,12 @@ public class UpgradeDecisionsTest {
                             stage));
         }
 
+        Given after(int minutes, int idleMinutes) {
+            took = Duration.ofMinutes(minutes);
+            idle = Duration.ofMinutes(idleMinutes);
+            return this;
+        }
+
         Given withUndoneData() {
             return with(
                     new MajorUpgrade(
@@ -131,7 +140,13 @@ public class UpgradeDecisionsTest {
 
         UpgradeFacts facts() {
             return new UpgradeFacts(
-                    disk, new JobFacts<>(Optional.empty(), ended, s.nowNanos()), false);
+                    disk,
+                    new JobFacts<>(
+                            Optional.empty(),
+                            ended,
+                            s.nowNanos() - took.toNanos(),
+                            s.nowNanos() - idle.toNanos()),
+                    false);
         }
 
         Situation situation() {
@@ -185,6 +200,21 @@ public class UpgradeDecisionsTest {
                         new Given(stoppedLeader())
                                 .at(UpgradeJob.LINK, "n1", "n3")
                                 .linked(Stage.TOUCHED),
+                        "waits"),
+                new Row(
+                        "a standby links for as long as it makes progress",
+                        new Given(stoppedStandby()).at(UpgradeJob.LINK, "n1").after(60, 9),
+                        "waits LINK"),
+                new Row(
+                        "a standby that makes no progress gives up",
+                        new Given(stoppedStandby()).at(UpgradeJob.LINK, "n1").after(60, 11),
+                        "waits FAILED"),
+                new Row(
+                        "the leader waits for a standby that links",
+                        new Given(stoppedLeader())
+                                .at(UpgradeJob.LINK, "n1")
+                                .linked(Stage.TOUCHED)
+                                .after(60, 60),
                         "waits"),
                 new Row(
                         "the commit",

@@ -52,6 +52,23 @@ class ProgramsTest {
     }
 
     @Test
+    void aLimitOnIdleTimeEndsOnlyAProgramThatDoesNothing() {
+        Duration limit = Duration.ofMillis(500);
+        Cancellation busy = new Cancellation();
+
+        ProgramRun works =
+                Programs.run(
+                        ProgramCall.of(List.of("bash", "-c", "until ((SECONDS > 2)); do :; done"))
+                                .idleAtMost(limit)
+                                .cancelledBy(busy));
+        ProgramRun sleeps = Programs.run(shell("exec sleep 600").idleAtMost(limit));
+
+        assertThat(works.succeeded()).isTrue();
+        assertThat(busy.progress()).isPositive();
+        assertThat(sleeps.ending()).isEqualTo(Ending.TIMED_OUT);
+    }
+
+    @Test
     void endsACancelledProgramWithItsChildren() throws InterruptedException {
         Cancellation cancellation = new Cancellation();
         Thread canceller =

@@ -6,7 +6,7 @@ CREATE TABLE public.running (number bigint);
 CREATE TABLE public.password (text text);
 CREATE TABLE pg_catalog.pg_dist_local_group AS SELECT 0 AS groupid;
 CREATE TABLE pg_catalog.pg_dist_transaction (groupid int, gid text, outer_xid bigint DEFAULT 0);
-CREATE TABLE pg_catalog.pg_dist_node (groupid int, nodename text, nodeport int, noderole text DEFAULT 'primary', isactive bool DEFAULT true);
+CREATE TABLE pg_catalog.pg_dist_node (groupid int, nodename text, nodeport int, noderole text DEFAULT 'primary', isactive bool DEFAULT true, hasmetadata bool DEFAULT true);
 
 -- worker_query is true also where a distributed procedure or a shard move begins a commit.
 CREATE FUNCTION pg_catalog.get_all_active_transactions(OUT process_id int, OUT worker_query bool, OUT transaction_number bigint) RETURNS SETOF record LANGUAGE sql AS $$

@@ -210,7 +210,11 @@ public final class Rewind {
             try {
                 own.keep(programs, OwnFiles.Logs.MOVED);
                 old.mustBeDispensable();
-                return overwrite(dataDir, call, leader);
+                OperationResult result = overwrite(dataDir, call, leader);
+                if (result.done()) {
+                    source.writeRecord();
+                }
+                return result;
             } finally {
                 own.putBack();
             }

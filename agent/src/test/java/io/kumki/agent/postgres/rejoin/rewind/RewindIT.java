@@ -106,9 +106,16 @@ class RewindIT {
             ownFetchFindsAll(a, b, command);
             archived(a, archive);
             a.append("restore_command = '" + command + "'\n");
-
+            b.sql("SELECT pg_switch_wal()");
             assertThat(a.rewind().run(b.asUpstream(), NEVER))
                     .isInstanceOf(OperationResult.Done.class);
+            assertThat(
+                            b.ask(
+                                    "SELECT pg_current_wal_insert_lsn() > '"
+                                            + a.control().minRecoveryEnd()
+                                            + "'"))
+                    .as("an idle primary has a record beyond what the standby must replay")
+                    .isEqualTo("t");
             a.append("restore_command = ''\n");
             a.follow(b).start();
             Await.until("rows", () -> a.ask("SELECT n FROM public.t"), "2"::equals);
