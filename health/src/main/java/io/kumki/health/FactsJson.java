@@ -50,16 +50,6 @@ public final class FactsJson {
         return fields;
     }
 
-    /** The body of {@code GET /facts?losses=true}. */
-    public static Map<String, Object> writeLosses(List<Finding> losses) {
-        return Map.of("losses", losses.stream().map(FactsJson::write).toList());
-    }
-
-    /** Patroni and older agents report none. */
-    public static List<Finding> readLosses(JsonNode body) {
-        return body.path("losses").valueStream().map(FactsJson::finding).toList();
-    }
-
     static Map<String, Object> write(Finding finding) {
         Map<String, String> effects = new LinkedHashMap<>();
         finding.effects()

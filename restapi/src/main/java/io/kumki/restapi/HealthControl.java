@@ -1,10 +1,9 @@
 package io.kumki.restapi;
 
-import io.kumki.health.Finding;
+import io.kumki.health.LossFacts;
 import io.kumki.health.MemberFacts;
 import io.kumki.health.Verdict;
 import io.vertx.core.Future;
-import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 
@@ -28,8 +27,8 @@ public interface HealthControl {
     /** What only this member can report. */
     Future<MemberFacts> facts(Freshness freshness);
 
-    /** What a change of leader would lose, if this member runs the primary. */
-    Future<List<Finding>> losses();
+    /** What only this member has, if it runs the primary. */
+    Future<LossFacts> losses();
 
     /** The last verdict, from memory, if it is recent. Starts the next check if one is due. */
     Optional<Verdict> sample();

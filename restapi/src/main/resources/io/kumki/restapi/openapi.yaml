@@ -1031,6 +1031,7 @@ paths:
                 type: object
                 properties:
                   losses: {type: array, items: {$ref: '#/components/schemas/HealthFinding'}, description: what a change of leader would lose}
+                  logical_slots: {type: object, additionalProperties: {type: string}, description: the database of each logical slot}
                   parameters: {type: object, additionalProperties: {type: string}}
                   slots: {type: array, items: {type: object, additionalProperties: true}}
                   archiver_fails_on: {type: string}
@@ -1656,7 +1657,7 @@ components:
     Losses:
       name: losses
       in: query
-      description: With any value the answer has only the field losses
+      description: With any value the answer has only the fields losses and logical_slots
       schema: {type: string}
     LastEventId:
       name: Last-Event-ID

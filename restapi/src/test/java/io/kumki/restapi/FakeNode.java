@@ -11,7 +11,7 @@ import io.kumki.dcs.cluster.Member;
 import io.kumki.dcs.cluster.MemberName;
 import io.kumki.dcs.cluster.ProcedureState;
 import io.kumki.dcs.cluster.ScheduledRestart;
-import io.kumki.health.Finding;
+import io.kumki.health.LossFacts;
 import io.kumki.health.MemberFacts;
 import io.kumki.health.TransactionAges;
 import io.kumki.health.Verdict;
@@ -179,8 +179,8 @@ public final class FakeNode implements NodeView, NodeControl {
                     }
 
                     @Override
-                    public Future<List<Finding>> losses() {
-                        return Future.succeededFuture(verdict.findings());
+                    public Future<LossFacts> losses() {
+                        return Future.succeededFuture(LossFacts.NONE);
                     }
 
                     @Override

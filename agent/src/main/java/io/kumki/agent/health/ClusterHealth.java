@@ -10,6 +10,7 @@ import io.kumki.dcs.cluster.Member;
 import io.kumki.health.Evidence;
 import io.kumki.health.FactsJson;
 import io.kumki.health.Finding;
+import io.kumki.health.LossFacts;
 import io.kumki.health.MemberFacts;
 import io.kumki.health.Report;
 import io.kumki.health.ServerFacts;
@@ -61,7 +62,7 @@ public final class ClusterHealth implements HealthControl, Evidence.Members {
     private final SharedWork<Examination> examinations;
     private final SharedWork<MemberFacts> facts;
     private final SharedWork<MemberFacts> newFacts;
-    private final SharedWork<List<Finding>> losses;
+    private final SharedWork<LossFacts> losses;
 
     public ClusterHealth(OperatorStore store, HttpPeers peers, LoopClock clock, LocalFacts local) {
         this.store = store;
@@ -174,7 +175,7 @@ public final class ClusterHealth implements HealthControl, Evidence.Members {
     }
 
     @Override
-    public Future<List<Finding>> losses() {
+    public Future<LossFacts> losses() {
         return losses.get(Duration.ZERO);
     }
 

@@ -16,6 +16,7 @@ import io.kumki.health.CertificateChecks;
 import io.kumki.health.FencingCheck;
 import io.kumki.health.Finding;
 import io.kumki.health.Finding.Check;
+import io.kumki.health.LossFacts;
 import io.kumki.health.MemberFacts;
 import io.kumki.health.OwnEvidence;
 import io.kumki.health.Question;
@@ -145,15 +146,17 @@ public final class LocalFacts {
     }
 
     /** Blocks. A standby has none. */
-    List<Finding> losses() throws SQLException {
+    LossFacts losses() throws SQLException {
         try (Connection connection = connect()) {
             if (!isPrimary(connection)) {
-                return List.of();
+                return LossFacts.NONE;
             }
-            return Stream.concat(
-                            lostSlots(connection).stream(),
-                            Losses.ofUnloggedTables(connection, postgres.get()).stream())
-                    .toList();
+            return new LossFacts(
+                    Stream.concat(
+                                    lostSlots(connection).stream(),
+                                    Losses.ofUnloggedTables(connection, postgres.get()).stream())
+                            .toList(),
+                    Losses.logicalSlots(connection));
         }
     }
 

@@ -15,6 +15,8 @@ import java.sql.Connection;
 import java.sql.SQLException;
 import java.time.Duration;
 import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
 
 /** What only the primary has, so that a change of leader loses it. Calls block. */
 final class Losses {
@@ -57,6 +59,17 @@ final class Losses {
                         .note(problem + ": " + tables, UnloggedTables.REMEDY + ".")
                         .withCode(UnloggedTables.CODE)
                         .openly(problem));
+    }
+
+    /** The database of each. */
+    static Map<String, String> logicalSlots(Connection primary) throws SQLException {
+        Map<String, String> slots = new TreeMap<>();
+        Sql.rows(
+                        primary,
+                        row -> Map.entry(row.getString(1), row.getString(2)),
+                        "SELECT slot_name, database FROM pg_replication_slots WHERE slot_type = 'logical' AND NOT temporary")
+                .forEach(slot -> slots.put(slot.getKey(), slot.getValue()));
+        return slots;
     }
 
     /** A slot in {@code ignore_slots} is known to the operator, so it is only a note. */

@@ -43,6 +43,7 @@ class DumpIT {
                 .containsPattern("kumki_dump_nothing_matches\\S* 1");
         assertThat(ctl.exits(2, "doctor --skip sql")).contains("matches no database");
         createShop();
+        LivedIn lived = new LivedIn(leader);
         leader.execute("CHECKPOINT"); // or the base backup waits for a slow one
         startAndAwaitDumps(standby);
         String file = dumpIn(ctl.exits(0, "dump list"));
@@ -59,6 +60,28 @@ class DumpIT {
         aLateStandbyDumpsFromTheLeader();
         aDumpHasTheRowsOfUnloggedTables();
         errorsThatLoseNoRowsCanBeSkipped();
+        aLivedInDatabaseComesBack(lived);
+    }
+
+    private void aLivedInDatabaseComesBack(LivedIn lived) throws Exception {
+        String file =
+                Pattern.compile("Bob\\S+\\.dump")
+                        .matcher(ctl.exits(0, "dump run"))
+                        .results()
+                        .findFirst()
+                        .orElseThrow()
+                        .group();
+
+        ctl.exits(0, "dump load --force", file, "second");
+        lived.assertCopy("second", leader, List.of("slot lived_feed", "prepared payment"));
+
+        assertThat(ctl.exits(1, "dump load --force", file, LivedIn.DATABASE))
+                .contains("prepared transaction");
+        lived.commitPrepared(leader);
+        assertThat(ctl.exits(0, "dump load --force", file, LivedIn.DATABASE))
+                .contains(LivedIn.SLOT_WARNING);
+        // the dump is older than the payment
+        lived.assertAfter("a load", leader, List.of("slot lived_feed", "rows of payments"));
     }
 
     private void errorsThatLoseNoRowsCanBeSkipped() throws Exception {
@@ -163,8 +186,8 @@ class DumpIT {
 
     private void startAndAwaitDumps(TestNode node) {
         node.writeConfig(
-                cluster.yaml(node)
-                        + "\ndumps: {directory: %s/dumps, filter: prod, interval_minutes: 999999, keep_last: 1, keep_daily: 0}\n"
+                LivedIn.withTablespace(cluster.yaml(node), node)
+                        + "\ndumps: {directory: %s/dumps, filter: \"'s\", interval_minutes: 999999, keep_last: 1, keep_daily: 0}\n"
                                 .formatted(node.dir));
         node.start();
         Await.until(

@@ -41,8 +41,8 @@ class NewestVersionsIT {
     @Test
     void upgradesFailsOverAndRestores() throws Exception {
         try (cluster) {
-            start();
-            upgradesAndUndoesIt();
+            LivedIn lived = start();
+            upgradesAndUndoesIt(lived);
             try (clients) {
                 addsASlotWhosePluginMustBeAdmitted();
                 clients.start();
@@ -51,10 +51,11 @@ class NewestVersionsIT {
                 failsOverAndRewinds();
             }
             restoresToATime();
+            lived.assertUnchangedAfter("an upgrade, a failover and a restore", leader());
         }
     }
 
-    private void start() throws Exception {
+    private LivedIn start() throws Exception {
         // the agent finds the new version's programs beside the old ones
         Path programs = Files.createDirectory(cluster.home().resolve("programs"));
         Files.createSymbolicLink(
@@ -67,34 +68,42 @@ class NewestVersionsIT {
                             "PATH",
                             NewestPrograms.PGBACKREST.getParent() + ":" + System.getenv("PATH")));
             node.writeConfig(
-                    TestRepository.withBackups(cluster.yaml(node), node)
-                            .replace(InstalledPostgres.BIN, programs + "/" + OLD + "/bin")
-                            .replaceFirst("( *)max_connections: 50", "$0\n$1wal_level: logical"));
+                    TestRepository.withBackups(LivedIn.withParameters(cluster.yaml(node)), node)
+                            .replace(InstalledPostgres.BIN, programs + "/" + OLD + "/bin"));
             // on a busy machine, a short transaction can take seconds
             poolers.enable(
                     node,
                     "program: " + NewestPrograms.PGBOUNCER,
                     "hold_timeout: 60",
                     "drain_timeout: 10");
-            node.start();
-            leader();
         }
+        cluster.nodes.getFirst().start();
+        LivedIn lived = new LivedIn(leader());
+        cluster.others(leader()).forEach(TestNode::start);
         cluster.awaitHealthy();
         poolers.createApplication();
         try (Connection owner = TestPoolers.connect(leader().pgPort, "app", "postgres", "")) {
             TestPoolers.query(owner, Files.readString(PooledWriter.SCRIPTS.resolve("schema.sql")));
         }
         awaitBackupOf(OLD);
+        return lived;
     }
 
-    private void upgradesAndUndoesIt() throws Exception {
+    private void upgradesAndUndoesIt(LivedIn lived) throws Exception {
+        assertThat(ctl.exits(1, "upgrade --check --to=" + NEW)).contains("'payment' is prepared");
+        lived.commitPrepared(leader());
+        lived.consume(leader());
+
         ctl.exits(0, "upgrade --force --reserve=n3 --to=" + NEW);
         awaitBackupOf(NEW);
+        lived.assertUnchangedAfter("a major upgrade", leader());
         RealClients.query(leader(), "app", "DELETE FROM years");
 
-        ctl.exits(0, "upgrade --force --undo");
+        assertThat(ctl.exits(0, "upgrade --force --undo"))
+                .contains(LivedIn.UNLOGGED_WARNING, LivedIn.SLOT_WARNING);
 
         awaitAllOn(OLD, "64");
+        lived.assertAfter("its undo", leader(), LivedIn.ONLY_ON_THE_PRIMARY);
         assertThat(RealClients.query(leader(), "app", "TABLE years")).isEqualTo("2000");
         awaitBackupOf(OLD);
     }

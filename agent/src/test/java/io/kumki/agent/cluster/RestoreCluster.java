@@ -9,6 +9,7 @@ import java.time.Duration;
 import java.time.Instant;
 import java.util.Set;
 import java.util.concurrent.FutureTask;
+import java.util.function.UnaryOperator;
 
 /** A synchronous cluster with a backup, and with rows 1 and 2 around {@link #between}. */
 final class RestoreCluster implements AutoCloseable {
@@ -20,6 +21,7 @@ final class RestoreCluster implements AutoCloseable {
     final InProcessCtl ctl;
     String between = "";
     private Set<UserSettings> layout = Set.of();
+    private UnaryOperator<String> edit = UnaryOperator.identity();
 
     RestoreCluster(int nodes, String dcs) {
         this(nodes, 20, dcs);
@@ -42,9 +44,21 @@ final class RestoreCluster implements AutoCloseable {
         start();
     }
 
+    LivedIn startLivedIn() throws Exception {
+        edit = LivedIn::withParameters;
+        start(leader);
+        LivedIn lived = new LivedIn(cluster.awaitLeader(LIMIT));
+        startTheRest();
+        return lived;
+    }
+
     void start() throws Exception {
         start(leader);
         cluster.awaitLeader(LIMIT);
+        startTheRest();
+    }
+
+    private void startTheRest() throws Exception {
         for (TestNode node : cluster.others(leader)) {
             start(node);
         }
@@ -63,7 +77,8 @@ final class RestoreCluster implements AutoCloseable {
     private void start(TestNode node) throws IOException {
         node.writeConfig(
                 TestRepository.withBackups(
-                        UserSettings.applied(layout, cluster.yaml(node), node.dir), node));
+                        UserSettings.applied(layout, edit.apply(cluster.yaml(node)), node.dir),
+                        node));
         node.start();
     }
 

@@ -12,12 +12,16 @@ class RestoreIT {
     @Test
     void aRestoreBringsBackTheFirstRowOnAllMembersAndItsUndoBoth() throws Exception {
         try (RestoreCluster shop = new RestoreCluster(3, "")) {
-            shop.start();
+            LivedIn lived = shop.startLivedIn();
 
             assertThat(shop.restore(0, "--to-time", shop.between))
-                    .contains("newest possible time", "The last restored transaction ended at");
-
+                    .contains(
+                            "newest possible time",
+                            "The last restored transaction ended at",
+                            LivedIn.UNLOGGED_WARNING,
+                            LivedIn.SLOT_WARNING);
             shop.awaitRows("1");
+            lived.assertAfter("a restore", shop.leader, LivedIn.ONLY_ON_THE_PRIMARY);
             shop.awaitSynchronous();
             shop.leader.execute("INSERT INTO public.orders VALUES (3)");
             shop.awaitRows("1,3");

@@ -3,6 +3,7 @@ package io.kumki.agent.cluster;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.kumki.agent.postgres.InstalledPostgres;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.sql.Connection;
@@ -10,14 +11,15 @@ import java.sql.SQLException;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.concurrent.FutureTask;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /**
- * A password rotation and rolling restarts in a synchronous cluster, under pgbench through the
- * poolers.
+ * An adoption, a password rotation and rolling restarts in a synchronous cluster, under pgbench
+ * through the poolers.
  */
 @Tag("smoke")
 class RoutineIT {
@@ -40,12 +42,15 @@ class RoutineIT {
 
     @Test
     void noClientNotices() throws Exception {
-        start();
+        LivedIn shop = start();
         long rows;
         try (Pgbench load = poolers.pgbench(2)) {
             refusesDifferentPasswords();
             rotates();
+            shop.assertUnchangedAfter("a password rotation", first);
             raisesLimit();
+            shop.assertAfter(
+                    "a switchover", cluster.awaitLeader(LIMIT), LivedIn.ONLY_ON_THE_PRIMARY);
             raisesAndLowersLimits();
             stopsAtRefusedValue();
             rows = load.finish().assertNoClientNoticed().transactions();
@@ -57,10 +62,11 @@ class RoutineIT {
         }
     }
 
-    private void start() throws Exception {
+    private LivedIn start() throws Exception {
+        LivedIn shop = livesWithoutAnAgent();
         for (TestNode node : cluster.nodes) {
             node.writeConfig(
-                    cluster.yaml(node)
+                    LivedIn.withTablespace(cluster.yaml(node), node)
                             .replaceAll(
                                     "username: (postgres|rewinder),",
                                     "$0 next_password: " + NEXT + ",")
@@ -78,6 +84,55 @@ class RoutineIT {
         }
         cluster.awaitHealthy();
         poolers.createApplication();
+        shop.assertUnchangedAfter("an adoption", first);
+        assertThat(first.json("/config").toString()).doesNotContain("Secr3t");
+        ctl(0, "restart it n1");
+        cluster.awaitHealthy();
+        shop.assertUnchangedAfter("a restart", first);
+        return shop;
+    }
+
+    /** The first member's data comes from a plain server, which is then stopped. */
+    private LivedIn livesWithoutAnAgent() throws Exception {
+        UserSettings.prepare(Set.of(UserSettings.TABLESPACE), first);
+        Path password = Files.writeString(first.dir.resolve("password"), TestNode.PASSWORD);
+        program(
+                "initdb",
+                "--no-sync",
+                "--data-checksums",
+                "--encoding=UTF8",
+                "--auth=scram-sha-256",
+                "--username=postgres",
+                "--pwfile=" + password);
+        program(
+                "pg_ctl",
+                "start",
+                "--log=" + first.dir.resolve("plain.log"),
+                "-o",
+                "-F -k '' -c wal_level=logical -c max_prepared_transactions=2 -c max_connections=50 -p "
+                        + first.pgPort);
+        try {
+            first.execute("CREATE TABLESPACE space LOCATION '" + first.dir.resolve("space") + "'");
+            first.execute(
+                    "CREATE ROLE replicator LOGIN REPLICATION PASSWORD '%1$s'; CREATE ROLE rewinder LOGIN PASSWORD '%1$s'"
+                            .formatted(TestNode.PASSWORD));
+            return new LivedIn(first);
+        } finally {
+            program("pg_ctl", "stop");
+        }
+    }
+
+    private void program(String name, String... arguments) {
+        Programs.Result result =
+                Programs.run(
+                        LIMIT,
+                        Programs.with(
+                                List.of(
+                                        "env",
+                                        "PGDATA=" + first.data(),
+                                        InstalledPostgres.BIN + "/" + name),
+                                arguments));
+        assertThat(result.exitCode()).as(result.output()).isZero();
     }
 
     private void refusesDifferentPasswords() throws Exception {
@@ -129,6 +184,8 @@ class RoutineIT {
         ctl(0, "edit-config -p max_connections=60");
         assertThat(ctl(0, "restart --rolling"))
                 .contains(
+                        LivedIn.UNLOGGED_WARNING,
+                        LivedIn.SLOT_WARNING,
                         "max_connections: 50 -> 60",
                         "Switching over from n1",
                         "Restarted n1, n2, n3");

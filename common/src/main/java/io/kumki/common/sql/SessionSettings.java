@@ -84,6 +84,17 @@ public final class SessionSettings {
     }
 
     /**
+     * More start-up options, for a superuser that knows the server's version. Without them, a
+     * time-out could end the session before its first query.
+     */
+    public static String atSuperusersLogin(int major) {
+        return timeouts(major).stream()
+                        .map(name -> " -c " + name + "=0")
+                        .collect(Collectors.joining())
+                + (hasLoginTriggers(major) ? NO_TRIGGERS : "");
+    }
+
+    /**
      * The query that sets the rest. Only a superuser may keep out of the statistics.
      *
      * @param major of the server

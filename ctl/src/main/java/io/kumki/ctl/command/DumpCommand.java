@@ -109,12 +109,7 @@ final class DumpCommand extends CtlCommand {
         @Override
         int run(String cluster, ClusterDumps dumps) {
             Member holder = dumps.holderOf(file);
-            for (String slot : dumps.slotsOf(database)) {
-                print(
-                        "The logical slot "
-                                + slot
-                                + " will count as lost, and its consumer will need a new copy of the data.");
-            }
+            dumps.warnOfSlotsIn(database);
             if (!force) {
                 print(
                         "If the database "

@@ -1,6 +1,7 @@
 package io.kumki.ctl.command;
 
 import io.kumki.ctl.console.CtlException;
+import io.kumki.ctl.doctor.LossWarnings;
 import io.kumki.ctl.procedure.ProcedureClient;
 import io.kumki.ctl.procedure.ProcedureFlow;
 import io.kumki.ctl.session.ClusterAccess;
@@ -90,6 +91,9 @@ final class UpgradeCommand extends CtlCommand {
                             return DONE;
                         });
             } else if (undo || confirm) {
+                if (undo) {
+                    new LossWarnings(session()).ofReplacedData(cluster.read());
+                }
                 client.run(
                         undo ? ProcedureKind.UPGRADE_UNDO : ProcedureKind.UPGRADE_CONFIRM,
                         Map.of(),

@@ -5,12 +5,13 @@ import io.kumki.ctl.rest.ApiUnreachableException;
 import io.kumki.ctl.rest.MemberApi;
 import io.kumki.ctl.session.Session;
 import io.kumki.dcs.cluster.ClusterView;
-import io.kumki.dcs.cluster.Member;
-import io.kumki.health.FactsJson;
 import io.kumki.health.Finding;
+import io.kumki.health.LossFacts;
 import io.kumki.health.UnloggedTables;
+import java.util.List;
+import java.util.Map;
 import java.util.Optional;
-import java.util.function.Predicate;
+import java.util.stream.Stream;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -23,39 +24,65 @@ public record LossWarnings(Session session) {
     private static final Logger LOG = LoggerFactory.getLogger(LossWarnings.class);
 
     public void ofLeaderChange(ClusterView view) {
-        view.leaderMember()
-                .filter(_ -> view.members().size() > 1)
-                .ifPresent(leader -> print(leader, _ -> true));
+        if (view.members().size() > 1) {
+            ask(view).ofLeaderChange().forEach(this::print);
+        }
     }
 
-    public void ofRestore(ClusterView view) {
-        view.leaderMember()
-                .ifPresent(leader ->
-                        print(
-                                leader,
-                                loss -> loss.code().equals(Optional.of(UnloggedTables.CODE))));
+    /** For a restore, and for the undo of a restore or an upgrade. */
+    public void ofReplacedData(ClusterView view) {
+        LossFacts losses = ask(view);
+        losses.ofLeaderChange().stream()
+                .filter(loss -> loss.code().equals(Optional.of(UnloggedTables.CODE)))
+                .forEach(this::print);
+        losses.logicalSlots().keySet().forEach(this::printSlot);
     }
 
-    private void print(Member leader, Predicate<Finding> applies) {
+    /**
+     * @param listed the permanent slots in that database, which an older leader doesn't report
+     */
+    public void ofReplacedDatabase(ClusterView view, String database, List<String> listed) {
+        Stream.concat(
+                        listed.stream(),
+                        ask(view).logicalSlots().entrySet().stream()
+                                .filter(slot -> slot.getValue().equals(database))
+                                .map(Map.Entry::getKey))
+                .distinct()
+                .forEach(this::printSlot);
+    }
+
+    private void print(Finding loss) {
+        session.console().printError("Warning: " + loss.problem() + ". " + loss.remedy());
+    }
+
+    private void printSlot(String name) {
+        session.console()
+                .printError(
+                        "Warning: this loses the logical slot "
+                                + name
+                                + ". Its consumer will need a new copy of the data.");
+    }
+
+    private LossFacts ask(ClusterView view) {
+        if (view.leaderMember().isEmpty()) {
+            return LossFacts.NONE;
+        }
         try {
             ApiAnswer answer =
-                    session.api().send(leader, "GET", "facts?losses=true", null, MemberApi.PROBE);
-            if (answer.status() == 200) {
-                FactsJson.readLosses(answer.json()).stream()
-                        .filter(applies)
-                        .forEach(loss ->
-                                session.console()
-                                        .printError(
-                                                "Warning: "
-                                                        + loss.problem()
-                                                        + ". "
-                                                        + loss.remedy()));
-            }
+                    session.api()
+                            .send(
+                                    view.leaderMember().get(),
+                                    "GET",
+                                    "facts?losses=true",
+                                    null,
+                                    MemberApi.PROBE);
+            return answer.status() == 200 ? LossFacts.parse(answer.json()) : LossFacts.NONE;
         } catch (ApiUnreachableException e) {
             // the command itself reports a leader that is down
             LOG.atDebug()
                     .addKeyValue("error", e.getMessage())
                     .log("can't ask the leader what would be lost");
+            return LossFacts.NONE;
         }
     }
 }

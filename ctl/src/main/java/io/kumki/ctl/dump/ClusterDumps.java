@@ -3,6 +3,7 @@ package io.kumki.ctl.dump;
 import com.fasterxml.jackson.databind.JsonNode;
 import io.kumki.ctl.console.CtlException;
 import io.kumki.ctl.console.Progress;
+import io.kumki.ctl.doctor.LossWarnings;
 import io.kumki.ctl.members.Reports;
 import io.kumki.ctl.output.Column;
 import io.kumki.ctl.output.OutputFormat;
@@ -72,7 +73,7 @@ public final class ClusterDumps {
     }
 
     /** The permanent logical slots of that database. */
-    public List<String> slotsOf(String database) {
+    private List<String> slotsOf(String database) {
         if (!(view.config().map(config -> config.values().get("slots")).orElse(null)
                 instanceof Map<?, ?> slots)) {
             return List.of();
@@ -84,6 +85,10 @@ public final class ClusterDumps {
                 .map(slot -> String.valueOf(slot.getKey()))
                 .sorted()
                 .toList();
+    }
+
+    public void warnOfSlotsIn(String database) {
+        new LossWarnings(session).ofReplacedDatabase(view, database, slotsOf(database));
     }
 
     /** Whether every member has answered so far. */

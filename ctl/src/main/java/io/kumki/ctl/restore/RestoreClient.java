@@ -84,7 +84,7 @@ public record RestoreClient(Session session, ClusterAccess cluster, ProcedureFlo
                                 .forEach((name, report) ->
                                         flow().printReport(name, report.ok(), report.text())));
         ProcedureFlow.allowed(() -> new GroupRestores(views()).start(number));
-        views().values().forEach(new LossWarnings(session)::ofRestore);
+        views().values().forEach(new LossWarnings(session)::ofReplacedData);
         print(plan.effect());
     }
 

@@ -18,7 +18,7 @@ record VerdictHandler(NodeView view) {
 
     Future<Answer> facts(Endpoint.Call call) {
         if (call.query().get("losses").isPresent()) {
-            return health().losses().map(losses -> Answer.json(200, FactsJson.writeLosses(losses)));
+            return health().losses().map(losses -> Answer.json(200, losses.toJson()));
         }
         Freshness freshness =
                 call.query().get("fresh").isPresent() ? Freshness.NEW : Freshness.RECENT;

@@ -60,7 +60,7 @@ public final class PgConnections {
      *
      * @param hosts one host, or several with commas between
      * @param superusersData if the role is the superuser, the local data directory. Its version
-     *     shows whether the login can turn login triggers off
+     *     shows which settings the login can have
      */
     public record Target(
             String hosts,
@@ -274,10 +274,12 @@ public final class PgConnections {
     private static Connection connect(Target target, Properties properties, Duration limit)
             throws SQLException {
         String options = SessionSettings.atLogin(limit.toMillis());
-        if (SessionSettings.hasLoginTriggers(
-                target.superusersData().map(DataDirectories::major).orElse(0))) {
+        String newer =
+                SessionSettings.atSuperusersLogin(
+                        target.superusersData().map(DataDirectories::major).orElse(0));
+        if (!newer.isEmpty()) {
             try {
-                properties.setProperty("options", options + SessionSettings.NO_TRIGGERS);
+                properties.setProperty("options", options + newer);
                 return connect(target, properties);
             } catch (SQLException e) {
                 // another Citus group may have an older version
