@@ -1,6 +1,7 @@
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.List;
 
 /** What a node's agent uses of the machine, read from /proc. */
 record AgentUsage(LocalCluster.Node node) {
@@ -13,6 +14,21 @@ record AgentUsage(LocalCluster.Node node) {
             }
         }
         throw new IOException(proc("smaps_rollup") + " has no field " + field);
+    }
+
+    /** After a full collection. */
+    double liveHeapMegabytes(LocalCluster cluster) throws IOException, InterruptedException {
+        Path log = cluster.home.resolve("heap.log");
+        List<String> command =
+                List.of(
+                        System.getProperty("java.home") + "/bin/jcmd",
+                        Long.toString(node.agent().get().pid()),
+                        "GC.class_histogram");
+        if (cluster.run(log, command).waitFor() != 0) {
+            throw new IOException("jcmd failed; see " + log);
+        }
+        String total = Files.readAllLines(log).getLast();
+        return Double.parseDouble(total.substring(total.lastIndexOf(' ') + 1)) / (1 << 20);
     }
 
     long threads() throws IOException {

@@ -25,6 +25,8 @@ import java.util.Set;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.BooleanSupplier;
+import java.util.stream.Collectors;
+import java.util.stream.IntStream;
 import java.util.stream.Stream;
 
 /**
@@ -44,7 +46,8 @@ final class LocalCluster implements AutoCloseable {
     private final HttpClient http =
             HttpClient.newBuilder().connectTimeout(Duration.ofSeconds(1)).build();
     private final ObjectMapper json = new ObjectMapper();
-    private Process etcd;
+    private final List<Process> etcd = new ArrayList<>();
+    int etcdMembers = 1;
     int etcdPort;
 
     /** The agent, relative to the distribution. */
@@ -111,24 +114,32 @@ final class LocalCluster implements AutoCloseable {
     void startEtcd() throws IOException {
         etcdPort = port(2379);
         int peerPort = port(2380);
-        Path dir = home.resolve("etcd");
-        Files.createDirectories(dir);
+        Path dir = Files.createDirectories(home.resolve("etcd"));
         own(dir);
-        String client = "http://127.0.0.1:" + etcdPort;
-        String peer = "http://127.0.0.1:" + peerPort;
-        etcd =
-                run(
-                        dir.resolve("etcd.log"),
-                        List.of(
-                                "etcd",
-                                "--name=demo",
-                                "--data-dir=" + dir.resolve("data"),
-                                "--listen-client-urls=" + client,
-                                "--advertise-client-urls=" + client,
-                                "--listen-peer-urls=" + peer,
-                                "--initial-advertise-peer-urls=" + peer,
-                                "--initial-cluster=demo=" + peer));
-        await("etcd", Duration.ofSeconds(20), () -> status(client + "/health") == 200);
+        String peers =
+                IntStream.rangeClosed(1, etcdMembers)
+                        .mapToObj(i -> "demo%d=http://127.0.0.%1$d:%d".formatted(i, peerPort))
+                        .collect(Collectors.joining(","));
+        for (int i = 1; i <= etcdMembers; i++) {
+            String client = "http://127.0.0." + i + ":" + etcdPort;
+            String peer = "http://127.0.0." + i + ":" + peerPort;
+            etcd.add(
+                    run(
+                            dir.resolve("etcd.log"),
+                            List.of(
+                                    "etcd",
+                                    "--name=demo" + i,
+                                    "--data-dir=" + dir.resolve("data" + i),
+                                    "--listen-client-urls=" + client,
+                                    "--advertise-client-urls=" + client,
+                                    "--listen-peer-urls=" + peer,
+                                    "--initial-advertise-peer-urls=" + peer,
+                                    "--initial-cluster=" + peers)));
+        }
+        await(
+                "etcd",
+                Duration.ofSeconds(20),
+                () -> status("http://127.0.0.1:" + etcdPort + "/health") == 200);
     }
 
     private Node startNode(String name, int preferredRest, int preferredPg) throws IOException {
@@ -272,7 +283,7 @@ final class LocalCluster implements AutoCloseable {
     /** Ends everything that was started; may be called twice. */
     @Override
     public synchronized void close() {
-        if (etcd == null) {
+        if (etcd.isEmpty()) {
             return;
         }
         for (Node node : nodes) {
@@ -284,11 +295,13 @@ final class LocalCluster implements AutoCloseable {
             }
             postmaster(node).ifPresent(pid -> kill("-QUIT", pid));
         }
-        terminate(etcd);
-        if (!waitFor(etcd, STOP_LIMIT)) {
-            etcd.destroyForcibly();
+        for (Process member : etcd) {
+            terminate(member);
+            if (!waitFor(member, STOP_LIMIT)) {
+                member.destroyForcibly();
+            }
         }
-        etcd = null;
+        etcd.clear();
     }
 
     private static void terminate(Process process) {

@@ -103,13 +103,9 @@ public class SizeBench {
                 (metric("kumki_loop_turn_seconds_sum") - seconds)
                         / (metric("kumki_loop_turn_seconds_count") - turns);
         double pss = agent.megabytes("Pss");
-        run(
-                System.getProperty("java.home") + "/bin/jcmd",
-                Long.toString(node.agent().get().pid()),
-                "GC.class_histogram");
-        String total = Files.readAllLines(cluster.home.resolve("programs.log")).getLast();
-        double liveBytes = Double.parseDouble(total.substring(total.lastIndexOf(' ') + 1));
-        Usage usage = new Usage(cpu * 1000 / ROUNDS, turn * 1000, liveBytes / (1 << 20), pss);
+
+        Usage usage =
+                new Usage(cpu * 1000 / ROUNDS, turn * 1000, agent.liveHeapMegabytes(cluster), pss);
         print(
                 "%s, configuration %,d bytes, file %,d bytes",
                 size, config(size).length(), Files.size(node.config()));
