@@ -28,7 +28,7 @@ public record ClusterClaim(PostgresConfig postgres) {
     /**
      * Call it before anything writes to the data directory.
      *
-     * @return whether the data has never belonged to a cluster, so that no other server has led
+     * @return whether the data belongs to no cluster yet, as in an adoption or a rename
      * @throws RefusedConfigException if it belongs to another one
      */
     public boolean check() throws RefusedConfigException {
@@ -44,7 +44,12 @@ public record ClusterClaim(PostgresConfig postgres) {
                 return true;
             }
             if (!isUnusedCopy()) {
-                compare(GeneratedConf.read(file()));
+                Map<String, String> recorded = GeneratedConf.read(file());
+                String scope = recorded.get(SCOPE);
+                if (scope == null) {
+                    return true;
+                }
+                compare(scope, recorded);
             }
             return false;
         } catch (IOException e) {
@@ -61,11 +66,7 @@ public record ClusterClaim(PostgresConfig postgres) {
                 || UnfinishedMarker.read(dataDir).isPresent();
     }
 
-    private void compare(Map<String, String> recorded) throws RefusedConfigException {
-        String scope = recorded.get(SCOPE);
-        if (scope == null) {
-            return;
-        }
+    private void compare(String scope, Map<String, String> recorded) throws RefusedConfigException {
         String wanted = postgres.parameters().getOrDefault(PostgresConfig.NAMESPACE, "");
         String namespace = recorded.getOrDefault(PostgresConfig.NAMESPACE, wanted);
         if (!scope.equals(postgres.clusterName())) {

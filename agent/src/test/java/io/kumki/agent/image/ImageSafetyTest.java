@@ -11,6 +11,7 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.attribute.PosixFilePermissions;
+import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -148,6 +149,18 @@ class ImageSafetyTest {
         EffectiveConfig restricted = merged("ALLOW_IP_RANGE=10.0.0.0/8", files);
         assertThat(restricted.postgres().parameters()).doesNotContainKeys("hba_file", "ident_file");
         assertThat(restricted.warnings()).anyMatch(text -> text.startsWith("hba_file is ignored"));
+    }
+
+    @Test
+    void accessRulesOfTheClusterThatTheImageHidesAreReported() throws Exception {
+        Map<String, Object> dynamic =
+                Map.of("postgresql", Map.of("pg_hba", List.of("host all all all reject")));
+
+        assertThat(EffectiveConfig.merge(container.node(MEMBER), dynamic).warnings())
+                .anyMatch(text ->
+                        text.startsWith(
+                                "postgresql.pg_hba of the dynamic configuration is ignored"));
+        assertThat(merged(MEMBER, Map.of()).warnings()).noneMatch(text -> text.contains("pg_hba"));
     }
 
     @Test

@@ -25,7 +25,7 @@ import java.util.TreeMap;
  * @param namesake what shows that another agent has this name, and came first
  * @param cluster the arguments that name this cluster in a {@code kumkictl} command
  * @param site its zone or data centre
- * @param newcomer its data had never belonged to a cluster when the agent started
+ * @param newcomer its data belonged to no cluster when the agent started
  */
 @RecordBuilder
 public record Self(
