@@ -11,6 +11,7 @@ import io.kumki.agent.postgres.programs.Cancellation;
 import io.kumki.agent.postgres.programs.ProgramCall;
 import io.kumki.agent.postgres.programs.ProgramRun;
 import io.kumki.agent.postgres.programs.Programs;
+import io.kumki.restapi.BackupControl.BackupType;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -18,6 +19,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.OptionalLong;
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -69,6 +71,26 @@ class BackupFilesIT {
             Files.delete(pg.home.resolve("repo/" + table + ending));
 
             assertThat(later.missingFile()).contains("the file " + table);
+        }
+    }
+
+    @Test
+    void aBackupOutlastsTheServersTimeOuts(@TempDir Path directory) throws IOException {
+        try (ServerFixture pg =
+                new ServerFixture(directory, "pg", Map.of("fsync", "off")).bootstrapped()) {
+            Files.writeString(
+                    pg.dataDir().resolve("pg_hba.conf"),
+                    "local all all trust\nhost all all 127.0.0.1/32 trust\n");
+            pg.sql(
+                    "ALTER SYSTEM SET idle_session_timeout = 1",
+                    "ALTER SYSTEM SET statement_timeout = 1",
+                    "SELECT pg_reload_conf()");
+            PgBackRest tool = configured(pg, "compress-type=lz4");
+            tool.createStanza(Optional.empty());
+
+            tool.backup(BackupType.FULL, PgBackRest.Source.PRIMARY);
+
+            assertThat(tool.info().at("/backup/0/type").asText()).isEqualTo("full");
         }
     }
 
