@@ -60,7 +60,10 @@ BEGIN
     UNION ALL SELECT 'large object ' || oid, (lo_get(oid), lomacl)::text FROM pg_largeobject_metadata
     UNION ALL SELECT 'extension ' || extname, '' FROM pg_extension
     UNION ALL SELECT 'trigger ' || evtname, evtenabled::text FROM pg_event_trigger
-    UNION ALL SELECT 'database', (datdba::regrole, datacl, encoding, datcollate)::text FROM pg_database WHERE oid = here
+    -- A pooler's own role gets the right to connect, soon after the pooler starts.
+    UNION ALL SELECT 'database', (datdba::regrole, encoding, datcollate,
+            ARRAY(SELECT entry FROM unnest(datacl::text[]) entry WHERE entry !~ '^kumki_pooler=c/'))::text
+        FROM pg_database WHERE oid = here
     UNION ALL SELECT format('settings of %s in %s', setrole::regrole, CASE setdatabase WHEN 0 THEN 'all databases' ELSE 'this database' END), setconfig::text
         FROM pg_db_role_setting WHERE setdatabase IN (0, here) AND setrole::regrole::text ~ '^-$|lived'
     UNION ALL SELECT 'setting of the server', current_setting('lived.secret', true)
