@@ -14,6 +14,7 @@ import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import java.util.concurrent.locks.ReentrantLock;
+import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -28,11 +29,16 @@ public final class Heartbeat {
     /** Longer than PostgreSQL's default for {@code authentication_timeout}. */
     private static final Duration LOGIN_LIMIT = Duration.ofSeconds(70);
 
+    /** The end of a process's title. */
+    private static final Pattern WAITING_LOGIN =
+            Pattern.compile(" (startup|authentication) waiting[\\s\\x00]*$");
+
     private record Login(ProcessIdentity server, CompletableFuture<Connection> result) {}
 
     private final Installation installation;
     private final String purpose;
     private final Duration statementLimit;
+    private final Duration loginLimit;
 
     /** Fair, so that thousands of slot changes don't keep the loop from observing the server. */
     private final ReentrantLock lock = new ReentrantLock(true);
@@ -45,9 +51,18 @@ public final class Heartbeat {
     private volatile @Nullable ProcessIdentity unresponsive;
 
     public Heartbeat(Installation installation, String purpose, Duration statementLimit) {
+        this(installation, purpose, statementLimit, LOGIN_LIMIT);
+    }
+
+    Heartbeat(
+            Installation installation,
+            String purpose,
+            Duration statementLimit,
+            Duration loginLimit) {
         this.installation = installation;
         this.purpose = purpose;
         this.statementLimit = statementLimit;
+        this.loginLimit = loginLimit;
     }
 
     /** Work on the connection. */
@@ -152,7 +167,11 @@ public final class Heartbeat {
             login = Optional.empty();
             SQLException failure =
                     e.getCause() instanceof SQLException own ? own : new SQLException(e.getCause());
-            unresponsive = timedOut(failure) ? postmaster : null;
+            if (timedOut(failure) && aLoginWaitsForALock(postmaster)) {
+                beginLogin(postmaster);
+            } else {
+                unresponsive = timedOut(failure) ? postmaster : null;
+            }
             throw failure;
         } catch (TimeoutException e) {
             throw new SQLException("the server hasn't finished the login yet", "08001", e);
@@ -162,6 +181,11 @@ public final class Heartbeat {
         }
     }
 
+    /** Such a wait has no limit. It can last as long as a dump does. */
+    private static boolean aLoginWaitsForALock(ProcessIdentity postmaster) {
+        return !StopProgress.children(postmaster.pid(), WAITING_LOGIN.asPredicate()).isEmpty();
+    }
+
     private Login beginLogin(ProcessIdentity postmaster) {
         abandonLogin();
         PgConnections.Target target = PgConnections.Target.local(installation.config(), purpose);
@@ -169,7 +193,7 @@ public final class Heartbeat {
                 new Login(
                         postmaster,
                         Background.virtual("login")
-                                .call(() -> PgConnections.open(target, statementLimit, LOGIN_LIMIT))
+                                .call(() -> PgConnections.open(target, statementLimit, loginLimit))
                                 .toCompletionStage()
                                 .toCompletableFuture());
         login = Optional.of(begun);
