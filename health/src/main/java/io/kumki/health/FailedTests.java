@@ -14,7 +14,7 @@ final class FailedTests {
             case pooled_login -> Check.pooler;
             case citus_groups, citus_roles -> Check.citus;
             case rewind, libraries, repository -> Check.standbys;
-            case collations -> Check.parameters;
+            case collations, databases -> Check.parameters;
             case backup_files, archive -> Check.backups;
         };
     }
@@ -29,6 +29,7 @@ final class FailedTests {
             case rewind -> "whether " + member + " could rewind from " + test.subject();
             case libraries -> "whether " + member + " has the databases' libraries";
             case collations -> "whether " + member + " has the databases' collations";
+            case databases -> "whether " + member + " can open the databases";
             case repository -> "whether " + member + " reaches the backups' repository";
             case backup_files -> "whether the newest backup has its files";
             case archive -> "whether the archived WAL has a gap";
@@ -105,6 +106,12 @@ final class FailedTests {
                                             .formatted(member, why, subject),
                                     "Give all members the same C and ICU libraries. If the leader has new ones, see \"After an upgrade of the operating system\" in docs/tasks/operate.md.")
                             .openly(member + " has another version of a collation");
+            case databases ->
+                    Check.parameters
+                            .warning(
+                                    member + " can't open the database " + subject + ": " + why,
+                                    "Give it the locales and libraries that this database was made with.")
+                            .openly(member + " can't open a database");
             case repository ->
                     warning(
                             test,

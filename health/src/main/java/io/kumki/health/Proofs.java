@@ -141,7 +141,7 @@ public record Proofs(ClusterView view, List<Report> reports, Map<Member, MemberF
                             && (test.subject().isEmpty()
                                     ? test.proves() || !hasLeadersLibraries(member)
                                     : !leaderFailsToo(test));
-            case collations -> test.recent() && (leads || !leaderFailsToo(test));
+            case collations, databases -> test.recent() && (leads || !leaderFailsToo(test));
             case repository -> isCandidate(member);
             case backup_files, archive -> leads && BackupChecks.lastBackup(reports).isPresent();
         };
@@ -175,11 +175,17 @@ public record Proofs(ClusterView view, List<Report> reports, Map<Member, MemberF
         SelfTest test = shown.test();
         String member = shown.member().name();
         if (test.recent()) {
-            boolean otherOrder = test.kind() == Kind.collations && isCandidate(shown.member());
+            boolean closed = test.kind() == Kind.databases;
+            boolean unfit =
+                    (closed || test.kind() == Kind.collations) && isCandidate(shown.member());
             return test.failure()
                     .map(why ->
                             FailedTests.finding(member, test, why)
-                                    .answersIf(otherOrder, Answer.at_risk, Question.failover));
+                                    .answersIf(unfit, Answer.at_risk, Question.failover)
+                                    .answersIf(
+                                            closed && shown.member().leads(view),
+                                            Answer.at_risk,
+                                            Question.write));
         }
         String problem =
                 FailedTests.claim(member, test)

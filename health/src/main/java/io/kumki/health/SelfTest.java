@@ -39,6 +39,8 @@ public record SelfTest(
          * version differs from this machine's.
          */
         collations(Question.failover, Duration.ofMinutes(30)),
+        /** It only has failures. The subject is a database that nobody can open on this member. */
+        databases(Question.failover, Duration.ofMinutes(30)),
         /** The backups' repository can be read and written. */
         repository(Question.failover, Duration.ofMinutes(30)),
         /** The newest backup has its files. The subject is the newest one that does. */

@@ -43,6 +43,8 @@ class ProofsTest {
                     0 | 'test': 'archive', 'age_seconds': 0, 'error': 'secret' | warning yes yes at_risk
                     2 | 'test': 'collations', 'subject': 'secret', 'age_seconds': 0, 'error': 'secret' | warning yes at_risk yes
                     0 | 'test': 'collations', 'subject': 'secret', 'age_seconds': 0, 'error': 'secret' | warning yes yes yes
+                    2 | 'test': 'databases', 'subject': 'secret', 'age_seconds': 0, 'error': 'secret' | warning yes at_risk yes
+                    0 | 'test': 'databases', 'subject': 'secret', 'age_seconds': 0, 'error': 'secret' | warning at_risk yes yes
                     0 | 'test': 'of a newer agent', 'age_seconds': 0, 'error': 'secret' | healthy yes yes yes
                     """)
     void oneTest(int member, String test, String summary) {

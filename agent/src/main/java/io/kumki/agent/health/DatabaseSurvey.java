@@ -61,21 +61,28 @@ final class DatabaseSurvey {
     /**
      * @param number grows with each visit
      * @param failure why the database couldn't be read
+     * @param broken whether that failure meets every client
      */
     private record Visit(
             long number,
             List<String> libraries,
             Optional<String> changedCollation,
-            Optional<String> failure) {
+            Optional<String> failure,
+            boolean broken) {
 
         static final Visit NONE =
-                new Visit(0, List.of(), Optional.empty(), Optional.of("its turn hasn't come yet"));
+                new Visit(
+                        0,
+                        List.of(),
+                        Optional.empty(),
+                        Optional.of("its turn hasn't come yet"),
+                        false);
     }
 
     private final Map<String, Visit> visits = new ConcurrentSkipListMap<>();
     private final AtomicLong numbers = new AtomicLong();
 
-    /** It returns one failure for each missing library, and for each changed collation. */
+    /** It returns one failure for each missing library, changed collation and broken database. */
     List<SelfTest> run(PostgresConfig config) throws SQLException {
         Target local = Target.local(config, "health");
         Set<String> databases;
@@ -112,6 +119,11 @@ final class DatabaseSurvey {
                 .limit(MOST_REPORTED)
                 .map(one -> SelfTest.failed(Kind.collations, one.getKey(), one.getValue()))
                 .forEach(results::add);
+        visits.entrySet().stream()
+                .filter(one -> one.getValue().broken())
+                .limit(MOST_REPORTED)
+                .map(one -> SelfTest.ended(Kind.databases, one.getKey(), one.getValue().failure()))
+                .forEach(results::add);
         return results;
     }
 
@@ -125,7 +137,8 @@ final class DatabaseSurvey {
         Stream.concat(
                         oldestFirst.stream()
                                 .filter(entry ->
-                                        entry.getValue().changedCollation().isPresent()
+                                        entry.getValue().broken()
+                                                || entry.getValue().changedCollation().isPresent()
                                                 || !entry.getValue().libraries().stream()
                                                         .allMatch(installed::has))
                                 .limit(MOST_REPORTED),
@@ -141,21 +154,27 @@ final class DatabaseSurvey {
                     number,
                     column(connection, USED),
                     Sql.value(connection, CHANGED_COLLATION),
-                    Optional.empty());
+                    Optional.empty(),
+                    false);
         } catch (SQLException e) {
+            String state = String.valueOf(e.getSQLState());
             // it was just dropped or closed
-            boolean gone = String.valueOf(e.getSQLState()).matches("3D000|55000|57P04");
+            boolean gone = state.matches("3D000|55000|57P04");
+            // a missing locale or file, unlike an access rule, a lock or a full server
+            boolean broken = state.matches("(XX|58|22)...");
             return new Visit(
                     number,
                     List.of(),
                     Optional.empty(),
-                    Optional.of(Sql.message(e)).filter(_ -> !gone));
+                    Optional.of(Sql.message(e)).filter(_ -> !gone),
+                    broken);
         }
     }
 
     private Optional<String> unread() {
         List<String> unread =
                 visits.entrySet().stream()
+                        .filter(entry -> !entry.getValue().broken())
                         .flatMap(entry ->
                                 entry
                                         .getValue()

@@ -44,6 +44,16 @@ class TenantsIT {
                     .contains("2 of 27 databases");
             assertThat(failures(survey.run(pg.config))).isEmpty();
 
+            pg.sql("UPDATE pg_database SET datcollate = 'missing' WHERE datname = 'tenant_2'");
+            Await.until(
+                    "a missing locale",
+                    () ->
+                            survey.run(pg.config).stream()
+                                    .filter(result -> result.kind() == SelfTest.Kind.databases)
+                                    .map(SelfTest::subject)
+                                    .toList(),
+                    List.of("tenant_2")::equals);
+
             Path rules = pg.dataDir().resolve("pg_hba.conf");
             Files.writeString(rules, "host tenant_1 all all reject\n" + Files.readString(rules));
             pg.sql("SELECT pg_reload_conf()");
