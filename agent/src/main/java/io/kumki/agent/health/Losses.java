@@ -22,7 +22,6 @@ import java.util.TreeMap;
 final class Losses {
 
     private static final Duration SQL_LIMIT = Duration.ofSeconds(2);
-    private static final int MOST_SLOTS = 10;
 
     /** Without those that PostgreSQL copies itself, and those of a table's or a shard's copy. */
     private static final String LOGICAL_SLOTS =
@@ -94,7 +93,6 @@ final class Losses {
                         !policy.used()
                                 || !(policy.permanent().get(slot.name())
                                         instanceof PermanentSlot.Logical))
-                .limit(MOST_SLOTS)
                 .map(slot -> {
                     String problem =
                             "a change of leader loses the logical slot "

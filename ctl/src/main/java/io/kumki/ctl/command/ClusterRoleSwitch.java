@@ -1,6 +1,7 @@
 package io.kumki.ctl.command;
 
 import io.kumki.ctl.console.CtlException;
+import io.kumki.ctl.doctor.LossWarnings;
 import io.kumki.ctl.output.Timestamps;
 import io.kumki.ctl.rest.ApiAnswer;
 import io.kumki.ctl.rest.ApiUnreachableException;
@@ -76,6 +77,9 @@ abstract class ClusterRoleSwitch extends CtlCommand {
             }
             print("Current cluster topology");
             printMembers(cluster, view);
+            if (remote.isPresent()) {
+                new LossWarnings(session()).ofDemotion(view);
+            }
             if (!force
                     && !console()
                             .confirm(

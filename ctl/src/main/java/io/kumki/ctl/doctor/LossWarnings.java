@@ -25,8 +25,13 @@ public record LossWarnings(Session session) {
 
     public void ofLeaderChange(ClusterView view) {
         if (view.members().size() > 1) {
-            ask(view).ofLeaderChange().forEach(this::print);
+            ofDemotion(view);
         }
+    }
+
+    /** The leader restarts as a standby, even if it is the only member. */
+    public void ofDemotion(ClusterView view) {
+        ask(view).ofLeaderChange().forEach(this::print);
     }
 
     /** For a restore, and for the undo of a restore or an upgrade. */

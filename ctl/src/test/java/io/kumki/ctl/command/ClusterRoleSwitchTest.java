@@ -56,7 +56,7 @@ class ClusterRoleSwitchTest {
         Views unlocked = cluster().noLeader();
         store.beforeEachRead(view ->
                 switch (kumkictl.pauses().size()) {
-                    case 0 -> api.requests().isEmpty() ? view : stopping.build();
+                    case 0 -> api.changes().isEmpty() ? view : stopping.build();
                     case 1 -> unlocked.build();
                     default -> standbyCluster().build();
                 });
@@ -74,7 +74,7 @@ class ClusterRoleSwitchTest {
 
         assertThat(result.err()).isEmpty();
         assertThat(result.exitCode()).isZero();
-        assertThat(api.requests())
+        assertThat(api.changes())
                 .containsExactly(
                         "PATCH /config {\"standby_cluster\": {\"host\": \"10.0.0.9\", \"port\": 5433,"
                                 + " \"primary_slot_name\": \"site_b\"}}");
@@ -90,6 +90,20 @@ class ClusterRoleSwitchTest {
     }
 
     @Test
+    void a_demotion_says_beforehand_what_it_loses() {
+        api.answers(
+                "GET /facts",
+                200,
+                "{\"losses\": [{\"problem\": \"carts is emptied\", \"remedy\": \"Log it.\"}]}");
+
+        Result result = kumkictl.typing("n").run("demote-cluster", "--host", "10.0.0.9");
+
+        assertThat(result.err())
+                .startsWith("Warning: carts is emptied. Log it.")
+                .contains("Aborted");
+    }
+
+    @Test
     void a_demotion_waits_for_the_former_leader_too() {
         Views other =
                 cluster()
@@ -99,7 +113,7 @@ class ClusterRoleSwitchTest {
         store.beforeEachRead(view ->
                 switch (kumkictl.pauses().size()) {
                     case 0 ->
-                            api.requests().isEmpty()
+                            api.changes().isEmpty()
                                     ? view
                                     : other.status("postgresql0", status("replica", "starting"))
                                             .build();
@@ -118,11 +132,11 @@ class ClusterRoleSwitchTest {
     @Test
     void a_promotion_removes_the_section() {
         store.set(standbyCluster().build());
-        store.beforeEachRead(view -> api.requests().isEmpty() ? view : cluster().build());
+        store.beforeEachRead(view -> api.changes().isEmpty() ? view : cluster().build());
 
         Result result = kumkictl.typing("y").run("promote-cluster", "batman");
 
-        assertThat(api.requests()).containsExactly("PATCH /config {\"standby_cluster\": null}");
+        assertThat(api.changes()).containsExactly("PATCH /config {\"standby_cluster\": null}");
         assertThat(result.out())
                 .contains("Are you sure you want to promote batman cluster? [y/N]: ")
                 .contains(AT + "cluster is successfully promoted\n");
@@ -144,7 +158,7 @@ class ClusterRoleSwitchTest {
         store.set(standbyCluster().noLeader().build());
         assertThat(kumkictl.run("promote-cluster").err())
                 .isEqualTo("Error: Cluster has no leader, promotion is not possible\n");
-        assertThat(api.requests()).isEmpty();
+        assertThat(api.changes()).isEmpty();
     }
 
     @Test
@@ -156,11 +170,11 @@ class ClusterRoleSwitchTest {
         assertThat(result.out())
                 .contains("5 MB would be lost\nDiscard that and demote cluster batman?");
         assertThat(result.err()).isEqualTo("Error: Aborted cluster demotion\n");
-        assertThat(api.requests()).hasSize(1);
+        assertThat(api.changes()).hasSize(1);
 
         Result forced = kumkictl.run("demote-cluster", "--force", "--host", "h");
 
-        assertThat(api.requests())
+        assertThat(api.changes())
                 .last()
                 .isEqualTo(
                         "PATCH /config {\"standby_cluster\": {\"host\": \"h\", \"overwrite_from\":"
@@ -173,13 +187,13 @@ class ClusterRoleSwitchTest {
     void a_promotion_goes_by_the_setting() {
         Map<String, Object> section = Map.of("standby_cluster", Map.of("host", "h"));
         store.set(cluster().config(section).build());
-        store.beforeEachRead(view -> api.requests().isEmpty() ? view : cluster().build());
+        store.beforeEachRead(view -> api.changes().isEmpty() ? view : cluster().build());
         assertThat(kumkictl.run("promote-cluster", "--force").exitCode()).isZero();
 
         store.set(cluster().config(section).noLeader().build());
-        store.beforeEachRead(view -> api.requests().size() < 2 ? view : cluster().build());
+        store.beforeEachRead(view -> api.changes().size() < 2 ? view : cluster().build());
         assertThat(kumkictl.run("promote-cluster", "--force").exitCode()).isZero();
-        assertThat(api.requests()).hasSize(2);
+        assertThat(api.changes()).hasSize(2);
     }
 
     @Test
