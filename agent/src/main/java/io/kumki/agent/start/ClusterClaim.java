@@ -80,7 +80,7 @@ public record ClusterClaim(PostgresConfig postgres) {
     private RefusedConfigException refusal(
             String key, String variable, String configured, String recorded) {
         return new RefusedConfigException(
-                "%1$s = %3$s, but this data belongs to a cluster with the %1$s %4$s, so it could become a second primary. Set %1$s or %2$s back to %4$s. To rename the cluster: stop all its members, the leader last. Delete the line %5$s from %6$s on each. Then start the former leader first"
+                "%1$s = %3$s, but this data belongs to a cluster with the %1$s %4$s, so it could become a second primary. Set %1$s or %2$s back to %4$s. To rename the cluster: stop all its members, the leader last. Delete the line %5$s from %6$s on each. With backups, set backup.stanza to the old scope, unless it is set. Then start the former leader first"
                         .formatted(key, variable, configured, recorded, SCOPE, file()));
     }
 
