@@ -98,6 +98,7 @@ final class Inspection implements AutoCloseable {
             }
             rows.stream()
                     .filter(row -> row.group() != CitusNode.COORDINATOR)
+                    .filter(row -> row.role() == NodeRow.Role.PRIMARY && row.active())
                     .forEach(worker -> visit(worker, local));
         } catch (SQLException e) {
             unchecked(CitusNode.COORDINATOR, e);

@@ -7,8 +7,16 @@ import java.util.Optional;
  * A row of {@code pg_dist_node}.
  *
  * @param shards of hash-distributed tables that the coordinator has placed in its group
+ * @param active false if an operator disabled it
  */
-record NodeRow(int id, int group, NodeAddress address, Role role, Metadata metadata, long shards) {
+record NodeRow(
+        int id,
+        int group,
+        NodeAddress address,
+        Role role,
+        Metadata metadata,
+        long shards,
+        boolean active) {
 
     enum Role {
         PRIMARY,
@@ -17,7 +25,7 @@ record NodeRow(int id, int group, NodeAddress address, Role role, Metadata metad
 
     /** The node's copy of the Citus metadata. */
     enum Metadata {
-        /** It gets none: it is a secondary, or an operator disabled it. */
+        /** It gets none: it is a secondary, or an operator disabled it or its metadata. */
         NONE,
         /** Citus has yet to send it the last change. */
         BEHIND,

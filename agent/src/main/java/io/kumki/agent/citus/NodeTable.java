@@ -36,7 +36,7 @@ final class NodeTable implements AutoCloseable {
     private static final String ROWS =
             """
             SELECT nodeid, groupid, nodename, nodeport, noderole = 'primary',
-                isactive AND hasmetadata AND noderole = 'primary', metadatasynced, coalesce(shards, 0)
+                isactive AND hasmetadata AND noderole = 'primary', metadatasynced, coalesce(shards, 0), isactive
             FROM pg_dist_node LEFT JOIN (
                 SELECT groupid, count(*) AS shards FROM pg_dist_placement
                 JOIN pg_dist_shard USING (shardid) JOIN pg_dist_partition USING (logicalrelid)
@@ -129,7 +129,8 @@ final class NodeTable implements AutoCloseable {
                                 new NodeAddress(row.getString(3), row.getInt(4)),
                                 row.getBoolean(5) ? NodeRow.Role.PRIMARY : NodeRow.Role.SECONDARY,
                                 row.getBoolean(6) ? copy : NodeRow.Metadata.NONE,
-                                row.getLong(8)));
+                                row.getLong(8),
+                                row.getBoolean(9)));
             }
         }
         return rows;

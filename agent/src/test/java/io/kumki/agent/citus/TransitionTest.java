@@ -28,7 +28,8 @@ class TransitionTest {
                             at(host.replace("*", "")),
                             rows.isEmpty() ? NodeRow.Role.PRIMARY : NodeRow.Role.SECONDARY,
                             NodeRow.Metadata.CURRENT,
-                            0));
+                            0,
+                            true));
         }
         return rows;
     }
