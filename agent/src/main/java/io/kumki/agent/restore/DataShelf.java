@@ -208,7 +208,9 @@ record DataShelf(Path dataDir, Path live, Path shelf) {
     /** Fails if {@code to} has any content. */
     void rename(Path from, Path to) throws IOException {
 
-        AtomicFiles.rename(from, to);
+        synchronized (DataDirectories.RENAME_LOCK) {
+            AtomicFiles.rename(from, to);
+        }
         AtomicFiles.syncDirectory(shelf.resolveSibling(".")); // the shelf may be new
     }
 

@@ -308,7 +308,9 @@ public record UpgradeShelf(Path live, Path shelf) {
     }
 
     static void rename(Path from, Path to) throws IOException {
-        AtomicFiles.rename(from, to);
+        synchronized (DataDirectories.RENAME_LOCK) {
+            AtomicFiles.rename(from, to);
+        }
     }
 
     private Optional<String> read(String marker) throws IOException {

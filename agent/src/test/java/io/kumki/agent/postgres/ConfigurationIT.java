@@ -16,10 +16,14 @@ import io.kumki.agent.ha.model.StandbyTarget;
 import io.kumki.agent.postgres.process.ShutdownListener;
 import io.kumki.agent.postgres.process.StopMode;
 import io.kumki.agent.postgres.programs.Cancellation;
+import io.kumki.agent.postgres.programs.ProgramCall;
+import io.kumki.agent.postgres.programs.Programs;
 import io.kumki.agent.postgres.settings.OverriddenParameters;
 import io.kumki.agent.postgres.sql.PgConnections;
 import io.kumki.dcs.cluster.Lsn;
 import io.kumki.dcs.cluster.ParameterChange;
+import java.io.IOException;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.sql.Connection;
 import java.sql.SQLException;
@@ -250,20 +254,40 @@ class ConfigurationIT {
     @Test
     void aQueryThatWaitsTooLongIsNotKnownAndNotStopped() {
         pg.observe();
-        // the monitoring query reads pg_authid by way of pg_stat_replication
-        try (var connection =
-                        PgConnections.open(PgConnections.Target.local(pg.config, "test"), LIMIT);
-                var statement = connection.createStatement()) {
-            connection.setAutoCommit(false);
-            statement.execute("LOCK TABLE pg_authid IN ACCESS EXCLUSIVE MODE");
+        String session =
+                pg.query("SELECT pid FROM pg_stat_activity WHERE application_name ~ 'heartbeat'");
+        signal("STOP", session);
+        try {
             LocalServer seen = pg.observe();
             assertThat(seen.postmaster()).isEqualTo(Postmaster.RUNNING);
             assertThat(seen.answer()).isEmpty();
-            connection.rollback();
-        } catch (java.sql.SQLException e) {
-            throw new AssertionError(e);
+        } finally {
+            signal("CONT", session);
         }
         pg.observeUntil(LocalServer::primary);
+    }
+
+    @Test
+    void dataThatLeavesDuringTheCheckOfParametersGetsNoFile(@TempDir Path programs)
+            throws IOException {
+        expectDone(pg.server.stop(StopMode.FAST, Optional.of(LIMIT), ShutdownListener.NONE));
+        Files.writeString(
+                        programs.resolve("postgres"),
+                        """
+                        #!/bin/sh
+                        [ -e %1$s.kept ] || { mv %1$s %1$s.kept && mkdir %1$s; }
+                        exec %2$s/postgres "$@"
+                        """
+                                .formatted(pg.dataDir(), InstalledPostgres.BIN))
+                .toFile()
+                .setExecutable(true);
+        ServerFixture restarted =
+                new ServerFixture(
+                        pg.home.resolveSibling("."), "pg-1", Map.of(), Optional.of(programs));
+
+        await(restarted.server.applyConfiguration(restarted.config));
+
+        assertThat(pg.dataDir()).isEmptyDirectory();
     }
 
     @Test
@@ -276,5 +300,12 @@ class ConfigurationIT {
         assertThat(pg.query("SHOW max_connections")).isEqualTo("100");
         assertThat(pg.observe().pendingRestart())
                 .containsOnly(Map.entry("max_connections", new ParameterChange("100", "60")));
+    }
+
+    private static void signal(String name, String pid) {
+        assertThat(
+                        Programs.run(ProgramCall.of(List.of("kill", "-" + name, pid)).within(LIMIT))
+                                .succeeded())
+                .isTrue();
     }
 }

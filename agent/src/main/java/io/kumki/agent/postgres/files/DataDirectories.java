@@ -11,6 +11,9 @@ import java.util.stream.Stream;
 /** Reads facts about a data directory from its files. */
 public final class DataDirectories {
 
+    /** Held while a data directory is renamed, and by a writer that needs it to stay the same. */
+    public static final Object RENAME_LOCK = new Object();
+
     private DataDirectories() {}
 
     /**

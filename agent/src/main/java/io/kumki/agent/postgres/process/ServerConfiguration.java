@@ -145,7 +145,7 @@ public final class ServerConfiguration {
             throws IOException, InterruptedException {
         files.setSyncNames(names);
         Optional<ProcessIdentity> server = process.postmaster();
-        boolean changed = writeFiles();
+        boolean changed = files.write(installation.parameters(), new Role.Unchanged());
         if (server.isPresent() && (changed || names.isPresent())) {
             if (!process.signal(server.get(), Signal.HUP)) {
                 return new OperationResult.Failed("the server can't be signalled to reload");
@@ -247,10 +247,6 @@ public final class ServerConfiguration {
         }
     }
 
-    private boolean writeFiles() throws IOException {
-        return files.write(installation.parameters(), new Role.Unchanged());
-    }
-
     /** Applies changes that arrived during a bootstrap. */
     public void catchUp() throws IOException {
         write(false);
@@ -261,11 +257,15 @@ public final class ServerConfiguration {
      * finds the files unchanged must not return before the reload of an earlier call.
      */
     private synchronized void write(boolean always) throws IOException {
-        Path dataDir = installation.dataDir();
-        if (!ControlFile.exists(dataDir) || UnfinishedMarker.read(dataDir).isPresent()) {
+        if (!hasWholeData()) {
             return;
         }
-        boolean changed = writeFiles();
+        // this runs programs, so a restore may have taken the data away by its end
+        SortedMap<String, String> parameters = installation.parameters();
+        boolean changed;
+        synchronized (DataDirectories.RENAME_LOCK) {
+            changed = hasWholeData() && files.write(parameters, new Role.Unchanged());
+        }
         Optional<ProcessIdentity> server = process.postmaster();
         if (server.isEmpty()) {
             return;
@@ -285,6 +285,11 @@ public final class ServerConfiguration {
             lookAtAccessRules(server.get());
             lookAtOverrides(server.get());
         }
+    }
+
+    private boolean hasWholeData() throws IOException {
+        Path dataDir = installation.dataDir();
+        return ControlFile.exists(dataDir) && UnfinishedMarker.read(dataDir).isEmpty();
     }
 
     private void lookAtOverrides(ProcessIdentity server) {
