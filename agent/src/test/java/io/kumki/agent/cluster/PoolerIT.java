@@ -180,14 +180,14 @@ class PoolerIT extends EverydayPooling {
         allowSlowAgentStarts();
         TestNode leader = leader();
         TestNode standby = standby();
-        leader.execute("REVOKE EXECUTE ON FUNCTION pg_has_role(oid, oid, text) FROM PUBLIC");
+        leader.execute("REVOKE EXECUTE ON FUNCTION set_config FROM PUBLIC");
         try {
             standby.killAgent();
             standby.start();
             awaitProblem(standby, "can't read groups");
             assertThat(refusal(poolers.port(standby), "app", "app", "")).isEmpty();
         } finally {
-            leader.execute("GRANT EXECUTE ON FUNCTION pg_has_role(oid, oid, text) TO PUBLIC");
+            leader.execute("GRANT EXECUTE ON FUNCTION set_config TO PUBLIC");
         }
     }
 
