@@ -40,13 +40,8 @@ class BackupFilesIT {
         assumeTrue(
                 Files.isExecutable(NEWER),
                 "NOT TESTED: run tools/deps/fetch-upgrade-programs 17 18");
-        try (ServerFixture pg =
-                new ServerFixture(directory, "pg", Map.of("fsync", "off")).bootstrapped()) {
-            Files.writeString(
-                    pg.dataDir().resolve("pg_hba.conf"),
-                    "local all all trust\nhost all all 127.0.0.1/32 trust\n");
+        try (ServerFixture pg = trustingServer(directory)) {
             pg.sql(
-                    "SELECT pg_reload_conf()",
                     "CREATE TABLE public.orders AS SELECT generate_series(1, 100000) i",
                     "VACUUM FREEZE public.orders");
             PgBackRest tool = configured(pg, settings);
@@ -76,11 +71,7 @@ class BackupFilesIT {
 
     @Test
     void aBackupOutlastsTheServersTimeOuts(@TempDir Path directory) throws IOException {
-        try (ServerFixture pg =
-                new ServerFixture(directory, "pg", Map.of("fsync", "off")).bootstrapped()) {
-            Files.writeString(
-                    pg.dataDir().resolve("pg_hba.conf"),
-                    "local all all trust\nhost all all 127.0.0.1/32 trust\n");
+        try (ServerFixture pg = trustingServer(directory)) {
             pg.sql(
                     "ALTER SYSTEM SET idle_session_timeout = 1",
                     "ALTER SYSTEM SET statement_timeout = 1",
@@ -92,6 +83,16 @@ class BackupFilesIT {
 
             assertThat(tool.info().at("/backup/0/type").asText()).isEqualTo("full");
         }
+    }
+
+    private static ServerFixture trustingServer(Path directory) throws IOException {
+        ServerFixture pg =
+                new ServerFixture(directory, "pg", Map.of("fsync", "off")).bootstrapped();
+        Files.writeString(
+                pg.dataDir().resolve("pg_hba.conf"),
+                "local all all trust\nhost all all 127.0.0.1/32 trust\n");
+        pg.sql("SELECT pg_reload_conf()");
+        return pg;
     }
 
     private static void backup(PgBackRest tool, ServerFixture pg, String option) {
