@@ -39,7 +39,7 @@ public record SelfTest(
          * version differs from this machine's.
          */
         collations(Question.failover, Duration.ofMinutes(30)),
-        /** It only has failures. The subject is a database that nobody can open on this member. */
+        /** It only has failures. The subject is a database that this member can't open. */
         databases(Question.failover, Duration.ofMinutes(30)),
         /** The backups' repository can be read and written. */
         repository(Question.failover, Duration.ofMinutes(30)),

@@ -61,7 +61,7 @@ final class DatabaseSurvey {
     /**
      * @param number grows with each visit
      * @param failure why the database couldn't be read
-     * @param broken whether that failure meets every client
+     * @param broken whether every client would get that failure
      */
     private record Visit(
             long number,
