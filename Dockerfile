@@ -101,6 +101,7 @@ COPY common/pom.xml common/
 COPY dcs/pom.xml dcs/
 COPY config/pom.xml config/
 COPY health/pom.xml health/
+COPY ha/pom.xml ha/
 COPY restapi/pom.xml restapi/
 COPY agent/pom.xml agent/
 COPY ctl/pom.xml ctl/

@@ -21,6 +21,7 @@
     <module>dcs</module>
     <module>config</module>
     <module>health</module>
+    <module>ha</module>
     <module>restapi</module>
     <module>agent</module>
     <module>ctl</module>
@@ -99,7 +100,19 @@
       </dependency>
       <dependency>
         <groupId>io.kumki</groupId>
+        <artifactId>kumki-ha</artifactId>
+        <version>${project.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>io.kumki</groupId>
         <artifactId>kumki-dcs</artifactId>
+        <version>${project.version}</version>
+        <type>test-jar</type>
+        <scope>test</scope>
+      </dependency>
+      <dependency>
+        <groupId>io.kumki</groupId>
+        <artifactId>kumki-ha</artifactId>
         <version>${project.version}</version>
         <type>test-jar</type>
         <scope>test</scope>

@@ -27,6 +27,10 @@
     </dependency>
     <dependency>
       <groupId>io.kumki</groupId>
+      <artifactId>kumki-ha</artifactId>
+    </dependency>
+    <dependency>
+      <groupId>io.kumki</groupId>
       <artifactId>kumki-config</artifactId>
     </dependency>
     <dependency>
@@ -60,6 +64,11 @@
     <dependency>
       <groupId>io.kumki</groupId>
       <artifactId>kumki-dcs</artifactId>
+      <type>test-jar</type>
+    </dependency>
+    <dependency>
+      <groupId>io.kumki</groupId>
+      <artifactId>kumki-ha</artifactId>
       <type>test-jar</type>
     </dependency>
     <dependency>

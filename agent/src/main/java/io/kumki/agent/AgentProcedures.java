@@ -1,11 +1,11 @@
 package io.kumki.agent;
 
-import io.kumki.agent.passwords.PasswordRotator;
-import io.kumki.agent.passwords.PasswordWatch;
-import io.kumki.agent.roles.ClientHold;
-import io.kumki.agent.rolling.RollingRestarter;
-import io.kumki.agent.upgrade.LocalUpgradeJobs;
-import io.kumki.agent.upgrade.Upgrader;
+import io.kumki.agent.features.passwords.PasswordRotator;
+import io.kumki.agent.features.passwords.PasswordWatch;
+import io.kumki.agent.features.roles.ClientHold;
+import io.kumki.agent.features.rolling.RollingRestarter;
+import io.kumki.agent.features.upgrade.LocalUpgradeJobs;
+import io.kumki.agent.features.upgrade.Upgrader;
 import io.kumki.dcs.WriteOutcome;
 import io.kumki.dcs.cluster.ProcedureState;
 import io.kumki.restapi.ProcedureControl;

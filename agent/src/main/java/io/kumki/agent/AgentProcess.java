@@ -117,6 +117,6 @@ public final class AgentProcess {
      * whole, and it is the training run for the class archive.
      */
     public static int selfTest() throws IOException {
-        return SelfTest.run(vertx(), Map.of());
+        return TrialRun.run(vertx(), Map.of());
     }
 }

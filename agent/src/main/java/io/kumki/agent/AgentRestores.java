@@ -1,14 +1,14 @@
 package io.kumki.agent;
 
-import io.kumki.agent.citus.CitusNode;
-import io.kumki.agent.citus.GroupBackups;
-import io.kumki.agent.citus.RestorePointSchedule;
-import io.kumki.agent.citus.RestorePoints;
 import io.kumki.agent.config.CitusSettings;
+import io.kumki.agent.features.backup.restore.GroupBarrier;
+import io.kumki.agent.features.backup.restore.LocalRestoreJobs;
+import io.kumki.agent.features.backup.restore.Restorer;
+import io.kumki.agent.features.citus.CitusNode;
+import io.kumki.agent.features.citus.GroupBackups;
+import io.kumki.agent.features.citus.RestorePointSchedule;
+import io.kumki.agent.features.citus.RestorePoints;
 import io.kumki.agent.peers.HttpPeers;
-import io.kumki.agent.restore.GroupBarrier;
-import io.kumki.agent.restore.LocalRestoreJobs;
-import io.kumki.agent.restore.Restorer;
 import io.kumki.dcs.WriteOutcome;
 import io.kumki.dcs.cluster.GroupRestores;
 import io.kumki.dcs.cluster.ProcedureRefusedException;

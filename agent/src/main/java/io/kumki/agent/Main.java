@@ -6,7 +6,7 @@ import io.kumki.agent.config.merge.ResultingConfig;
 import io.kumki.agent.config.reader.NodeConfigReader;
 import io.kumki.agent.config.source.LocalConfig;
 import io.kumki.agent.config.source.LocalConfigLoader;
-import io.kumki.agent.image.ImageConventions;
+import io.kumki.agent.features.image.ImageConventions;
 import io.kumki.agent.start.ConfigTrial;
 import io.kumki.agent.start.UpgradeAtStart;
 import io.kumki.common.logging.FieldLogging;

@@ -34,7 +34,7 @@ class ArchitectureTest {
 
     @Test
     void theClassesOfAllLayersAreLookedAt() {
-        assertThat(KUMKI.contain("io.kumki.agent.ha.Rules")).isTrue();
+        assertThat(KUMKI.contain("io.kumki.ha.Rules")).isTrue();
         assertThat(KUMKI.contain("io.kumki.dcs.cluster.ClusterView")).isTrue();
         assertThat(KUMKI.contain("io.kumki.restapi.NodeView")).isTrue();
         assertThat(KUMKI.contain("io.kumki.ctl.Main")).isTrue();
@@ -57,7 +57,7 @@ class ArchitectureTest {
     void theDecisionCoreKnowsOnlyTheClusterRecords() {
         noClasses()
                 .that()
-                .resideInAPackage("io.kumki.agent.ha..")
+                .resideInAPackage("io.kumki.ha..")
                 .should()
                 .dependOnClassesThat(
                         not(
@@ -69,7 +69,7 @@ class ArchitectureTest {
                                         "java.math",
                                         "org.jspecify..",
                                         "io.kumki.dcs.cluster..",
-                                        "io.kumki.agent.ha..")))
+                                        "io.kumki.ha..")))
                 .check(KUMKI);
     }
 
@@ -77,7 +77,7 @@ class ArchitectureTest {
     void coreAndRecordsHaveNoClockNoThreadsAndNoChance() {
         noClasses()
                 .that()
-                .resideInAnyPackage("io.kumki.agent.ha..", "io.kumki.dcs.cluster..")
+                .resideInAnyPackage("io.kumki.ha..", "io.kumki.dcs.cluster..")
                 .should()
                 .dependOnClassesThat()
                 .belongToAnyOf(System.class, Thread.class, Clock.class, UUID.class)

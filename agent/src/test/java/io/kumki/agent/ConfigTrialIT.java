@@ -3,7 +3,7 @@ package io.kumki.agent;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.kumki.agent.config.source.LocalConfigLoader;
-import io.kumki.agent.image.ImageConventions;
+import io.kumki.agent.features.image.ImageConventions;
 import io.kumki.agent.postgres.TestKeys;
 import io.kumki.agent.start.ConfigTrial;
 import io.kumki.config.Problem;

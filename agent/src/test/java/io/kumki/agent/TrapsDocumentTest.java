@@ -80,7 +80,7 @@ class TrapsDocumentTest {
     /** The text of each test class of all modules, by its simple name. */
     private static SortedMap<String, String> tests() throws IOException {
         SortedMap<String, String> tests = new TreeMap<>();
-        for (String module : List.of("agent", "dcs", "restapi", "ctl")) {
+        for (String module : List.of("agent", "ha", "config", "common", "dcs", "restapi", "ctl")) {
             try (Stream<Path> files = Files.walk(ROOT.resolve(module).resolve("src/test/java"))) {
                 for (Path file : files.filter(one -> one.toString().endsWith(".java")).toList()) {
                     String name = file.getFileName().toString().replace(".java", "");

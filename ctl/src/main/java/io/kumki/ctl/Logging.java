@@ -1,6 +1,6 @@
 package io.kumki.ctl;
 
-import io.kumki.common.logging.Fields;
+import io.kumki.common.logging.LogFields;
 import java.io.PrintWriter;
 import java.io.StringWriter;
 import java.time.ZoneId;
@@ -64,7 +64,7 @@ final class Logging {
             StringBuilder line = new StringBuilder();
             line.append(TIME.format(entry.getInstant().atZone(ZoneId.systemDefault())));
             line.append(" - ").append(level(entry.getLevel()));
-            line.append(" - ").append(Fields.text(entry)).append('\n');
+            line.append(" - ").append(LogFields.text(entry)).append('\n');
             if (entry.getThrown() != null) {
                 StringWriter trace = new StringWriter();
                 entry.getThrown().printStackTrace(new PrintWriter(trace));

@@ -36,7 +36,7 @@ public record Evidence(
         Optional<Verified> verified,
         Optional<StoreHealth> etcd,
         List<Member> citusMembers,
-        Hosts hosts,
+        HostIdentity hosts,
         Instant now) {
 
     /** The store ends its calls by itself; this only bounds the wait if it doesn't. */
@@ -81,7 +81,8 @@ public record Evidence(
         Roster roster = await(store.readRoster());
         Optional<StoreHealth> health = await(etcd);
         SiteMap asWritten =
-                new SiteMap(view, roster, citusMembers, etcdMembers(health), Hosts.AS_WRITTEN);
+                new SiteMap(
+                        view, roster, citusMembers, etcdMembers(health), HostIdentity.AS_WRITTEN);
         return new Evidence(
                 view,
                 reports,
@@ -91,7 +92,7 @@ public record Evidence(
                 await(store.readVerified()),
                 health,
                 citusMembers,
-                Hosts.lookUp(asWritten.hostsToLookUp()),
+                HostIdentity.lookUp(asWritten.hostsToLookUp()),
                 clock.instant());
     }
 

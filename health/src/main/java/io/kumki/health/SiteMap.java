@@ -26,7 +26,7 @@ public record SiteMap(
         Roster roster,
         List<Member> citusMembers,
         List<EtcdMember> etcd,
-        Hosts hosts) {
+        HostIdentity hosts) {
 
     /** Whether any member has a site. */
     public boolean inUse() {

@@ -47,7 +47,7 @@ final class Scene {
     final List<ServerHealth> etcd = new ArrayList<>();
     final List<EtcdMember> etcdMembers = new ArrayList<>();
     List<Member> citusMembers = List.of();
-    Hosts hosts = Hosts.AS_WRITTEN;
+    HostIdentity hosts = HostIdentity.AS_WRITTEN;
     private final Map<Member, MemberFacts> facts = new LinkedHashMap<>();
 
     Scene() {

@@ -143,13 +143,13 @@ class SiteLossTest {
         scene.config("'etcd_sites': {'e2': 'c', 'e0': 'b'}");
         assertReply("warning", "yes");
         scene.config("'ttl': 30");
-        scene.hosts = new Hosts(Map.of("etcd.example", List.of("192.0.2.2")));
+        scene.hosts = new HostIdentity(Map.of("etcd.example", List.of("192.0.2.2")));
         assertReply("healthy", "yes");
     }
 
     @Test
     void aNameIsLookedUp() {
-        Hosts hosts = Hosts.lookUp(List.of("localhost"));
+        HostIdentity hosts = HostIdentity.lookUp(List.of("localhost"));
         assertThat(hosts.overlap(List.of("localhost"), List.of("127.0.0.1"))).isTrue();
     }
 

@@ -1,9 +1,6 @@
 package io.kumki.agent.api;
 
-import io.kumki.agent.citus.CitusNode;
-import io.kumki.agent.ha.election.Candidates;
-import io.kumki.agent.ha.model.OperatorCommand;
-import io.kumki.agent.ha.model.PeerAnswer;
+import io.kumki.agent.features.citus.CitusNode;
 import io.kumki.agent.node.ConfigurationSource;
 import io.kumki.agent.node.HaLoop;
 import io.kumki.agent.node.LoopParts;
@@ -18,6 +15,9 @@ import io.kumki.dcs.cluster.FailoverRequest;
 import io.kumki.dcs.cluster.Member;
 import io.kumki.dcs.cluster.MemberName;
 import io.kumki.dcs.cluster.ScheduledRestart;
+import io.kumki.ha.election.Candidates;
+import io.kumki.ha.model.OperatorCommand;
+import io.kumki.ha.model.PeerAnswer;
 import io.kumki.restapi.BackupControl;
 import io.kumki.restapi.CitusEvent;
 import io.kumki.restapi.Lease;

@@ -1,9 +1,9 @@
 package io.kumki.agent.api;
 
-import io.kumki.agent.certificates.CertificateWatch;
-import io.kumki.agent.citus.CitusNode;
+import io.kumki.agent.features.certificates.CertificateWatch;
+import io.kumki.agent.features.citus.CitusNode;
+import io.kumki.agent.features.kubernetes.EndpointSlices;
 import io.kumki.agent.host.LogOutput;
-import io.kumki.agent.kubernetes.EndpointSlices;
 import io.kumki.agent.node.NodePublisher;
 import io.kumki.agent.time.LoopClock;
 import io.kumki.common.tls.CertificateReport;

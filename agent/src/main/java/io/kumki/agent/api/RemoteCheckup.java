@@ -1,12 +1,12 @@
 package io.kumki.agent.api;
 
-import io.kumki.agent.ha.history.RemoteSource;
-import io.kumki.agent.ha.model.RemoteFit;
-import io.kumki.agent.ha.model.Upstream;
 import io.kumki.agent.node.ConfigurationSource;
 import io.kumki.agent.postgres.PostgresServer;
 import io.kumki.dcs.cluster.ClusterSettings.StandbyCluster;
 import io.kumki.dcs.cluster.ClusterView;
+import io.kumki.ha.history.RemoteSource;
+import io.kumki.ha.model.RemoteFit;
+import io.kumki.ha.model.Upstream;
 import io.kumki.restapi.NodeControl.RemoteCheck;
 import io.vertx.core.Future;
 import java.util.Optional;

@@ -1,7 +1,7 @@
 package io.kumki.agent.host;
 
-import io.kumki.agent.ha.model.Crashes;
 import io.kumki.agent.postgres.files.AtomicFiles;
+import io.kumki.ha.model.Crashes;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;

@@ -3,7 +3,7 @@ package io.kumki.agent.host;
 import com.fasterxml.jackson.core.JsonProcessingException;
 import com.fasterxml.jackson.databind.ObjectMapper;
 import io.kumki.agent.config.LogSettings;
-import io.kumki.common.logging.Fields;
+import io.kumki.common.logging.LogFields;
 import java.io.IOException;
 import java.io.PrintWriter;
 import java.io.StringWriter;
@@ -137,7 +137,7 @@ public final class LogOutput {
                     + " "
                     + name(record.getLevel())
                     + ": "
-                    + oneRecord(Fields.text(record) + (trace.isEmpty() ? "" : "\n" + trace))
+                    + oneRecord(LogFields.text(record) + (trace.isEmpty() ? "" : "\n" + trace))
                     + "\n";
         }
 
@@ -179,7 +179,7 @@ public final class LogOutput {
             line.put("asctime", TIME.format(record.getInstant()));
             line.put("levelname", name(record.getLevel()));
             line.put("message", String.valueOf(record.getMessage()));
-            for (KeyValuePair field : Fields.of(record)) {
+            for (KeyValuePair field : LogFields.of(record)) {
                 line.putIfAbsent(field.key, json(field.value));
             }
             if (record.getThrown() != null) {
@@ -194,7 +194,7 @@ public final class LogOutput {
         }
 
         private static Object json(@Nullable Object value) {
-            Object plain = Fields.plain(value);
+            Object plain = LogFields.plain(value);
             return plain instanceof Number || plain instanceof Boolean
                     ? plain
                     : String.valueOf(plain);

@@ -1,7 +1,5 @@
 package io.kumki.agent.lease;
 
-import io.kumki.agent.ha.model.LocalServer;
-import io.kumki.agent.ha.model.Situation;
 import io.kumki.dcs.cluster.ClusterSettings;
 import io.kumki.dcs.cluster.ClusterStatus;
 import io.kumki.dcs.cluster.ClusterView;
@@ -12,6 +10,8 @@ import io.kumki.dcs.cluster.Member;
 import io.kumki.dcs.cluster.MemberName;
 import io.kumki.dcs.cluster.SlotNames;
 import io.kumki.dcs.cluster.Tags;
+import io.kumki.ha.model.LocalServer;
+import io.kumki.ha.model.Situation;
 import io.kumki.restapi.NodeControl.FailsafeAnswer;
 import io.kumki.restapi.NodeControl.FailsafeCall;
 import java.time.Duration;

@@ -1,6 +1,6 @@
 package io.kumki.agent.lease;
 
-import io.kumki.agent.ha.model.Situation;
+import io.kumki.ha.model.Situation;
 import java.util.OptionalLong;
 
 /** Gives the lease's guard its orders. */

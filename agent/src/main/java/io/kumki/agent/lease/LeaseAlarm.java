@@ -1,7 +1,7 @@
 package io.kumki.agent.lease;
 
-import io.kumki.agent.ha.model.Situation;
 import io.kumki.agent.time.LoopClock;
+import io.kumki.ha.model.Situation;
 import java.time.Duration;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;

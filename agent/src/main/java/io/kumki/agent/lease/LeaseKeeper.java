@@ -1,12 +1,12 @@
 package io.kumki.agent.lease;
 
-import io.kumki.agent.ha.model.Situation;
 import io.kumki.dcs.ClusterStore;
 import io.kumki.dcs.LeaseRenewal;
 import io.kumki.dcs.WriteOutcome;
 import io.kumki.dcs.cluster.Leadership;
 import io.kumki.dcs.cluster.MemberName;
 import io.kumki.dcs.cluster.SyncState;
+import io.kumki.ha.model.Situation;
 import io.vertx.core.Future;
 import java.time.Duration;
 import java.util.ArrayList;

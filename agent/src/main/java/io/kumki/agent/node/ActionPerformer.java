@@ -1,11 +1,5 @@
 package io.kumki.agent.node;
 
-import io.kumki.agent.ha.history.CleanRelease;
-import io.kumki.agent.ha.history.Histories;
-import io.kumki.agent.ha.model.Action;
-import io.kumki.agent.ha.model.Operation;
-import io.kumki.agent.ha.model.Situation;
-import io.kumki.agent.ha.model.SlotChange;
 import io.kumki.agent.lease.FailsafePromise;
 import io.kumki.agent.lease.LeaseKeeper;
 import io.kumki.agent.lease.NameWatch;
@@ -21,6 +15,12 @@ import io.kumki.dcs.cluster.Leadership;
 import io.kumki.dcs.cluster.Lsn;
 import io.kumki.dcs.cluster.MemberName;
 import io.kumki.dcs.cluster.SyncState;
+import io.kumki.ha.history.CleanRelease;
+import io.kumki.ha.history.Histories;
+import io.kumki.ha.model.Action;
+import io.kumki.ha.model.Operation;
+import io.kumki.ha.model.Situation;
+import io.kumki.ha.model.SlotChange;
 import io.kumki.restapi.NodeControl.FailsafeCall;
 import io.vertx.core.AsyncResult;
 import io.vertx.core.Future;

@@ -1,9 +1,9 @@
 package io.kumki.agent.node;
 
-import io.kumki.agent.ha.model.CommandRefusal;
-import io.kumki.agent.ha.model.Operation;
-import io.kumki.agent.ha.model.OperationOutcome;
-import io.kumki.agent.ha.model.OperatorCommand;
+import io.kumki.ha.model.CommandRefusal;
+import io.kumki.ha.model.Operation;
+import io.kumki.ha.model.OperationOutcome;
+import io.kumki.ha.model.OperatorCommand;
 import io.kumki.restapi.NodeControl.ReinitializeResult;
 import io.kumki.restapi.NodeControl.RestartResult;
 import io.vertx.core.Future;

@@ -1,6 +1,6 @@
 package io.kumki.agent.node;
 
-import io.kumki.agent.ha.model.Situation;
+import io.kumki.ha.model.Situation;
 
 /** Work that accompanies the loop without taking part in its decisions. */
 @FunctionalInterface

@@ -1,9 +1,9 @@
 package io.kumki.agent.node;
 
 import io.kumki.agent.config.BootstrapConfig;
-import io.kumki.agent.ha.model.Self;
 import io.kumki.dcs.cluster.ClusterSettings;
 import io.kumki.dcs.cluster.DynamicConfig;
+import io.kumki.ha.model.Self;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;

@@ -1,8 +1,8 @@
 package io.kumki.agent.node;
 
-import io.kumki.agent.ha.model.Action;
-import io.kumki.agent.ha.model.Decision;
 import io.kumki.dcs.cluster.MemberName;
+import io.kumki.ha.model.Action;
+import io.kumki.ha.model.Decision;
 import io.kumki.restapi.DecisionEntry;
 import io.kumki.restapi.NodeSnapshot;
 import java.time.Instant;

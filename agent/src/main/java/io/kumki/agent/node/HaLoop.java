@@ -1,7 +1,5 @@
 package io.kumki.agent.node;
 
-import io.kumki.agent.ha.model.Decision;
-import io.kumki.agent.ha.model.Situation;
 import io.kumki.agent.host.CrashFile;
 import io.kumki.agent.lease.GuardDuty;
 import io.kumki.agent.lease.LeaseAlarm;
@@ -12,6 +10,8 @@ import io.kumki.dcs.ClusterStore;
 import io.kumki.dcs.cluster.ClusterSettings;
 import io.kumki.dcs.cluster.ClusterView;
 import io.kumki.dcs.cluster.MemberName;
+import io.kumki.ha.model.Decision;
+import io.kumki.ha.model.Situation;
 import io.kumki.restapi.NodeSnapshot;
 import io.kumki.restapi.events.EventJournal;
 import io.vertx.core.Future;

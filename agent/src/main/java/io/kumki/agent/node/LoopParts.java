@@ -1,13 +1,13 @@
 package io.kumki.agent.node;
 
-import io.kumki.agent.ha.model.Action;
-import io.kumki.agent.ha.model.Decision;
-import io.kumki.agent.ha.model.Situation;
 import io.kumki.agent.lease.Guard;
 import io.kumki.agent.peers.Peers;
 import io.kumki.agent.postgres.PostgresServer;
 import io.kumki.agent.time.LoopClock;
 import io.kumki.dcs.ClusterStore;
+import io.kumki.ha.model.Action;
+import io.kumki.ha.model.Decision;
+import io.kumki.ha.model.Situation;
 import java.util.function.Consumer;
 import java.util.function.Function;
 

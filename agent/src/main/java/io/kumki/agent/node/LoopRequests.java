@@ -1,10 +1,10 @@
 package io.kumki.agent.node;
 
-import io.kumki.agent.ha.model.Moment;
-import io.kumki.agent.ha.model.OperatorCommand;
-import io.kumki.agent.ha.model.Situation;
 import io.kumki.dcs.cluster.ProcedureRun;
 import io.kumki.dcs.cluster.ScheduledRestart;
+import io.kumki.ha.model.Moment;
+import io.kumki.ha.model.OperatorCommand;
+import io.kumki.ha.model.Situation;
 import io.kumki.restapi.NodeControl;
 import io.kumki.restapi.NodeControl.FailsafeAnswer;
 import io.kumki.restapi.NodeControl.FailsafeCall;

@@ -1,15 +1,15 @@
 package io.kumki.agent.node;
 
-import io.kumki.agent.ha.keys.OtherMembers;
-import io.kumki.agent.ha.model.Machines;
-import io.kumki.agent.ha.model.Situation;
-import io.kumki.agent.ha.standby.FastFailoverRules;
 import io.kumki.agent.peers.Peers.Pulse;
 import io.kumki.dcs.cluster.ClusterSettings;
 import io.kumki.dcs.cluster.FastFailover;
 import io.kumki.dcs.cluster.Member;
 import io.kumki.dcs.cluster.MemberName;
 import io.kumki.dcs.cluster.SyncState;
+import io.kumki.ha.keys.OtherMembers;
+import io.kumki.ha.model.Machines;
+import io.kumki.ha.model.Situation;
+import io.kumki.ha.standby.FastFailoverRules;
 import java.time.Duration;
 import java.util.Comparator;
 import java.util.LinkedHashMap;

@@ -1,8 +1,8 @@
 package io.kumki.agent.node;
 
-import io.kumki.agent.ha.model.LocalServer.Answer;
-import io.kumki.agent.ha.model.Situation;
-import io.kumki.agent.ha.sync.SyncStandbys;
+import io.kumki.ha.model.LocalServer.Answer;
+import io.kumki.ha.model.Situation;
+import io.kumki.ha.sync.SyncStandbys;
 import java.util.List;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;

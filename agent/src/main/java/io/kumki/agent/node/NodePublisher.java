@@ -1,9 +1,9 @@
 package io.kumki.agent.node;
 
-import io.kumki.agent.ha.model.Decision;
-import io.kumki.agent.ha.model.Situation;
 import io.kumki.agent.peers.PrimaryWatch;
 import io.kumki.agent.time.LoopClock;
+import io.kumki.ha.model.Decision;
+import io.kumki.ha.model.Situation;
 import io.kumki.restapi.DecisionEntry;
 import io.kumki.restapi.LoopMetrics;
 import io.kumki.restapi.NodeSnapshot;

@@ -1,16 +1,16 @@
 package io.kumki.agent.node;
 
-import io.kumki.agent.ha.model.CleanShutdown;
-import io.kumki.agent.ha.model.ClonePurpose;
-import io.kumki.agent.ha.model.Operation;
-import io.kumki.agent.ha.model.OperationOutcome;
-import io.kumki.agent.ha.model.Situation;
 import io.kumki.agent.postgres.PostgresServer;
 import io.kumki.agent.postgres.process.ShutdownListener;
 import io.kumki.agent.postgres.process.StopMode;
 import io.kumki.agent.postgres.programs.Cancellation;
 import io.kumki.agent.postgres.programs.OperationResult;
 import io.kumki.agent.time.LoopClock;
+import io.kumki.ha.model.CleanShutdown;
+import io.kumki.ha.model.ClonePurpose;
+import io.kumki.ha.model.Operation;
+import io.kumki.ha.model.OperationOutcome;
+import io.kumki.ha.model.Situation;
 import io.kumki.restapi.events.NodeEvent;
 import io.vertx.core.Future;
 import java.time.Duration;
@@ -41,7 +41,7 @@ final class OperationRunner {
     private final PostgresServer server;
     private final ConfigurationSource config;
     private final LoopClock clock;
-    private final Callbacks callbacks;
+    private final CallbackChoice callbacks;
     private final Runnable onProgress;
     private final BiConsumer<Instant, NodeEvent> events;
     private @Nullable Run current;
@@ -81,7 +81,7 @@ final class OperationRunner {
         this.server = server;
         this.config = config;
         this.clock = clock;
-        this.callbacks = new Callbacks(server);
+        this.callbacks = new CallbackChoice(server);
         this.onProgress = onProgress;
         this.events = events;
     }

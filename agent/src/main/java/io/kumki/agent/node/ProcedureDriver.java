@@ -1,6 +1,6 @@
 package io.kumki.agent.node;
 
-import io.kumki.agent.ha.model.Procedure;
+import io.kumki.ha.model.Procedure;
 
 /**
  * Gathers the local facts of a {@link Procedure}. After each turn, it runs its jobs and writes its

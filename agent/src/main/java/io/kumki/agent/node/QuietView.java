@@ -1,9 +1,9 @@
 package io.kumki.agent.node;
 
-import io.kumki.agent.ha.model.Action;
-import io.kumki.agent.ha.model.Decision;
-import io.kumki.agent.ha.model.Situation;
 import io.kumki.dcs.cluster.Leadership;
+import io.kumki.ha.model.Action;
+import io.kumki.ha.model.Decision;
+import io.kumki.ha.model.Situation;
 import java.time.Duration;
 import java.util.List;
 import java.util.OptionalLong;

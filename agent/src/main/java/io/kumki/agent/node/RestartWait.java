@@ -1,10 +1,10 @@
 package io.kumki.agent.node;
 
-import io.kumki.agent.ha.lifecycle.OperatorRules;
-import io.kumki.agent.ha.model.Moment;
-import io.kumki.agent.ha.model.OperatorCommand;
-import io.kumki.agent.ha.model.Situation;
 import io.kumki.dcs.cluster.ScheduledRestart;
+import io.kumki.ha.lifecycle.OperatorRules;
+import io.kumki.ha.model.Moment;
+import io.kumki.ha.model.OperatorCommand;
+import io.kumki.ha.model.Situation;
 import io.kumki.restapi.NodeControl.RestartResult;
 import io.vertx.core.Future;
 import io.vertx.core.Promise;

@@ -1,12 +1,12 @@
 package io.kumki.agent.node;
 
-import io.kumki.agent.ha.history.Following;
-import io.kumki.agent.ha.model.LifecycleMemory;
-import io.kumki.agent.ha.model.LocalServer;
-import io.kumki.agent.ha.model.StandbyTarget;
-import io.kumki.agent.ha.model.TargetCheck;
 import io.kumki.agent.time.LoopClock;
 import io.kumki.agent.time.Within;
+import io.kumki.ha.history.Following;
+import io.kumki.ha.model.LifecycleMemory;
+import io.kumki.ha.model.LocalServer;
+import io.kumki.ha.model.StandbyTarget;
+import io.kumki.ha.model.TargetCheck;
 import io.vertx.core.Future;
 import java.time.Duration;
 import java.util.Optional;

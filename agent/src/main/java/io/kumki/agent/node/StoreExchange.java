@@ -1,8 +1,5 @@
 package io.kumki.agent.node;
 
-import io.kumki.agent.ha.history.LeaderKeyAdoption;
-import io.kumki.agent.ha.model.Durations;
-import io.kumki.agent.ha.model.Situation;
 import io.kumki.agent.lease.LeaseKeeper;
 import io.kumki.agent.time.LoopClock;
 import io.kumki.agent.time.Within;
@@ -12,6 +9,9 @@ import io.kumki.dcs.cluster.ClusterView;
 import io.kumki.dcs.cluster.DynamicConfig;
 import io.kumki.dcs.cluster.Leadership;
 import io.kumki.dcs.cluster.MemberName;
+import io.kumki.ha.history.LeaderKeyAdoption;
+import io.kumki.ha.model.Durations;
+import io.kumki.ha.model.Situation;
 import io.vertx.core.Future;
 import java.time.Duration;
 import java.util.List;

@@ -1,11 +1,11 @@
 package io.kumki.agent.peers;
 
-import io.kumki.agent.ha.model.PeerAnswer;
 import io.kumki.agent.time.LoopClock;
 import io.kumki.agent.time.Within;
 import io.kumki.common.tls.HandshakeFailure;
 import io.kumki.dcs.cluster.Member;
 import io.kumki.dcs.cluster.MemberName;
+import io.kumki.ha.model.PeerAnswer;
 import io.kumki.restapi.CitusEvent;
 import io.kumki.restapi.Lease;
 import io.kumki.restapi.NodeControl.FailsafeCall;

@@ -1,9 +1,9 @@
 package io.kumki.agent.peers;
 
-import io.kumki.agent.ha.model.PeerAnswer;
 import io.kumki.dcs.cluster.Lsn;
 import io.kumki.dcs.cluster.Tags;
 import io.kumki.dcs.json.JsonTrees;
+import io.kumki.ha.model.PeerAnswer;
 import io.kumki.restapi.Lease;
 import io.vertx.core.json.JsonObject;
 import java.io.IOException;

@@ -1,9 +1,9 @@
 package io.kumki.agent.peers;
 
-import io.kumki.agent.ha.model.PeerAnswer;
 import io.kumki.dcs.cluster.Lsn;
 import io.kumki.dcs.cluster.Member;
 import io.kumki.dcs.cluster.MemberName;
+import io.kumki.ha.model.PeerAnswer;
 import io.kumki.restapi.Lease;
 import io.kumki.restapi.NodeControl.FailsafeCall;
 import io.vertx.core.Future;

@@ -1,11 +1,11 @@
 package io.kumki.agent.peers;
 
-import io.kumki.agent.ha.fencing.PrimaryCensus;
-import io.kumki.agent.ha.model.PeerAnswer;
-import io.kumki.agent.ha.model.Situation;
 import io.kumki.agent.time.LoopClock;
 import io.kumki.dcs.cluster.Member;
 import io.kumki.dcs.cluster.MemberName;
+import io.kumki.ha.fencing.PrimaryCensus;
+import io.kumki.ha.model.PeerAnswer;
+import io.kumki.ha.model.Situation;
 import io.vertx.core.Future;
 import java.time.Duration;
 import java.util.List;

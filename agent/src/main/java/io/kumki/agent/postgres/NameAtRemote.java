@@ -2,7 +2,6 @@ package io.kumki.agent.postgres;
 
 import io.kumki.agent.config.PostgresConfig;
 import io.kumki.agent.config.PostgresConfig.Credentials;
-import io.kumki.agent.ha.model.Upstream;
 import io.kumki.agent.postgres.process.Heartbeat;
 import io.kumki.agent.postgres.sql.ConnInfo;
 import io.kumki.agent.postgres.sql.PgConnections;
@@ -12,6 +11,7 @@ import io.kumki.common.background.PeriodicWork;
 import io.kumki.dcs.cluster.ApplicationNames;
 import io.kumki.dcs.cluster.MemberName;
 import io.kumki.dcs.cluster.SlotNames;
+import io.kumki.ha.model.Upstream;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.time.Duration;

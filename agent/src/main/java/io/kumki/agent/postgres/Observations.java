@@ -1,7 +1,7 @@
 package io.kumki.agent.postgres;
 
-import io.kumki.agent.ha.model.LocalServer;
 import io.kumki.common.background.Background;
+import io.kumki.ha.model.LocalServer;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.Optional;

@@ -1,10 +1,5 @@
 package io.kumki.agent.postgres;
 
-import io.kumki.agent.ha.model.ClonePurpose;
-import io.kumki.agent.ha.model.Divergence;
-import io.kumki.agent.ha.model.LocalServer.Postmaster;
-import io.kumki.agent.ha.model.RemoteFit;
-import io.kumki.agent.ha.model.Upstream;
 import io.kumki.agent.postgres.files.ControlFile;
 import io.kumki.agent.postgres.files.EarlierCopyMarker;
 import io.kumki.agent.postgres.process.ShutdownListener;
@@ -23,8 +18,13 @@ import io.kumki.agent.postgres.rejoin.copy.CloneProgress;
 import io.kumki.agent.postgres.rejoin.data.WorkPlace;
 import io.kumki.agent.postgres.rejoin.rewind.Rewind;
 import io.kumki.agent.postgres.rejoin.rewind.SingleUserRecovery;
-import io.kumki.agent.postgres.settings.Installation;
+import io.kumki.agent.postgres.settings.ServerSetup;
 import io.kumki.dcs.cluster.TimelineHistory;
+import io.kumki.ha.model.ClonePurpose;
+import io.kumki.ha.model.Divergence;
+import io.kumki.ha.model.LocalServer.Postmaster;
+import io.kumki.ha.model.RemoteFit;
+import io.kumki.ha.model.Upstream;
 import java.io.IOException;
 import java.time.Duration;
 import java.time.ZoneId;
@@ -36,7 +36,7 @@ import java.util.function.Supplier;
 /** The operations that prepare a data directory to follow the leader. Calls block. */
 final class RejoinOperations {
 
-    private final Installation installation;
+    private final ServerSetup installation;
     private final FullStop stopper;
     private final Clone clone;
     private final DivergenceCheck check;
@@ -54,7 +54,7 @@ final class RejoinOperations {
                 throws InterruptedException;
     }
 
-    RejoinOperations(Installation installation, FullStop stopper, Supplier<Postmaster> postmaster) {
+    RejoinOperations(ServerSetup installation, FullStop stopper, Supplier<Postmaster> postmaster) {
         this.installation = installation;
         this.stopper = stopper;
         PgPrograms programs = installation.programs();

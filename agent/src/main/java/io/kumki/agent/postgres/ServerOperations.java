@@ -2,12 +2,6 @@ package io.kumki.agent.postgres;
 
 import io.kumki.agent.config.BootstrapConfig;
 import io.kumki.agent.config.PostgresConfig;
-import io.kumki.agent.ha.model.ClonePurpose;
-import io.kumki.agent.ha.model.Durations;
-import io.kumki.agent.ha.model.LocalServer;
-import io.kumki.agent.ha.model.PermanentSlot;
-import io.kumki.agent.ha.model.StandbyTarget;
-import io.kumki.agent.ha.model.Upstream;
 import io.kumki.agent.postgres.bootstrap.BackupRepository;
 import io.kumki.agent.postgres.bootstrap.Bootstrapper;
 import io.kumki.agent.postgres.bootstrap.CustomBootstrap;
@@ -17,7 +11,7 @@ import io.kumki.agent.postgres.health.HealthWatch;
 import io.kumki.agent.postgres.health.ServerObserver;
 import io.kumki.agent.postgres.health.StallWatch;
 import io.kumki.agent.postgres.health.WalPosition;
-import io.kumki.agent.postgres.process.Callbacks;
+import io.kumki.agent.postgres.process.CallbackScripts;
 import io.kumki.agent.postgres.process.CoveredServer;
 import io.kumki.agent.postgres.process.Heartbeat;
 import io.kumki.agent.postgres.process.Orphans;
@@ -41,13 +35,19 @@ import io.kumki.agent.postgres.rejoin.data.ConfigBackups;
 import io.kumki.agent.postgres.rejoin.data.UnfinishedMarker;
 import io.kumki.agent.postgres.settings.ConfigFiles;
 import io.kumki.agent.postgres.settings.ConfigFiles.Role;
-import io.kumki.agent.postgres.settings.Installation;
 import io.kumki.agent.postgres.settings.RecoverySettings;
+import io.kumki.agent.postgres.settings.ServerSetup;
 import io.kumki.agent.postgres.slots.SlotCopy;
 import io.kumki.agent.postgres.slots.SlotReconciler;
 import io.kumki.agent.postgres.sql.PgConnections;
 import io.kumki.agent.time.Deadline;
 import io.kumki.dcs.cluster.MemberName;
+import io.kumki.ha.model.ClonePurpose;
+import io.kumki.ha.model.Durations;
+import io.kumki.ha.model.LocalServer;
+import io.kumki.ha.model.PermanentSlot;
+import io.kumki.ha.model.StandbyTarget;
+import io.kumki.ha.model.Upstream;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.sql.Connection;
@@ -76,7 +76,7 @@ final class ServerOperations {
      */
     private static final Duration RESTART_STOP = Duration.ofMinutes(5);
 
-    private final Installation installation;
+    private final ServerSetup installation;
     private final ServerProcess process;
     private final ConfigFiles files;
     private final Heartbeat heartbeat;
@@ -93,17 +93,17 @@ final class ServerOperations {
     private final ServerStopper stopper;
     private final ServerStarter starter;
     private final ServerPromoter promoter;
-    private final Following following;
+    private final UpstreamCheck following;
     private final ServerConfiguration configuration;
     private final Bootstrapper bootstrapper;
     private final SlotReconciler slots;
-    private final Callbacks callbacks;
+    private final CallbackScripts callbacks;
     private final RejoinOperations rejoin;
     private volatile Consumer<Path> alsoObserved = _ -> {};
 
     ServerOperations(
             PostgresConfig config, ServerHooks hooks, Optional<BackupRepository> repository) {
-        installation = new Installation(config);
+        installation = new ServerSetup(config);
         process = new ServerProcess(installation);
         files = new ConfigFiles(installation);
         heartbeat = new Heartbeat(installation, "heartbeat", STATEMENT_LIMIT);
@@ -122,8 +122,8 @@ final class ServerOperations {
         stopper = new ServerStopper(installation, process, orphans, covered, heartbeat, hooks);
         starter = new ServerStarter(installation, process, files, stopper, covered);
         promoter = new ServerPromoter(installation, process, heartbeat, stopper, replay);
-        following = new Following(installation, files);
-        callbacks = new Callbacks(installation::config);
+        following = new UpstreamCheck(installation, files);
+        callbacks = new CallbackScripts(installation::config);
         configuration =
                 new ServerConfiguration(installation, process, files, work, callbacks::reloaded);
         observer =
@@ -232,7 +232,7 @@ final class ServerOperations {
         return slots;
     }
 
-    Callbacks callbacks() {
+    CallbackScripts callbacks() {
         return callbacks;
     }
 

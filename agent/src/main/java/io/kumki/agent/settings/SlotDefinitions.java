@@ -1,9 +1,9 @@
 package io.kumki.agent.settings;
 
-import io.kumki.agent.ha.model.IgnoredSlot;
-import io.kumki.agent.ha.model.PermanentSlot;
-import io.kumki.agent.ha.model.Self;
 import io.kumki.dcs.cluster.LenientValues;
+import io.kumki.ha.model.IgnoredSlot;
+import io.kumki.ha.model.PermanentSlot;
+import io.kumki.ha.model.Self;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;

@@ -1,13 +1,13 @@
 package io.kumki.agent.start;
 
-import io.kumki.agent.certificates.CertificateFile;
-import io.kumki.agent.certificates.TlsSetup;
 import io.kumki.agent.config.NodeConfig;
 import io.kumki.agent.config.PostgresConfig;
 import io.kumki.agent.config.RefusedConfigException;
 import io.kumki.agent.config.merge.EffectiveConfig;
 import io.kumki.agent.config.reader.NodeConfigReader;
 import io.kumki.agent.config.source.LocalConfig;
+import io.kumki.agent.features.certificates.CertificateFile;
+import io.kumki.agent.features.certificates.TlsSetup;
 import io.kumki.common.tls.CertificateInUse;
 import io.kumki.common.tls.CertificateUse;
 import io.kumki.common.tls.PemFile;

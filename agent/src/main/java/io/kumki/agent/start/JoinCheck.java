@@ -1,7 +1,7 @@
 package io.kumki.agent.start;
 
-import io.kumki.agent.citus.GroupCheck;
 import io.kumki.agent.config.NodeConfig;
+import io.kumki.agent.features.citus.GroupCheck;
 import io.kumki.agent.peers.NameCheck;
 import io.kumki.agent.postgres.PostgresServer;
 import io.kumki.agent.settings.AgentConfiguration;

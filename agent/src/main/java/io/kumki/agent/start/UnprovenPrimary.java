@@ -1,10 +1,10 @@
 package io.kumki.agent.start;
 
-import io.kumki.agent.ha.model.LocalServer;
 import io.kumki.agent.postgres.PostgresServer;
 import io.kumki.agent.postgres.process.ShutdownListener;
 import io.kumki.agent.postgres.process.StopMode;
 import io.kumki.agent.postgres.programs.OperationResult;
+import io.kumki.ha.model.LocalServer;
 import io.vertx.core.Future;
 import java.time.Duration;
 import java.util.Optional;

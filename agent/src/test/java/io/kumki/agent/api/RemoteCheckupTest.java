@@ -2,10 +2,10 @@ package io.kumki.agent.api;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.kumki.agent.ha.model.RemoteFit;
 import io.kumki.dcs.cluster.ClusterSettings;
 import io.kumki.dcs.cluster.ClusterSettings.StandbyCluster;
 import io.kumki.dcs.cluster.Lsn;
+import io.kumki.ha.model.RemoteFit;
 import io.kumki.restapi.NodeControl.RemoteCheck;
 import java.util.Map;
 import org.junit.jupiter.api.Test;

@@ -24,7 +24,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.BooleanSupplier;
 
-/** The nodes of a {@link Layout} and three etcd members, each on its host. */
+/** The nodes of a {@link ChaosLayout} and three etcd members, each on its host. */
 final class ChaosCluster {
 
     private static final ObjectMapper JSON = new ObjectMapper();
@@ -284,7 +284,7 @@ final class ChaosCluster {
 
     private boolean hasAllVoters(ChaosNode leader) {
         return !options.mode().isQuorum()
-                || options.layout() == Layout.TWO_AND_ONE
+                || options.layout() == ChaosLayout.TWO_AND_ONE
                 || ChaosEtcd.parse(leader.body("/cluster")).findValuesAsText("role").stream()
                         .noneMatch("replica"::equals);
     }

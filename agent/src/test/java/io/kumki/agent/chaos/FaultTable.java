@@ -41,7 +41,7 @@ final class FaultTable {
 
     void run() throws SQLException, IOException {
         Options.Table table = options.table().orElseThrow();
-        for (Layout layout : Layout.values()) {
+        for (ChaosLayout layout : ChaosLayout.values()) {
             List<TableFault> faults =
                     table.faults().stream().filter(fault -> fault.layout == layout).toList();
             if (table.samples() > 0 && !faults.isEmpty()) {
@@ -53,7 +53,7 @@ final class FaultTable {
         }
         for (TableFault fault : table.faults()) {
             // Patroni ignores sites, so chance would decide whether it survives that layout
-            if (options.patroni().isPresent() && fault.layout != Layout.TWO_AND_ONE) {
+            if (options.patroni().isPresent() && fault.layout != ChaosLayout.TWO_AND_ONE) {
                 measure(
                         options.with(
                                 home("patroni-" + fault.name()), options.patroni(), List.of(fault)),

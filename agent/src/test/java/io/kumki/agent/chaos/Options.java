@@ -174,8 +174,8 @@ record Options(
     }
 
     /** That of the table's first fault. */
-    Layout layout() {
-        return table.map(one -> one.faults().getFirst().layout).orElse(Layout.NO_SITES);
+    ChaosLayout layout() {
+        return table.map(one -> one.faults().getFirst().layout).orElse(ChaosLayout.NO_SITES);
     }
 
     /** For one cluster of the table. */

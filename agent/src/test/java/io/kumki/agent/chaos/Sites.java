@@ -7,7 +7,8 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * The distance between the sites of a {@link Layout}, their loss, and what the verdict says of it.
+ * The distance between the sites of a {@link ChaosLayout}, their loss, and what the verdict says of
+ * it.
  */
 final class Sites {
 
@@ -17,7 +18,7 @@ final class Sites {
     private static final Duration LIMIT = Duration.ofSeconds(90);
 
     private final ChaosCluster cluster;
-    private final Layout layout;
+    private final ChaosLayout layout;
     private final Path delay;
     private final List<Runnable> undo = new ArrayList<>();
 
@@ -29,7 +30,7 @@ final class Sites {
 
     /** Does nothing in a layout without sites. */
     void moveApart() {
-        if (layout == Layout.NO_SITES) {
+        if (layout == ChaosLayout.NO_SITES) {
             return;
         }
         Hosts.run(
@@ -77,7 +78,7 @@ final class Sites {
 
     /** Waits until the verdict says that any site can be lost. */
     void prepare() {
-        if (layout == Layout.TWO_AND_ONE) {
+        if (layout == ChaosLayout.TWO_AND_ONE) {
             ChaosNode leader = cluster.awaitComplete();
             if (layout.beside(leader.name).size() == 1) {
                 String answer =
@@ -93,7 +94,7 @@ final class Sites {
             awaitAnswer("no");
             cluster.awaitComplete().configure("\"synchronous_cross_site\": \"prefer_remote\"");
         }
-        if (layout != Layout.NO_SITES) {
+        if (layout != ChaosLayout.NO_SITES) {
             awaitAnswer("yes|at_risk"); // the small volumes can be a risk
         }
     }

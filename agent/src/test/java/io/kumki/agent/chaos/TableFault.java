@@ -19,33 +19,33 @@ enum TableFault {
     NO_SESSIONS("the primary can't start new sessions"),
     LOG_HANGS("only the volume of the agent's log hangs"),
     REBOOT("the leader reboots cleanly"),
-    LEADERS_ZONE("three zones: the leader's dies", Layout.THREE_ZONES),
-    STANDBYS_ZONE("three zones: the synchronous standby's dies", Layout.THREE_ZONES),
-    THIRD_ZONE("three zones: the third dies", Layout.THREE_ZONES),
-    LEADERS_CENTRE("two servers and a witness: the leader's site dies", Layout.TWO_SERVERS),
-    STANDBYS_CENTRE("two servers and a witness: the standby's site dies", Layout.TWO_SERVERS),
-    WITNESS("two servers and a witness: the witness dies", Layout.TWO_SERVERS),
+    LEADERS_ZONE("three zones: the leader's dies", ChaosLayout.THREE_ZONES),
+    STANDBYS_ZONE("three zones: the synchronous standby's dies", ChaosLayout.THREE_ZONES),
+    THIRD_ZONE("three zones: the third dies", ChaosLayout.THREE_ZONES),
+    LEADERS_CENTRE("two servers and a witness: the leader's site dies", ChaosLayout.TWO_SERVERS),
+    STANDBYS_CENTRE("two servers and a witness: the standby's site dies", ChaosLayout.TWO_SERVERS),
+    WITNESS("two servers and a witness: the witness dies", ChaosLayout.TWO_SERVERS),
     CENTRE_OF_TWO(
             "three servers and a witness: the site of the leader and a standby dies",
-            Layout.TWO_AND_ONE);
+            ChaosLayout.TWO_AND_ONE);
 
     /** How long systemd waits for the last processes. */
     private static final Duration SHUTDOWN_LIMIT = Duration.ofSeconds(90);
 
     final String title;
-    final Layout layout;
+    final ChaosLayout layout;
 
     TableFault(String title) {
-        this(title, Layout.NO_SITES);
+        this(title, ChaosLayout.NO_SITES);
     }
 
-    TableFault(String title, Layout layout) {
+    TableFault(String title, ChaosLayout layout) {
         this.title = title;
         this.layout = layout;
     }
 
     boolean hitsSite() {
-        return layout != Layout.NO_SITES;
+        return layout != ChaosLayout.NO_SITES;
     }
 
     /**
@@ -88,7 +88,7 @@ enum TableFault {
             case STANDBY_DIES, STANDBYS_ZONE, STANDBYS_CENTRE ->
                     Optional.of(cast.synchronous().name);
             case THIRD_ZONE -> Optional.of(cast.other().name);
-            case WITNESS -> Optional.of(Layout.WITNESS);
+            case WITNESS -> Optional.of(ChaosLayout.WITNESS);
             case NO_STANDBY, DISK_HANGS, DISK_FULL, READ_ONLY, NO_SESSIONS, LOG_HANGS, REBOOT ->
                     Optional.empty();
         };

@@ -4,7 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.kumki.agent.fixture.LeftoverProcesses;
 import io.kumki.agent.postgres.InstalledPostgres;
-import io.kumki.agent.postgres.rejoin.data.DataRemoval;
+import io.kumki.agent.postgres.files.DataRemoval;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;

@@ -2,8 +2,8 @@ package io.kumki.agent.cluster;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.kumki.agent.kubernetes.JobPod;
-import io.kumki.agent.kubernetes.Release;
+import io.kumki.agent.features.kubernetes.JobPod;
+import io.kumki.agent.features.kubernetes.Release;
 import io.kumki.dcs.etcd.EtcdProcess;
 import java.io.IOException;
 import java.net.URI;

@@ -2,9 +2,9 @@ package io.kumki.agent.cluster;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.kumki.agent.citus.RestorePoints;
+import io.kumki.agent.features.citus.RestorePoints;
+import io.kumki.agent.postgres.files.ClusterLinks;
 import io.kumki.agent.postgres.files.GeneratedConf;
-import io.kumki.agent.postgres.rejoin.data.ClusterLinks;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;

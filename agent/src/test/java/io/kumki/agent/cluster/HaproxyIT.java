@@ -100,11 +100,11 @@ class HaproxyIT {
                     return one != other && one != leader && other != leader;
                 },
                 cluster::describe);
-        List<ReadBack> clients = new ArrayList<>();
+        List<RowReadBack> clients = new ArrayList<>();
         List<CompletableFuture<Void>> done = new ArrayList<>();
         try {
             for (int id = 1; id <= 4; id++) {
-                ReadBack client = new ReadBack(cluster, id, writePort, readPort);
+                RowReadBack client = new RowReadBack(cluster, id, writePort, readPort);
                 clients.add(client);
                 done.add(client.start(500));
             }
@@ -112,7 +112,7 @@ class HaproxyIT {
                 one.get(TimeLimit.scaled(Duration.ofSeconds(150)).toSeconds(), TimeUnit.SECONDS);
             }
         } finally {
-            clients.forEach(ReadBack::close);
+            clients.forEach(RowReadBack::close);
         }
         assertThat(clients.stream().mapToInt(client -> client.fromReplica.get()).sum())
                 .as("reads from replicas, the others from the primary")

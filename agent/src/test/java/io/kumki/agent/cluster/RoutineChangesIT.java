@@ -4,7 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.kumki.common.sql.Sql;
 import io.kumki.ctl.console.Console;
-import io.kumki.ctl.install.MemberUpdate;
+import io.kumki.ctl.install.update.MemberUpdate;
 import io.kumki.ctl.session.EtcdStores;
 import io.kumki.ctl.session.Kumkictl;
 import io.kumki.ctl.session.Surroundings;

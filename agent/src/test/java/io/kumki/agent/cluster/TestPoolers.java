@@ -4,8 +4,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import io.kumki.agent.host.RuntimeDirectory;
+import io.kumki.agent.postgres.files.DataRemoval;
 import io.kumki.agent.postgres.files.ProcessIdentity;
-import io.kumki.agent.postgres.rejoin.data.DataRemoval;
 import io.kumki.dcs.FreePort;
 import java.io.IOException;
 import java.nio.file.Files;

@@ -3,9 +3,9 @@ package io.kumki.agent.cluster;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
+import io.kumki.agent.features.upgrade.UpgradeShelf;
 import io.kumki.agent.postgres.InstalledPostgres;
-import io.kumki.agent.postgres.rejoin.data.ClusterLinks;
-import io.kumki.agent.upgrade.UpgradeShelf;
+import io.kumki.agent.postgres.files.ClusterLinks;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;

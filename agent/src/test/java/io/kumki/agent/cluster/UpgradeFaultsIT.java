@@ -3,9 +3,9 @@ package io.kumki.agent.cluster;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.fasterxml.jackson.databind.JsonNode;
-import io.kumki.agent.ha.upgrade.UpgradeJob;
+import io.kumki.agent.features.upgrade.UpgradeShelf;
 import io.kumki.agent.postgres.files.PostmasterPid;
-import io.kumki.agent.upgrade.UpgradeShelf;
+import io.kumki.ha.upgrade.UpgradeJob;
 import java.nio.file.Files;
 import java.sql.Connection;
 import java.time.Duration;

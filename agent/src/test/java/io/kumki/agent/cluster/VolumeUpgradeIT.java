@@ -3,7 +3,7 @@ package io.kumki.agent.cluster;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.kumki.agent.config.source.DynamicConfigCache;
-import io.kumki.agent.postgres.rejoin.data.ClusterLinks;
+import io.kumki.agent.postgres.files.ClusterLinks;
 import java.io.IOException;
 import java.io.RandomAccessFile;
 import java.nio.file.Files;

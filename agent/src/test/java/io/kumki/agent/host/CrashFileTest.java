@@ -2,7 +2,7 @@ package io.kumki.agent.host;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.kumki.agent.ha.model.Crashes;
+import io.kumki.ha.model.Crashes;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;

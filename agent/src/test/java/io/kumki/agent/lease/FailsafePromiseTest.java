@@ -2,8 +2,6 @@ package io.kumki.agent.lease;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.kumki.agent.ha.Situations;
-import io.kumki.agent.ha.model.Situation;
 import io.kumki.agent.node.ActionPerformerTest;
 import io.kumki.agent.node.PlainSelf;
 import io.kumki.agent.node.PlainSituation;
@@ -19,6 +17,8 @@ import io.kumki.dcs.cluster.Leadership;
 import io.kumki.dcs.cluster.Lsn;
 import io.kumki.dcs.cluster.MemberName;
 import io.kumki.dcs.cluster.SyncState;
+import io.kumki.ha.Situations;
+import io.kumki.ha.model.Situation;
 import io.kumki.restapi.NodeControl.FailsafeAnswer;
 import io.kumki.restapi.NodeControl.FailsafeCall;
 import io.vertx.core.Future;

@@ -2,10 +2,10 @@ package io.kumki.agent.node;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.kumki.agent.ha.model.Operation;
-import io.kumki.agent.ha.model.OperationOutcome;
-import io.kumki.agent.ha.model.StandbyTarget;
 import io.kumki.agent.postgres.PostgresServer;
+import io.kumki.ha.model.Operation;
+import io.kumki.ha.model.OperationOutcome;
+import io.kumki.ha.model.StandbyTarget;
 import java.lang.reflect.Proxy;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -24,8 +24,8 @@ class CallbackOrderTest {
     private static final Operation FOLLOW = new Operation.StartStandby(StandbyTarget.NOBODY);
 
     private final List<String> called = new ArrayList<>();
-    private final Callbacks callbacks =
-            new Callbacks(
+    private final CallbackChoice callbacks =
+            new CallbackChoice(
                     (PostgresServer)
                             Proxy.newProxyInstance(
                                     CallbackOrderTest.class.getClassLoader(),

@@ -2,12 +2,12 @@ package io.kumki.agent.node;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.kumki.agent.ha.model.ClonePurpose;
-import io.kumki.agent.ha.model.CommandRefusal;
-import io.kumki.agent.ha.model.Operation;
-import io.kumki.agent.ha.model.OperationOutcome;
-import io.kumki.agent.ha.model.OperatorCommand;
 import io.kumki.dcs.cluster.ScheduledRestart;
+import io.kumki.ha.model.ClonePurpose;
+import io.kumki.ha.model.CommandRefusal;
+import io.kumki.ha.model.Operation;
+import io.kumki.ha.model.OperationOutcome;
+import io.kumki.ha.model.OperatorCommand;
 import io.kumki.restapi.NodeControl.ReinitializeResult;
 import io.kumki.restapi.NodeControl.RestartResult;
 import io.vertx.core.Future;

@@ -2,11 +2,11 @@ package io.kumki.agent.node;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.kumki.agent.ha.model.Action;
-import io.kumki.agent.ha.model.Decision;
-import io.kumki.agent.ha.model.Memory;
-import io.kumki.agent.ha.model.Operation;
 import io.kumki.dcs.cluster.MemberName;
+import io.kumki.ha.model.Action;
+import io.kumki.ha.model.Decision;
+import io.kumki.ha.model.Memory;
+import io.kumki.ha.model.Operation;
 import io.kumki.restapi.NodeSnapshot.Rejoin;
 import java.time.Duration;
 import java.time.Instant;

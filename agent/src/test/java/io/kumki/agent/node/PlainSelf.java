@@ -1,9 +1,9 @@
 package io.kumki.agent.node;
 
-import io.kumki.agent.ha.model.Self;
 import io.kumki.dcs.cluster.Member;
 import io.kumki.dcs.cluster.MemberName;
 import io.kumki.dcs.cluster.Tags;
+import io.kumki.ha.model.Self;
 
 /** A member without anything particular. */
 public final class PlainSelf {

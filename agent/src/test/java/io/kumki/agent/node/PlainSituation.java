@@ -1,13 +1,13 @@
 package io.kumki.agent.node;
 
-import io.kumki.agent.ha.model.LocalServer;
-import io.kumki.agent.ha.model.Machines;
-import io.kumki.agent.ha.model.Memory;
-import io.kumki.agent.ha.model.Self;
-import io.kumki.agent.ha.model.Situation;
-import io.kumki.agent.ha.model.TargetCheck;
 import io.kumki.dcs.cluster.ClusterSettings;
 import io.kumki.dcs.cluster.ClusterView;
+import io.kumki.ha.model.LocalServer;
+import io.kumki.ha.model.Machines;
+import io.kumki.ha.model.Memory;
+import io.kumki.ha.model.Self;
+import io.kumki.ha.model.Situation;
+import io.kumki.ha.model.TargetCheck;
 import java.time.Instant;
 import java.util.List;
 import java.util.Optional;

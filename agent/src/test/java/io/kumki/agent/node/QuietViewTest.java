@@ -2,15 +2,15 @@ package io.kumki.agent.node;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.kumki.agent.ha.model.Action;
-import io.kumki.agent.ha.model.Decision;
-import io.kumki.agent.ha.model.LocalServer;
-import io.kumki.agent.ha.model.Memory;
-import io.kumki.agent.ha.model.Situation;
 import io.kumki.dcs.cluster.ClusterSettings;
 import io.kumki.dcs.cluster.ClusterView;
 import io.kumki.dcs.cluster.Leadership;
 import io.kumki.dcs.cluster.MemberName;
+import io.kumki.ha.model.Action;
+import io.kumki.ha.model.Decision;
+import io.kumki.ha.model.LocalServer;
+import io.kumki.ha.model.Memory;
+import io.kumki.ha.model.Situation;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.List;

@@ -2,9 +2,9 @@ package io.kumki.agent.node;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.kumki.agent.ha.Situations;
-import io.kumki.agent.ha.model.LocalServer;
 import io.kumki.dcs.cluster.ScheduledRestart;
+import io.kumki.ha.Situations;
+import io.kumki.ha.model.LocalServer;
 import io.kumki.restapi.NodeControl.RestartResult;
 import io.vertx.core.Future;
 import java.time.Duration;

@@ -3,8 +3,6 @@ package io.kumki.agent.node;
 import static io.kumki.agent.node.ActionPerformerTest.answering;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.kumki.agent.ha.Rules;
-import io.kumki.agent.ha.model.LocalServer;
 import io.kumki.agent.lease.Guard;
 import io.kumki.agent.lease.LeaseKeeper;
 import io.kumki.agent.peers.Peers;
@@ -16,6 +14,8 @@ import io.kumki.dcs.cluster.ClusterSettings;
 import io.kumki.dcs.cluster.ClusterView;
 import io.kumki.dcs.cluster.Leadership;
 import io.kumki.dcs.cluster.MemberName;
+import io.kumki.ha.Rules;
+import io.kumki.ha.model.LocalServer;
 import io.kumki.restapi.NodeSnapshot;
 import io.vertx.core.Future;
 import io.vertx.core.Promise;

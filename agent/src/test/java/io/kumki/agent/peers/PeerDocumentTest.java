@@ -2,8 +2,8 @@ package io.kumki.agent.peers;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.kumki.agent.ha.model.PeerAnswer;
 import io.kumki.dcs.fuzz.Mutations;
+import io.kumki.ha.model.PeerAnswer;
 import java.util.Random;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;

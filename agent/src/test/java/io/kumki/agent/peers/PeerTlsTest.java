@@ -4,13 +4,13 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.kumki.agent.config.CtlSettings;
-import io.kumki.agent.ha.model.PeerAnswer;
 import io.kumki.agent.postgres.TestKeys;
 import io.kumki.agent.time.LoopClock;
 import io.kumki.agent.time.VertxClock;
 import io.kumki.dcs.TimeLimit;
 import io.kumki.dcs.cluster.Member;
 import io.kumki.dcs.cluster.MemberName;
+import io.kumki.ha.model.PeerAnswer;
 import io.kumki.restapi.NodeControl.FailsafeCall;
 import io.kumki.restapi.Versions;
 import io.vertx.core.Future;

@@ -6,9 +6,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.kumki.agent.config.PostgresConfig;
-import io.kumki.agent.ha.model.LocalServer;
-import io.kumki.agent.ha.model.Stall;
 import io.kumki.agent.postgres.sql.PgConnections;
+import io.kumki.ha.model.LocalServer;
+import io.kumki.ha.model.Stall;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;

@@ -3,9 +3,9 @@ package io.kumki.agent.postgres;
 import static io.kumki.agent.postgres.ServerFixture.expectDone;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.kumki.agent.ha.model.LocalServer.DataDirectory;
 import io.kumki.agent.postgres.process.ShutdownListener;
 import io.kumki.agent.postgres.process.StopMode;
+import io.kumki.ha.model.LocalServer.DataDirectory;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Optional;

@@ -44,7 +44,7 @@ class NewestNamesIT {
     @BeforeAll
     static void start(@TempDir Path directory) throws IOException {
         NewestPrograms.assumePresent();
-        for (String module : List.of("common", "dcs", "config", "health", "ctl", "agent")) {
+        for (String module : List.of("common", "dcs", "config", "health", "ha", "ctl", "agent")) {
             try (Stream<Path> files = Files.walk(Path.of("..", module, "src/main/java"))) {
                 for (Path file : files.filter(Files::isRegularFile).toList()) {
                     SOURCES.add(

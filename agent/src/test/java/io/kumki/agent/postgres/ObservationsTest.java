@@ -2,9 +2,9 @@ package io.kumki.agent.postgres;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.kumki.agent.ha.model.LocalServer;
-import io.kumki.agent.ha.model.LocalServer.DataDirectory;
-import io.kumki.agent.ha.model.LocalServer.Postmaster;
+import io.kumki.ha.model.LocalServer;
+import io.kumki.ha.model.LocalServer.DataDirectory;
+import io.kumki.ha.model.LocalServer.Postmaster;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;

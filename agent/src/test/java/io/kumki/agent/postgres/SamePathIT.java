@@ -4,11 +4,11 @@ import static io.kumki.agent.postgres.ServerFixture.expectDone;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
-import io.kumki.agent.ha.model.LocalServer.Postmaster;
 import io.kumki.agent.postgres.files.PostmasterPid;
 import io.kumki.agent.postgres.process.ShutdownListener;
 import io.kumki.agent.postgres.process.StopMode;
 import io.kumki.agent.postgres.programs.PgPrograms;
+import io.kumki.ha.model.LocalServer.Postmaster;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.ArrayList;

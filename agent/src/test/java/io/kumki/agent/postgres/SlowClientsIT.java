@@ -4,11 +4,11 @@ import static io.kumki.agent.postgres.ServerFixture.LIMIT;
 import static io.kumki.agent.postgres.ServerFixture.expectDone;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.kumki.agent.ha.model.StandbyTarget;
-import io.kumki.agent.ha.model.Upstream;
 import io.kumki.agent.postgres.process.ShutdownListener;
 import io.kumki.agent.postgres.process.StopMode;
 import io.kumki.agent.postgres.programs.Cancellation;
+import io.kumki.ha.model.StandbyTarget;
+import io.kumki.ha.model.Upstream;
 import java.nio.file.Path;
 import java.sql.Connection;
 import java.sql.DriverManager;

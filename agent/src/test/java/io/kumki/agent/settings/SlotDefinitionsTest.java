@@ -2,9 +2,9 @@ package io.kumki.agent.settings;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.kumki.agent.ha.model.IgnoredSlot;
-import io.kumki.agent.ha.model.PermanentSlot;
-import io.kumki.agent.ha.model.PermanentSlot.Where;
+import io.kumki.ha.model.IgnoredSlot;
+import io.kumki.ha.model.PermanentSlot;
+import io.kumki.ha.model.PermanentSlot.Where;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;

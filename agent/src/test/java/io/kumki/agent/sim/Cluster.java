@@ -1,8 +1,8 @@
 package io.kumki.agent.sim;
 
-import io.kumki.agent.ha.model.Decision;
-import io.kumki.agent.ha.model.Situation;
 import io.kumki.dcs.cluster.ClusterSettings;
+import io.kumki.ha.model.Decision;
+import io.kumki.ha.model.Situation;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
@@ -45,7 +45,8 @@ final class Cluster {
         this.invariants = new Invariants(this);
         this.archive =
                 new SimArchive(
-                        world, scenario.has(Faults.Kind.COPY_PROMOTED) || scenario.restoresData());
+                        world,
+                        scenario.has(SimFaults.Kind.COPY_PROMOTED) || scenario.restoresData());
         for (String name : scenario.nodes()) {
             nodes.add(
                     new SimNode(

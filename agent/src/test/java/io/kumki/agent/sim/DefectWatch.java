@@ -1,6 +1,6 @@
 package io.kumki.agent.sim;
 
-import io.kumki.common.logging.Fields;
+import io.kumki.common.logging.LogFields;
 import java.util.logging.Handler;
 import java.util.logging.Level;
 import java.util.logging.LogRecord;
@@ -33,7 +33,7 @@ final class DefectWatch implements AutoCloseable {
                             && !asksForAPerson(entry, watched.mode)) {
                         watched.world.violate(
                                 "a defect: "
-                                        + Fields.text(entry)
+                                        + LogFields.text(entry)
                                         + (entry.getThrown() == null
                                                 ? ""
                                                 : " " + SimWorld.describe(entry.getThrown())));
@@ -49,7 +49,7 @@ final class DefectWatch implements AutoCloseable {
 
     /** A full disk, a lost machine, or what an operator began, is no defect: loud all the same. */
     private static boolean asksForAPerson(LogRecord entry, Simulation.Mode mode) {
-        String message = Fields.text(entry);
+        String message = LogFields.text(entry);
         return entry.getLoggerName().endsWith(".DecisionLog")
                 || mode == Simulation.Mode.NAMESAKE
                         && message.contains("two nodes have the same name")

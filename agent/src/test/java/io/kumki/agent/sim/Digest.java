@@ -1,8 +1,8 @@
 package io.kumki.agent.sim;
 
-import io.kumki.agent.ha.Rules;
-import io.kumki.agent.ha.model.Decision;
-import io.kumki.agent.ha.model.Situation;
+import io.kumki.ha.Rules;
+import io.kumki.ha.model.Decision;
+import io.kumki.ha.model.Situation;
 import java.nio.charset.StandardCharsets;
 import java.util.function.Function;
 import java.util.zip.CRC32C;

@@ -2,11 +2,11 @@ package io.kumki.agent.sim;
 
 import static org.awaitility.Awaitility.await;
 
-import io.kumki.agent.ha.Rules;
 import io.kumki.dcs.ClusterStore;
 import io.kumki.dcs.etcd.ClusterPath;
 import io.kumki.dcs.etcd.EtcdClusterStore;
 import io.kumki.dcs.etcd.EtcdProcess;
+import io.kumki.ha.Rules;
 import io.vertx.core.Context;
 import io.vertx.core.Vertx;
 import io.vertx.core.VertxOptions;

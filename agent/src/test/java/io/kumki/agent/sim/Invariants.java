@@ -1,9 +1,9 @@
 package io.kumki.agent.sim;
 
-import io.kumki.agent.ha.model.LocalServer.ClusterState;
 import io.kumki.dcs.cluster.ClusterSettings.SynchronousMode;
 import io.kumki.dcs.cluster.FailoverRequest;
 import io.kumki.dcs.cluster.SyncState;
+import io.kumki.ha.model.LocalServer.ClusterState;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
@@ -233,7 +233,7 @@ final class Invariants {
     /** A failover by hand in maintenance mode may lose something, by the operator's will. */
     private boolean isChosen(String name) {
         FailoverRequest request = cluster.etcd().view().failover();
-        return cluster.scenario().weights().containsKey(Faults.Kind.MAINTENANCE)
+        return cluster.scenario().weights().containsKey(SimFaults.Kind.MAINTENANCE)
                 && request.leader().isEmpty()
                 && request.candidate().filter(who -> who.value().equals(name)).isPresent();
     }
@@ -422,7 +422,7 @@ final class Invariants {
                 told = winner.server().branch(); // as after a promotion
             }
             keepsWhatWasAcknowledged(winner.server());
-            if (cluster.scenario().has(Faults.Kind.MAINTENANCE)
+            if (cluster.scenario().has(SimFaults.Kind.MAINTENANCE)
                     && (isHiddenFrom(winner) || looksPromotedByHand(winner))) {
                 newest = null;
             }
@@ -498,7 +498,7 @@ final class Invariants {
     boolean hasUnfinishedChoice() {
         return chosen != null
                 || told != null
-                        && cluster.scenario().has(Faults.Kind.MAINTENANCE)
+                        && cluster.scenario().has(SimFaults.Kind.MAINTENANCE)
                         && told.timeline() < cluster.etcd().view().history().clusterTimeline();
     }
 

@@ -1,6 +1,6 @@
 package io.kumki.agent.sim;
 
-import io.kumki.agent.ha.model.LocalServer.UnfinishedWork;
+import io.kumki.ha.model.LocalServer.UnfinishedWork;
 import java.util.List;
 import java.util.Optional;
 

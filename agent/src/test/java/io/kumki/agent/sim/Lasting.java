@@ -13,9 +13,9 @@ enum Lasting {
     SERVER_HANGS;
 
     /** The faults that lead to one. */
-    static final Set<Faults.Kind> KINDS =
+    static final Set<SimFaults.Kind> KINDS =
             EnumSet.of(
-                    Faults.Kind.MACHINE_LOST,
-                    Faults.Kind.PROMOTIONS_FAIL,
-                    Faults.Kind.SERVER_HANGS);
+                    SimFaults.Kind.MACHINE_LOST,
+                    SimFaults.Kind.PROMOTIONS_FAIL,
+                    SimFaults.Kind.SERVER_HANGS);
 }

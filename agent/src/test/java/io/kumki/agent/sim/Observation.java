@@ -1,12 +1,12 @@
 package io.kumki.agent.sim;
 
-import io.kumki.agent.ha.model.Health;
-import io.kumki.agent.ha.model.LocalServer;
-import io.kumki.agent.ha.model.LocalServer.Answer;
-import io.kumki.agent.ha.model.LocalServer.DataDirectory;
 import io.kumki.agent.sim.SimServer.Phase;
 import io.kumki.dcs.cluster.Lsn;
 import io.kumki.dcs.cluster.Volumes;
+import io.kumki.ha.model.Health;
+import io.kumki.ha.model.LocalServer;
+import io.kumki.ha.model.LocalServer.Answer;
+import io.kumki.ha.model.LocalServer.DataDirectory;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;

@@ -16,7 +16,7 @@ import java.util.function.Function;
  * Requests, starts and cancels procedures whenever kumkictl allows it. After the faults, the
  * operator only confirms an upgrade.
  */
-record ProcedureOperator(Cluster cluster, Chance chance, Faults faults) {
+record ProcedureOperator(Cluster cluster, Chance chance, SimFaults faults) {
     void begin() {
         if (cluster.scenario().rolls()) {
             cluster.etcd().watch(_ -> cluster.rolling().keyChanged());

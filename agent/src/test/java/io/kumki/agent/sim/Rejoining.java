@@ -1,14 +1,14 @@
 package io.kumki.agent.sim;
 
-import io.kumki.agent.ha.model.ClonePurpose;
-import io.kumki.agent.ha.model.Divergence;
-import io.kumki.agent.ha.model.LocalServer.ClusterState;
-import io.kumki.agent.ha.model.LocalServer.UnfinishedWork;
-import io.kumki.agent.ha.model.Upstream;
 import io.kumki.agent.postgres.programs.Cancellation;
 import io.kumki.agent.postgres.programs.OperationResult;
 import io.kumki.agent.sim.SimServer.Phase;
 import io.kumki.dcs.cluster.TimelineHistory;
+import io.kumki.ha.model.ClonePurpose;
+import io.kumki.ha.model.Divergence;
+import io.kumki.ha.model.LocalServer.ClusterState;
+import io.kumki.ha.model.LocalServer.UnfinishedWork;
+import io.kumki.ha.model.Upstream;
 import io.vertx.core.Future;
 import io.vertx.core.Promise;
 import java.util.Optional;
@@ -164,7 +164,7 @@ final class Rejoining {
     OperationResult prepareClone(ClonePurpose purpose) {
         preparedAt = world.now();
         roomForBoth =
-                !node.parts().scenario().has(Faults.Kind.REINITIALIZE)
+                !node.parts().scenario().has(SimFaults.Kind.REINITIALIZE)
                         || !mishaps.lacksRoom(chance);
         return server.diskFull() || !roomForBoth && !purpose.oldMayGoFirst()
                 ? new OperationResult.Failed("no room")
@@ -177,7 +177,7 @@ final class Rejoining {
         if (source.isEmpty()) {
             return failed(agent, "no server to copy from");
         }
-        if (node.parts().scenario().has(Faults.Kind.REINITIALIZE)) {
+        if (node.parts().scenario().has(SimFaults.Kind.REINITIALIZE)) {
             Replacement steps =
                     new Replacement(
                             node, agent, source.get(), chance, canCopy(source.get(), cancellation));

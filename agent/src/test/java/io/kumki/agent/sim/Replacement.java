@@ -1,7 +1,7 @@
 package io.kumki.agent.sim;
 
-import io.kumki.agent.ha.model.LocalServer.UnfinishedWork;
 import io.kumki.agent.postgres.programs.OperationResult;
+import io.kumki.ha.model.LocalServer.UnfinishedWork;
 import io.vertx.core.Future;
 import io.vertx.core.Promise;
 import java.util.function.BooleanSupplier;

@@ -22,9 +22,9 @@ final class RestoreOperator {
     private final Cluster cluster;
     private final SimEtcd etcd;
     private final Chance chance;
-    private final Faults faults;
+    private final SimFaults faults;
 
-    RestoreOperator(Cluster cluster, Chance chance, Faults faults) {
+    RestoreOperator(Cluster cluster, Chance chance, SimFaults faults) {
         this.cluster = cluster;
         this.etcd = cluster.etcd();
         this.chance = chance;

@@ -2,10 +2,10 @@ package io.kumki.agent.sim;
 
 import static java.util.Objects.requireNonNull;
 
-import io.kumki.agent.ha.rolling.RollingSteps;
 import io.kumki.dcs.cluster.ClusterSettings;
 import io.kumki.dcs.cluster.Site;
 import io.kumki.dcs.cluster.Tags;
+import io.kumki.ha.rolling.RollingSteps;
 import java.time.Duration;
 import java.util.EnumSet;
 import java.util.LinkedHashMap;
@@ -36,7 +36,7 @@ record Scenario(
         long supervisorPause,
         long faultPhase,
         long faultPause,
-        SortedMap<Faults.Kind, Double> weights) {
+        SortedMap<SimFaults.Kind, Double> weights) {
 
     static Scenario draw(Chance chance) {
         int size = chance.oneOf(List.of(2, 3, 3, 3, 3, 4));
@@ -51,32 +51,32 @@ record Scenario(
         if (chance.happens(0.15)) {
             tags.put("n2", Tags.of(Map.of("failover_priority", 5)));
         }
-        SortedMap<Faults.Kind, Double> weights = new TreeMap<>();
-        for (Faults.Kind kind :
+        SortedMap<SimFaults.Kind, Double> weights = new TreeMap<>();
+        for (SimFaults.Kind kind :
                 EnumSet.complementOf(
                         EnumSet.of(
-                                Faults.Kind.REMOTE,
-                                Faults.Kind.LOG_REMOVED,
-                                Faults.Kind.STORE_RESTORED,
-                                Faults.Kind.STANDBY_SILENT,
-                                Faults.Kind.MAINTENANCE,
-                                Faults.Kind.MACHINE_LOST,
-                                Faults.Kind.PROMOTIONS_FAIL,
-                                Faults.Kind.SERVER_HANGS,
-                                Faults.Kind.CLOCKS_STOP,
-                                Faults.Kind.BULK_LOAD,
-                                Faults.Kind.REINITIALIZE,
-                                Faults.Kind.NAMESAKE,
-                                Faults.Kind.REVERTED,
-                                Faults.Kind.CLUSTER_STOPPED,
-                                Faults.Kind.STORE_EMPTIED,
-                                Faults.Kind.RESTORE_CANCELLED,
-                                Faults.Kind.UPGRADE_CANCELLED,
-                                Faults.Kind.ROLLING_CANCELLED,
-                                Faults.Kind.MACHINE_SICK,
-                                Faults.Kind.KEY_FREED,
-                                Faults.Kind.SITE_FAILS,
-                                Faults.Kind.COPY_PROMOTED))) {
+                                SimFaults.Kind.REMOTE,
+                                SimFaults.Kind.LOG_REMOVED,
+                                SimFaults.Kind.STORE_RESTORED,
+                                SimFaults.Kind.STANDBY_SILENT,
+                                SimFaults.Kind.MAINTENANCE,
+                                SimFaults.Kind.MACHINE_LOST,
+                                SimFaults.Kind.PROMOTIONS_FAIL,
+                                SimFaults.Kind.SERVER_HANGS,
+                                SimFaults.Kind.CLOCKS_STOP,
+                                SimFaults.Kind.BULK_LOAD,
+                                SimFaults.Kind.REINITIALIZE,
+                                SimFaults.Kind.NAMESAKE,
+                                SimFaults.Kind.REVERTED,
+                                SimFaults.Kind.CLUSTER_STOPPED,
+                                SimFaults.Kind.STORE_EMPTIED,
+                                SimFaults.Kind.RESTORE_CANCELLED,
+                                SimFaults.Kind.UPGRADE_CANCELLED,
+                                SimFaults.Kind.ROLLING_CANCELLED,
+                                SimFaults.Kind.MACHINE_SICK,
+                                SimFaults.Kind.KEY_FREED,
+                                SimFaults.Kind.SITE_FAILS,
+                                SimFaults.Kind.COPY_PROMOTED))) {
             weights.put(kind, chance.happens(0.3) ? 0.0 : chance.between(0.1, 1.0));
         }
         boolean rewinds = chance.happens(0.75);
@@ -97,18 +97,18 @@ record Scenario(
 
     /** The same, and now and then the cluster follows a remote. */
     Scenario withRemote() {
-        return withMore(Faults.Kind.REMOTE);
+        return withMore(SimFaults.Kind.REMOTE);
     }
 
     /** The same, and now and then a primary has no log any more that a standby needs. */
     Scenario withGoneLog() {
-        return withMore(Faults.Kind.LOG_REMOVED);
+        return withMore(SimFaults.Kind.LOG_REMOVED);
     }
 
     /** The same, mostly with synchronous replication, and etcd is restored from backups. */
     Scenario withRestoredStore(long seed) {
         Scenario mostly = seed % 4 == 3 ? this : withSync(seed);
-        return mostly.withMore(Faults.Kind.STORE_RESTORED);
+        return mostly.withMore(SimFaults.Kind.STORE_RESTORED);
     }
 
     /** The same, in each mode of replication, and one member has a fault that never heals. */
@@ -120,16 +120,16 @@ record Scenario(
     /** The same, mostly with synchronous replication, and an operator works in maintenance mode. */
     Scenario withMaintenance(long seed) {
         Scenario mostly = seed % 4 == 3 ? this : withSync(seed);
-        return mostly.withMore(Faults.Kind.MAINTENANCE);
+        return mostly.withMore(SimFaults.Kind.MAINTENANCE);
     }
 
     /**
      * The same with an archive, to which restored copies write. Nobody fails over to them by hand.
      */
     Scenario withPromotedCopies() {
-        Scenario more = withMore(Faults.Kind.COPY_PROMOTED);
-        SortedMap<Faults.Kind, Double> weights = new TreeMap<>(more.weights);
-        weights.put(Faults.Kind.FAILOVER, 0.0);
+        Scenario more = withMore(SimFaults.Kind.COPY_PROMOTED);
+        SortedMap<SimFaults.Kind, Double> weights = new TreeMap<>(more.weights);
+        weights.put(SimFaults.Kind.FAILOVER, 0.0);
         return more.withWeights(weights);
     }
 
@@ -137,27 +137,27 @@ record Scenario(
      * An event of an operator's day in each mode of replication: with other faults, alone, or with
      * stops of the whole cluster.
      */
-    Scenario withOrdinary(Faults.Kind kind, long seed) {
+    Scenario withOrdinary(SimFaults.Kind kind, long seed) {
         Scenario base = seed % 2 == 0 ? this : withSync(seed / 6);
         return switch (Math.floorMod(seed, 3)) {
             case 0 -> base.withMore(kind);
             case 1 -> base.withOnly(kind);
             default ->
                     base.withOnly(kind)
-                            .withMore(Faults.Kind.CLUSTER_STOPPED)
-                            .withMore(Faults.Kind.SWITCHOVER);
+                            .withMore(SimFaults.Kind.CLUSTER_STOPPED)
+                            .withMore(SimFaults.Kind.SWITCHOVER);
         };
     }
 
     /** Whether no member fails. Then no commit may be lost in any mode, and no operator helps. */
     boolean isOrdinaryDay() {
         return EnumSet.of(
-                        Faults.Kind.CLUSTER_STOPPED,
-                        Faults.Kind.STORE_EMPTIED,
-                        Faults.Kind.RESTORE_CANCELLED,
-                        Faults.Kind.UPGRADE_CANCELLED,
-                        Faults.Kind.ROLLING_CANCELLED,
-                        Faults.Kind.SWITCHOVER)
+                        SimFaults.Kind.CLUSTER_STOPPED,
+                        SimFaults.Kind.STORE_EMPTIED,
+                        SimFaults.Kind.RESTORE_CANCELLED,
+                        SimFaults.Kind.UPGRADE_CANCELLED,
+                        SimFaults.Kind.ROLLING_CANCELLED,
+                        SimFaults.Kind.SWITCHOVER)
                 .containsAll(weights.keySet());
     }
 
@@ -165,53 +165,55 @@ record Scenario(
      * Procedures in each mode of replication. In every fifth seed, a cancellation is the only
      * fault.
      */
-    Scenario withProcedures(Faults.Kind cancellation, long seed) {
+    Scenario withProcedures(SimFaults.Kind cancellation, long seed) {
         Scenario base = seed % 2 == 0 ? this : withSync(seed / 2);
         return seed % 5 == 0 ? base.withOnly(cancellation) : base.withMore(cancellation);
     }
 
     boolean rolls() {
-        return has(Faults.Kind.ROLLING_CANCELLED);
+        return has(SimFaults.Kind.ROLLING_CANCELLED);
     }
 
     boolean upgrades() {
-        return has(Faults.Kind.UPGRADE_CANCELLED);
+        return has(SimFaults.Kind.UPGRADE_CANCELLED);
     }
 
     boolean restoresData() {
-        return has(Faults.Kind.RESTORE_CANCELLED);
+        return has(SimFaults.Kind.RESTORE_CANCELLED);
     }
 
-    boolean has(Faults.Kind kind) {
+    boolean has(SimFaults.Kind kind) {
         return weights.containsKey(kind);
     }
 
     /** Whether the machines have neither a lease guard nor a watchdog. */
     boolean unfenced() {
-        return has(Faults.Kind.CLOCKS_STOP);
+        return has(SimFaults.Kind.CLOCKS_STOP);
     }
 
     /** Synchronous replication, and a primary may outlive its lease. */
     Scenario withoutFences(long seed) {
-        return withSync(seed).withMore(Faults.Kind.CLOCKS_STOP).withMore(Faults.Kind.AGENT_HANGS);
+        return withSync(seed)
+                .withMore(SimFaults.Kind.CLOCKS_STOP)
+                .withMore(SimFaults.Kind.AGENT_HANGS);
     }
 
     /** Three members with synchronous replication, and no fault but a bulk load. */
     Scenario withBulkLoad(long seed) {
-        return withSilentStandbys().withSync(seed).withOnly(Faults.Kind.BULK_LOAD);
+        return withSilentStandbys().withSync(seed).withOnly(SimFaults.Kind.BULK_LOAD);
     }
 
-    Scenario withOnly(Faults.Kind kind) {
+    Scenario withOnly(SimFaults.Kind kind) {
         return withWeights(new TreeMap<>(Map.of(kind, 1.0)));
     }
 
-    Scenario withMore(Faults.Kind kind) {
-        SortedMap<Faults.Kind, Double> more = new TreeMap<>(weights);
+    Scenario withMore(SimFaults.Kind kind) {
+        SortedMap<SimFaults.Kind, Double> more = new TreeMap<>(weights);
         more.put(kind, 1.0);
         return withWeights(more);
     }
 
-    private Scenario withWeights(SortedMap<Faults.Kind, Double> more) {
+    private Scenario withWeights(SortedMap<SimFaults.Kind, Double> more) {
         return new Scenario(
                 nodes,
                 dynamic,
@@ -238,10 +240,10 @@ record Scenario(
         if (seed % 4 == 1) {
             settings.put("failsafe_mode", true);
         }
-        SortedMap<Faults.Kind, Double> fewer = new TreeMap<>(weights);
-        fewer.put(Faults.Kind.FAILOVER, 0.0);
+        SortedMap<SimFaults.Kind, Double> fewer = new TreeMap<>(weights);
+        fewer.put(SimFaults.Kind.FAILOVER, 0.0);
         if (seed % 7 == 0) {
-            fewer.put(Faults.Kind.STANDBY_SILENT, 1.0);
+            fewer.put(SimFaults.Kind.STANDBY_SILENT, 1.0);
         }
         return new Scenario(
                 nodes,
@@ -278,12 +280,12 @@ record Scenario(
                 supervisorPause,
                 faultPhase,
                 faultPause,
-                new TreeMap<>(Map.of(Faults.Kind.STANDBY_SILENT, 1.0)));
+                new TreeMap<>(Map.of(SimFaults.Kind.STANDBY_SILENT, 1.0)));
     }
 
     /** The same with {@code fast_failover}, and the leader key is also freed at random. */
     Scenario withFastFailover(String synchronousMode, long seed) {
-        Scenario base = withSync(seed).withMore(Faults.Kind.KEY_FREED);
+        Scenario base = withSync(seed).withMore(SimFaults.Kind.KEY_FREED);
         Map<String, Object> more = new LinkedHashMap<>(base.dynamic);
         more.put("synchronous_mode", synchronousMode);
         more.put("fast_failover", true);
@@ -311,9 +313,9 @@ record Scenario(
             case 0 ->
                     withSilentStandbys()
                             .withFastFailover(mode, seed / 3)
-                            .withOnly(Faults.Kind.MACHINE_SICK);
-            case 1 -> withFastFailover(mode, seed / 3).withMore(Faults.Kind.MACHINE_SICK);
-            default -> withSync(seed / 3).withMore(Faults.Kind.MACHINE_SICK);
+                            .withOnly(SimFaults.Kind.MACHINE_SICK);
+            case 1 -> withFastFailover(mode, seed / 3).withMore(SimFaults.Kind.MACHINE_SICK);
+            default -> withSync(seed / 3).withMore(SimFaults.Kind.MACHINE_SICK);
         };
     }
 
@@ -333,7 +335,7 @@ record Scenario(
                         faultPhase,
                         faultPause,
                         weights)
-                .withMore(Faults.Kind.SITE_FAILS);
+                .withMore(SimFaults.Kind.SITE_FAILS);
     }
 
     /** The same in failsafe mode. */
@@ -401,7 +403,7 @@ record Scenario(
                 + settings.timing().loopWait().multipliedBy(6).toNanos()
                 + Duration.ofSeconds(150).toNanos()
                 + (rolls() ? RollingSteps.STEP_LIMIT.toNanos() : 0)
-                + (weights.containsKey(Faults.Kind.LOG_REMOVED)
+                + (weights.containsKey(SimFaults.Kind.LOG_REMOVED)
                         ? Duration.ofSeconds(105).toNanos()
                         : 0)
                 + (weights.keySet().stream().anyMatch(Lasting.KINDS::contains)

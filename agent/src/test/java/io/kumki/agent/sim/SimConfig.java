@@ -1,13 +1,13 @@
 package io.kumki.agent.sim;
 
 import io.kumki.agent.config.BootstrapConfig;
-import io.kumki.agent.ha.model.Self;
 import io.kumki.agent.node.ConfigurationSource;
 import io.kumki.dcs.cluster.ClusterSettings;
 import io.kumki.dcs.cluster.DynamicConfig;
 import io.kumki.dcs.cluster.Member;
 import io.kumki.dcs.cluster.MemberName;
 import io.kumki.dcs.cluster.Tags;
+import io.kumki.ha.model.Self;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;

@@ -1,19 +1,19 @@
 package io.kumki.agent.sim;
 
-import io.kumki.agent.ha.model.Decision;
-import io.kumki.agent.ha.model.Situation;
+import io.kumki.agent.features.backup.restore.Restorer;
+import io.kumki.agent.features.roles.ClientHold;
+import io.kumki.agent.features.rolling.RollingRestarter;
+import io.kumki.agent.features.upgrade.Upgrader;
 import io.kumki.agent.lease.Guard;
 import io.kumki.agent.lease.Guards;
 import io.kumki.agent.lease.LeaseNotes;
 import io.kumki.agent.node.HaLoop;
 import io.kumki.agent.node.LoopParts;
 import io.kumki.agent.postgres.programs.OperationResult;
-import io.kumki.agent.restore.Restorer;
-import io.kumki.agent.roles.ClientHold;
-import io.kumki.agent.rolling.RollingRestarter;
-import io.kumki.agent.upgrade.Upgrader;
 import io.kumki.agent.watchdog.Watchdog;
 import io.kumki.dcs.ClusterStore;
+import io.kumki.ha.model.Decision;
+import io.kumki.ha.model.Situation;
 import io.vertx.core.Future;
 import java.util.ArrayList;
 import java.util.List;
@@ -33,7 +33,7 @@ final class SimNode {
     private final SimServer server;
     private final Replication replication;
     private final SimCommits commits = new SimCommits(this);
-    private final LeaseGuard guard;
+    private final SimLeaseGuard guard;
     private final SimShelf shelf = new SimShelf(this);
     private final SimUpgrade upgrade = new SimUpgrade(this);
     private final SimWatchdog watchdog = new SimWatchdog(this);
@@ -104,7 +104,7 @@ final class SimNode {
                         chance.fork(),
                         server,
                         other -> parts.cluster().server(other));
-        this.guard = new LeaseGuard(this);
+        this.guard = new SimLeaseGuard(this);
         this.pgChance = chance.fork();
         this.storeChance = chance.fork();
     }
@@ -199,7 +199,7 @@ final class SimNode {
         return replication;
     }
 
-    LeaseGuard guard() {
+    SimLeaseGuard guard() {
         return guard;
     }
 
@@ -412,7 +412,7 @@ final class SimNode {
 
     private void ended(Agent which, String reason) {
         world.trace(() -> name + " agent ends: " + reason);
-        if (parts.scenario().has(Faults.Kind.NAMESAKE) && parts.cluster().node(name) == this) {
+        if (parts.scenario().has(SimFaults.Kind.NAMESAKE) && parts.cluster().node(name) == this) {
             world.violate("a copy never ends the original: " + name);
         }
         if (which.loop != null) {

@@ -1,11 +1,11 @@
 package io.kumki.agent.sim;
 
-import io.kumki.agent.ha.model.PeerAnswer;
 import io.kumki.agent.node.HaLoop;
 import io.kumki.agent.peers.Peers;
 import io.kumki.dcs.cluster.Lsn;
 import io.kumki.dcs.cluster.Member;
 import io.kumki.dcs.cluster.MemberName;
+import io.kumki.ha.model.PeerAnswer;
 import io.kumki.restapi.Lease;
 import io.kumki.restapi.NodeControl.FailsafeAnswer;
 import io.kumki.restapi.NodeControl.FailsafeCall;
@@ -91,9 +91,9 @@ final class SimPeers implements Peers {
     public Runnable watchMachine(Member member, Consumer<Pulse> listener) {
         SimNode other = node.parts().cluster().node(member.name().value());
         return other == null
-                        || !node.parts().scenario().has(Faults.Kind.KEY_FREED)
-                                && !node.parts().scenario().has(Faults.Kind.MACHINE_SICK)
-                                && !node.parts().scenario().has(Faults.Kind.SITE_FAILS)
+                        || !node.parts().scenario().has(SimFaults.Kind.KEY_FREED)
+                                && !node.parts().scenario().has(SimFaults.Kind.MACHINE_SICK)
+                                && !node.parts().scenario().has(SimFaults.Kind.SITE_FAILS)
                 ? () -> {}
                 : new SimProbe(node, other, clock, listener).start();
     }

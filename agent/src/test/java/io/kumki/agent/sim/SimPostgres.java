@@ -2,14 +2,6 @@ package io.kumki.agent.sim;
 
 import io.kumki.agent.config.BootstrapConfig;
 import io.kumki.agent.config.PostgresConfig;
-import io.kumki.agent.ha.model.CleanShutdown;
-import io.kumki.agent.ha.model.ClonePurpose;
-import io.kumki.agent.ha.model.DamagedWal;
-import io.kumki.agent.ha.model.Divergence;
-import io.kumki.agent.ha.model.LocalServer;
-import io.kumki.agent.ha.model.SlotChange;
-import io.kumki.agent.ha.model.StandbyTarget;
-import io.kumki.agent.ha.model.Upstream;
 import io.kumki.agent.postgres.PostgresServer;
 import io.kumki.agent.postgres.process.ShutdownListener;
 import io.kumki.agent.postgres.process.StopMode;
@@ -19,6 +11,14 @@ import io.kumki.agent.postgres.rejoin.copy.CloneProgress;
 import io.kumki.agent.sim.SimServer.Phase;
 import io.kumki.dcs.cluster.Lsn;
 import io.kumki.dcs.cluster.TimelineHistory;
+import io.kumki.ha.model.CleanShutdown;
+import io.kumki.ha.model.ClonePurpose;
+import io.kumki.ha.model.DamagedWal;
+import io.kumki.ha.model.Divergence;
+import io.kumki.ha.model.LocalServer;
+import io.kumki.ha.model.SlotChange;
+import io.kumki.ha.model.StandbyTarget;
+import io.kumki.ha.model.Upstream;
 import io.vertx.core.Future;
 import io.vertx.core.Promise;
 import java.time.Duration;
@@ -531,7 +531,7 @@ final class SimPostgres implements PostgresServer {
     }
 
     @Override
-    public Future<io.kumki.agent.ha.model.RemoteFit> foresee(Upstream remote) {
+    public Future<io.kumki.ha.model.RemoteFit> foresee(Upstream remote) {
         throw new AssertionError("nobody asks by REST here");
     }
 
@@ -593,8 +593,8 @@ final class SimPostgres implements PostgresServer {
 
     @Override
     public Future<OperationResult> copySlots(
-            io.kumki.agent.ha.model.Upstream primary,
-            java.util.SortedMap<String, io.kumki.agent.ha.model.PermanentSlot.Logical> wanted,
+            io.kumki.ha.model.Upstream primary,
+            java.util.SortedMap<String, io.kumki.ha.model.PermanentSlot.Logical> wanted,
             StandbyTarget target,
             Duration limit,
             Cancellation cancellation) {

@@ -1,15 +1,15 @@
 package io.kumki.agent.sim;
 
-import io.kumki.agent.ha.model.Situation;
-import io.kumki.agent.ha.procedure.JobResult;
-import io.kumki.agent.ha.restore.RestoreFacts;
-import io.kumki.agent.ha.restore.RestoreFacts.Disk;
-import io.kumki.agent.ha.restore.RestoreFacts.Job;
+import io.kumki.agent.features.backup.restore.RestoreJobs;
 import io.kumki.agent.postgres.programs.Cancellation;
-import io.kumki.agent.restore.RestoreJobs;
 import io.kumki.dcs.cluster.RestoreState;
 import io.kumki.dcs.cluster.RestoreState.Generation;
 import io.kumki.dcs.cluster.RestoreState.Request;
+import io.kumki.ha.model.Situation;
+import io.kumki.ha.procedure.JobResult;
+import io.kumki.ha.restore.RestoreFacts;
+import io.kumki.ha.restore.RestoreFacts.Disk;
+import io.kumki.ha.restore.RestoreFacts.Job;
 import java.util.ArrayDeque;
 import java.util.Deque;
 import java.util.List;

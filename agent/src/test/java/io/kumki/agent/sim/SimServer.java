@@ -1,8 +1,8 @@
 package io.kumki.agent.sim;
 
-import io.kumki.agent.ha.model.LocalServer.ClusterState;
-import io.kumki.agent.ha.model.LocalServer.UnfinishedWork;
 import io.kumki.dcs.cluster.Lsn;
+import io.kumki.ha.model.LocalServer.ClusterState;
+import io.kumki.ha.model.LocalServer.UnfinishedWork;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;

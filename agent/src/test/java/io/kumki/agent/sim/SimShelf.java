@@ -1,7 +1,7 @@
 package io.kumki.agent.sim;
 
-import io.kumki.agent.ha.model.LocalServer;
-import io.kumki.agent.ha.restore.RestoreFacts.Disk;
+import io.kumki.ha.model.LocalServer;
+import io.kumki.ha.restore.RestoreFacts.Disk;
 import java.util.List;
 import java.util.Optional;
 import java.util.OptionalLong;

@@ -2,9 +2,9 @@ package io.kumki.agent.sim;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.kumki.agent.ha.Rules;
 import io.kumki.dcs.ClusterStore;
 import io.kumki.dcs.ClusterStoreContract;
+import io.kumki.ha.Rules;
 import io.vertx.core.Future;
 import java.time.Duration;
 import java.util.function.BooleanSupplier;

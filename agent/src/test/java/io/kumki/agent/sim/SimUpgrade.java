@@ -1,14 +1,14 @@
 package io.kumki.agent.sim;
 
-import io.kumki.agent.ha.model.Situation;
-import io.kumki.agent.ha.procedure.JobResult;
-import io.kumki.agent.ha.upgrade.UpgradeDisk;
-import io.kumki.agent.ha.upgrade.UpgradeDisk.Stage;
-import io.kumki.agent.ha.upgrade.UpgradeJob;
-import io.kumki.agent.ha.upgrade.UpgradeValues;
-import io.kumki.agent.procedure.JobRunner;
+import io.kumki.agent.features.procedure.JobRunner;
 import io.kumki.dcs.cluster.Lsn;
 import io.kumki.dcs.cluster.ProcedureRun;
+import io.kumki.ha.model.Situation;
+import io.kumki.ha.procedure.JobResult;
+import io.kumki.ha.upgrade.UpgradeDisk;
+import io.kumki.ha.upgrade.UpgradeDisk.Stage;
+import io.kumki.ha.upgrade.UpgradeJob;
+import io.kumki.ha.upgrade.UpgradeValues;
 import java.util.ArrayDeque;
 import java.util.List;
 import java.util.Map;

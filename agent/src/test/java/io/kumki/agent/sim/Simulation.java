@@ -1,8 +1,8 @@
 package io.kumki.agent.sim;
 
-import io.kumki.agent.ha.Rules;
-import io.kumki.agent.ha.model.Decision;
-import io.kumki.agent.ha.model.Situation;
+import io.kumki.ha.Rules;
+import io.kumki.ha.model.Decision;
+import io.kumki.ha.model.Situation;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
@@ -113,11 +113,11 @@ final class Simulation {
                 case SITES_QUORUM -> SiteFaults.scenario(drawn, "quorum", seed);
                 case FAST -> drawn.withFastFailover("on", seed);
                 case FAST_QUORUM -> drawn.withFastFailover("quorum", seed);
-                case PITR -> drawn.withProcedures(Faults.Kind.RESTORE_CANCELLED, seed);
-                case UPGRADE -> drawn.withProcedures(Faults.Kind.UPGRADE_CANCELLED, seed);
-                case ROLLING -> drawn.withProcedures(Faults.Kind.ROLLING_CANCELLED, seed);
-                case STOPS -> drawn.withOrdinary(Faults.Kind.CLUSTER_STOPPED, seed);
-                case EMPTIED -> drawn.withOrdinary(Faults.Kind.STORE_EMPTIED, seed);
+                case PITR -> drawn.withProcedures(SimFaults.Kind.RESTORE_CANCELLED, seed);
+                case UPGRADE -> drawn.withProcedures(SimFaults.Kind.UPGRADE_CANCELLED, seed);
+                case ROLLING -> drawn.withProcedures(SimFaults.Kind.ROLLING_CANCELLED, seed);
+                case STOPS -> drawn.withOrdinary(SimFaults.Kind.CLUSTER_STOPPED, seed);
+                case EMPTIED -> drawn.withOrdinary(SimFaults.Kind.STORE_EMPTIED, seed);
                 case SYNC -> drawn.withSync(seed);
                 case RESTORED -> drawn.withRestoredStore(seed);
                 case REMOTE -> drawn.withRemote();
@@ -132,12 +132,12 @@ final class Simulation {
                 case REINIT ->
                         (seed % 3 == 0 ? drawn.withSync(seed / 3) : drawn)
                                 .withGoneLog()
-                                .withMore(Faults.Kind.REINITIALIZE);
+                                .withMore(SimFaults.Kind.REINITIALIZE);
                 case SNAPSHOT ->
-                        drawn.withSilentStandbys().withSync(seed).withOnly(Faults.Kind.REVERTED);
+                        drawn.withSilentStandbys().withSync(seed).withOnly(SimFaults.Kind.REVERTED);
                 case NAMESAKE ->
                         (seed % 3 == 0 ? drawn.withSync(seed / 3) : drawn)
-                                .withOnly(Faults.Kind.NAMESAKE);
+                                .withOnly(SimFaults.Kind.NAMESAKE);
             };
         }
     }
@@ -160,8 +160,8 @@ final class Simulation {
         world.trace(() -> "seed " + seed + " " + scenario);
         Cluster cluster = new Cluster(world, scenario, chance.fork(), rules);
         Chance beginnings = chance.fork();
-        Faults faults = new Faults(cluster, chance.fork());
-        Writers writers = new Writers(cluster, chance.fork());
+        SimFaults faults = new SimFaults(cluster, chance.fork());
+        SimWriters writers = new SimWriters(cluster, chance.fork());
         try (DefectWatch _ = DefectWatch.of(world, mode)) {
             for (SimNode node : cluster.nodes()) {
                 world.after(beginnings.millis(0, 2_000), node::startAgent);
@@ -205,8 +205,8 @@ final class Simulation {
                 if (mode == Mode.PAUSED
                         || mode == Mode.UNFENCED
                         || mode == Mode.SICK
-                        || scenario.has(Faults.Kind.KEY_FREED)
-                        || scenario.has(Faults.Kind.SITE_FAILS)
+                        || scenario.has(SimFaults.Kind.KEY_FREED)
+                        || scenario.has(SimFaults.Kind.SITE_FAILS)
                         || mode == Mode.PITR
                         || mode == Mode.UPGRADE
                         || mode == Mode.ROLLING

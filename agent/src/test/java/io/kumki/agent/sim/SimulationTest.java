@@ -3,9 +3,9 @@ package io.kumki.agent.sim;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.params.provider.Arguments.argumentSet;
 
-import io.kumki.agent.ha.model.Decision;
-import io.kumki.agent.ha.model.Situation;
 import io.kumki.agent.sim.Simulation.Mode;
+import io.kumki.ha.model.Decision;
+import io.kumki.ha.model.Situation;
 import java.util.List;
 import java.util.OptionalLong;
 import java.util.concurrent.TimeUnit;

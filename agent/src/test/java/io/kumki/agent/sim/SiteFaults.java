@@ -52,7 +52,7 @@ final class SiteFaults {
                                             true,
                                             "synchronous_cross_site",
                                             chance.oneOf(List.of("prefer_remote", "balanced")))))
-                    .withOnly(Faults.Kind.SITE_FAILS);
+                    .withOnly(SimFaults.Kind.SITE_FAILS);
         }
         CrossSite value =
                 chance.oneOf(
@@ -80,7 +80,7 @@ final class SiteFaults {
     }
 
     static boolean areTheOnlyFaults(Scenario scenario) {
-        return scenario.has(Faults.Kind.SITE_FAILS) && scenario.weights().size() == 1;
+        return scenario.has(SimFaults.Kind.SITE_FAILS) && scenario.weights().size() == 1;
     }
 
     /** Now and then, a site also fails in the middle of a change of the sync key. */

@@ -1,9 +1,9 @@
 package io.kumki.agent.sim;
 
-import io.kumki.agent.ha.upgrade.UpgradeDisk;
 import io.kumki.dcs.cluster.MajorUpgrade;
 import io.kumki.dcs.cluster.MemberName;
 import io.kumki.dcs.cluster.ProcedureState;
+import io.kumki.ha.upgrade.UpgradeDisk;
 import java.util.Objects;
 import java.util.Optional;
 

@@ -2,11 +2,11 @@ package io.kumki.agent.start;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.kumki.agent.ha.model.LocalServer;
-import io.kumki.agent.ha.model.LocalServer.Answer;
 import io.kumki.agent.postgres.PostgresServer;
 import io.kumki.agent.postgres.programs.OperationResult;
 import io.kumki.dcs.cluster.Lsn;
+import io.kumki.ha.model.LocalServer;
+import io.kumki.ha.model.LocalServer.Answer;
 import io.vertx.core.Future;
 import java.lang.reflect.Proxy;
 import java.util.List;

@@ -58,7 +58,7 @@ final class FieldLogger extends LegacyAbstractLogger implements LoggingEventAwar
         // a throwable that is the last argument is a cause too
         FormattingTuple text = MessageFormatter.arrayFormat(message, arguments);
         LogRecord entry =
-                new Fields.Entry(
+                new LogFields.Entry(
                         wanted,
                         String.valueOf(text.getMessage()),
                         fields == null ? List.of() : fields);

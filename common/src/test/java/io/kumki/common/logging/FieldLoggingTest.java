@@ -74,7 +74,7 @@ class FieldLoggingTest {
     void aSentenceWithoutFieldsStandsAlone() {
         log.info("plain {}", "text");
         log.atInfo().addKeyValue("leader", "").log("no leader");
-        assertThat(entries).extracting(Fields::text).containsExactly("plain text", "no leader");
+        assertThat(entries).extracting(LogFields::text).containsExactly("plain text", "no leader");
     }
 
     /** A value may quote anything, braces too. */
@@ -100,6 +100,6 @@ class FieldLoggingTest {
 
     private String text() {
         assertThat(entries).hasSize(1);
-        return Fields.text(entries.getFirst());
+        return LogFields.text(entries.getFirst());
     }
 }

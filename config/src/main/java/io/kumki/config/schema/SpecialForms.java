@@ -37,7 +37,8 @@ final class SpecialForms {
                                     && value instanceof List<?> list
                                     && list.stream()
                                             .allMatch(entry ->
-                                                    Networks.network(String.valueOf(entry))),
+                                                    AllowlistEntries.network(
+                                                            String.valueOf(entry))),
                     Form.TEXTS.strict());
 
     static final Form GUARD_MODE =

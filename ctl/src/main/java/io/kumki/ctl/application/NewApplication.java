@@ -2,7 +2,7 @@ package io.kumki.ctl.application;
 
 import io.kumki.common.sql.Sql;
 import io.kumki.ctl.console.CtlException;
-import io.kumki.ctl.install.SharedRules;
+import io.kumki.ctl.install.update.SharedRules;
 import io.kumki.ctl.session.ClusterAccess;
 import io.kumki.ctl.session.Groups;
 import io.kumki.ctl.session.Session;

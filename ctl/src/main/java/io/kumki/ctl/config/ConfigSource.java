@@ -7,7 +7,7 @@ import io.kumki.config.environment.OwnVariables;
 import io.kumki.config.source.ConfigSources;
 import io.kumki.config.source.EnvironmentConfig;
 import io.kumki.ctl.console.CtlException;
-import io.kumki.ctl.output.YamlText;
+import io.kumki.ctl.output.OperatorYaml;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -68,7 +68,7 @@ public final class ConfigSource {
         }
         return environment
                 .whole()
-                .map(text -> YamlText.parseMapping(text, EnvironmentConfig.WHOLE))
+                .map(text -> OperatorYaml.parseMapping(text, EnvironmentConfig.WHOLE))
                 .orElse(environment.tree());
     }
 
@@ -84,7 +84,7 @@ public final class ConfigSource {
                 Files.isReadable(defaults) ? ConfigTree.merge(read(defaults), file) : file;
         String whole = own.whole().orElse("");
         if (!whole.isBlank()) {
-            tree = ConfigTree.merge(tree, YamlText.parseMapping(whole, "KUMKI_CONFIGURATION"));
+            tree = ConfigTree.merge(tree, OperatorYaml.parseMapping(whole, "KUMKI_CONFIGURATION"));
         }
         for (String name : List.of("POSTGRES_USER", "POSTGRES_PASS", "POSTGRES_PASSWORD")) {
             String key = name.equals("POSTGRES_USER") ? "username" : "password";

@@ -2,6 +2,11 @@ package io.kumki.ctl.install;
 
 import io.kumki.common.tls.ServedChain;
 import io.kumki.ctl.console.CtlException;
+import io.kumki.ctl.install.machine.MachineFiles;
+import io.kumki.ctl.install.system.Ports;
+import io.kumki.ctl.install.system.ServiceWatch;
+import io.kumki.ctl.install.system.SystemdUnit;
+import io.kumki.ctl.install.update.MemberUpdate;
 import io.kumki.ctl.members.Reports;
 import io.kumki.ctl.rest.MemberApi;
 import io.kumki.ctl.session.ClusterAccess;

@@ -3,6 +3,25 @@ package io.kumki.ctl.install;
 import io.kumki.ctl.console.AbortedException;
 import io.kumki.ctl.console.Console;
 import io.kumki.ctl.console.CtlException;
+import io.kumki.ctl.install.adoption.AdoptionPlan;
+import io.kumki.ctl.install.adoption.DebianTakeover;
+import io.kumki.ctl.install.machine.BackupPlace;
+import io.kumki.ctl.install.machine.Consent;
+import io.kumki.ctl.install.machine.InstallRequest;
+import io.kumki.ctl.install.machine.InstalledFiles;
+import io.kumki.ctl.install.machine.LocalSoftware;
+import io.kumki.ctl.install.machine.MachineChecks;
+import io.kumki.ctl.install.machine.MachineFiles;
+import io.kumki.ctl.install.machine.MachineSize;
+import io.kumki.ctl.install.machine.ServerLog;
+import io.kumki.ctl.install.machine.SiteSettings;
+import io.kumki.ctl.install.machine.Trial;
+import io.kumki.ctl.install.system.DebianServices;
+import io.kumki.ctl.install.system.EtcdServers;
+import io.kumki.ctl.install.system.EtcdStart;
+import io.kumki.ctl.install.system.LocalProgram;
+import io.kumki.ctl.install.system.Ports;
+import io.kumki.ctl.install.system.Preparation;
 import io.kumki.ctl.session.Session;
 import io.kumki.ctl.session.Waiting;
 import io.kumki.ctl.setup.Adoption;
@@ -20,7 +39,7 @@ import java.util.TreeMap;
 import java.util.stream.Collectors;
 
 /** Prepares a machine that isn't a member yet, and writes its files. It starts nothing. */
-record FirstInstallation(Session session, Bundle bundle, InstallRequest request) {
+public record FirstInstallation(Session session, Bundle bundle, InstallRequest request) {
 
     private static final InstalledFiles HERE = InstalledFiles.HERE;
 
@@ -110,13 +129,13 @@ record FirstInstallation(Session session, Bundle bundle, InstallRequest request)
     }
 
     /** Returns the machine that must be adopted before this one can have data. */
-    Optional<String> run(Set<Installer.Consent> consents) throws IOException {
+    Optional<String> run(Set<Consent> consents) throws IOException {
         Plan plan = plan();
         if (plan.adopted().isPresent()) {
             requireEtcdServers();
         }
         if (plan.describe(session.console())
-                && !consents.contains(Installer.Consent.PREPARATIONS)
+                && !consents.contains(Consent.PREPARATIONS)
                 && !session.console().confirm("Continue?")) {
             throw new AbortedException();
         }
@@ -128,7 +147,7 @@ record FirstInstallation(Session session, Bundle bundle, InstallRequest request)
         if (plan.adopted().isPresent()) {
             AdoptionPlan adopted = plan.adopted().get();
             adopted.debian().sql(adopted.statements());
-            Takeover.note(adopted);
+            DebianTakeover.note(adopted);
         }
         HERE.note(InstalledFiles.Pending.start);
         if (plan.awaited().isEmpty()) {
@@ -175,7 +194,7 @@ record FirstInstallation(Session session, Bundle bundle, InstallRequest request)
     }
 
     /** An adopted server keeps the values that its operator has chosen. */
-    static String sizes(MachineFiles files) {
+    public static String sizes(MachineFiles files) {
         Map<String, String> values = new TreeMap<>(files.tuning());
         files.inherited()
                 .ifPresent(old -> {

@@ -1,5 +1,7 @@
 package io.kumki.ctl.install;
 
+import io.kumki.ctl.install.machine.Consent;
+import io.kumki.ctl.install.machine.InstallRequest;
 import io.kumki.ctl.session.Session;
 import io.kumki.ctl.setup.Bundle;
 import io.kumki.ctl.setup.MachineBundle;
@@ -26,5 +28,5 @@ public sealed interface Installation permits Installer, WitnessInstaller {
     void checkOnly() throws IOException;
 
     /** Installs on this machine, starts or reloads its services, and waits for them. */
-    void install(Set<Installer.Consent> consents, Duration limit) throws IOException;
+    void install(Set<Consent> consents, Duration limit) throws IOException;
 }

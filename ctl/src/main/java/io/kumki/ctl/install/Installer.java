@@ -2,7 +2,21 @@ package io.kumki.ctl.install;
 
 import io.kumki.config.Section;
 import io.kumki.ctl.console.CtlException;
-import io.kumki.ctl.output.YamlText;
+import io.kumki.ctl.install.adoption.DebianTakeover;
+import io.kumki.ctl.install.machine.Consent;
+import io.kumki.ctl.install.machine.InstallRequest;
+import io.kumki.ctl.install.machine.InstalledFiles;
+import io.kumki.ctl.install.machine.LocalEtcd;
+import io.kumki.ctl.install.machine.LocalSoftware;
+import io.kumki.ctl.install.machine.MachineChecks;
+import io.kumki.ctl.install.machine.MachineFiles;
+import io.kumki.ctl.install.machine.ServerLog;
+import io.kumki.ctl.install.system.EtcdStart;
+import io.kumki.ctl.install.system.LocalProgram;
+import io.kumki.ctl.install.system.SystemdUnit;
+import io.kumki.ctl.install.update.FileUpdate;
+import io.kumki.ctl.install.update.Update;
+import io.kumki.ctl.output.OperatorYaml;
 import io.kumki.ctl.session.Session;
 import io.kumki.ctl.setup.Adoption;
 import io.kumki.ctl.setup.Bundle;
@@ -22,14 +36,6 @@ public record Installer(Session session, Bundle bundle, InstallRequest request)
     private static final InstalledFiles HERE = InstalledFiles.HERE;
 
     static final Path LOCK = Path.of("/run/kumki-install.lock");
-
-    /** What the operator has allowed in advance. */
-    public enum Consent {
-        /** Make the preparations without asking. */
-        PREPARATIONS,
-        /** Change the CAs even if other machines aren't ready. */
-        IGNORE_OTHERS
-    }
 
     @Override
     public void writeBelow(Path root) throws IOException {
@@ -97,7 +103,7 @@ public record Installer(Session session, Bundle bundle, InstallRequest request)
                 new Update(session, bundle, request).apply(before.get(), consents);
             }
             if (HERE.isPending(InstalledFiles.Pending.takeover)) {
-                new Takeover(session, bundle).run();
+                new DebianTakeover(session, bundle).run();
                 HERE.done(InstalledFiles.Pending.takeover);
             }
             HERE.finish(InstalledFiles.Pending.start, this::start);
@@ -126,7 +132,7 @@ public record Installer(Session session, Bundle bundle, InstallRequest request)
         }
         if (before.isPresent()) {
             Map<String, ?> node =
-                    YamlText.parseMapping(
+                    OperatorYaml.parseMapping(
                             target.text(MachineFiles.NODE), MachineFiles.NODE.toString());
             requireSame(
                     node,

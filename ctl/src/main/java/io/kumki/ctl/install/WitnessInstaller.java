@@ -1,6 +1,17 @@
 package io.kumki.ctl.install;
 
 import io.kumki.ctl.console.CtlException;
+import io.kumki.ctl.install.machine.Consent;
+import io.kumki.ctl.install.machine.InstallRequest;
+import io.kumki.ctl.install.machine.InstalledFiles;
+import io.kumki.ctl.install.machine.LocalEtcd;
+import io.kumki.ctl.install.machine.MachineChecks;
+import io.kumki.ctl.install.machine.MachineFiles;
+import io.kumki.ctl.install.system.EtcdStart;
+import io.kumki.ctl.install.system.Ports;
+import io.kumki.ctl.install.system.ServiceWatch;
+import io.kumki.ctl.install.system.SystemdUnit;
+import io.kumki.ctl.install.update.FileUpdate;
 import io.kumki.ctl.session.Session;
 import io.kumki.ctl.session.Waiting;
 import io.kumki.ctl.setup.Description;
@@ -60,7 +71,7 @@ record WitnessInstaller(Session session, WitnessBundle bundle, InstallRequest re
     }
 
     @Override
-    public void install(Set<Installer.Consent> consents, Duration limit) throws IOException {
+    public void install(Set<Consent> consents, Duration limit) throws IOException {
         MachineChecks.requireAddress(bundle.machine());
         MachineChecks.requireSystemd();
         LocalEtcd etcd = etcd();

@@ -1,11 +1,11 @@
 package io.kumki.ctl.members;
 
 import io.kumki.ctl.output.Column;
+import io.kumki.ctl.output.OperatorYaml;
 import io.kumki.ctl.output.OutputFormat;
 import io.kumki.ctl.output.OutputFormat.Missing;
 import io.kumki.ctl.output.Table;
 import io.kumki.ctl.output.Timestamps;
-import io.kumki.ctl.output.YamlText;
 import io.kumki.ctl.session.ClusterAccess;
 import io.kumki.ctl.session.Groups;
 import io.kumki.dcs.cluster.ClusterSettings;
@@ -278,8 +278,8 @@ public final class MemberTable {
             return "";
         }
         return switch (style) {
-            case PRETTY -> YamlText.block(tags).stripTrailing();
-            case TOPOLOGY, TSV -> YamlText.flow(tags);
+            case PRETTY -> OperatorYaml.block(tags).stripTrailing();
+            case TOPOLOGY, TSV -> OperatorYaml.flow(tags);
             case JSON, YAML -> tags;
         };
     }

@@ -28,7 +28,7 @@ public enum OutputFormat {
             case pretty -> PrettyTable.format(title, table);
             case tsv -> delimited(table, "\t");
             case json -> JsonText.writeSpaced(objects(table, missing));
-            case yaml, yml -> YamlText.block(objects(table, missing));
+            case yaml, yml -> OperatorYaml.block(objects(table, missing));
         };
     }
 

@@ -22,6 +22,6 @@ public record ApiAnswer(
      * @throws ApiUnreachableException if the body isn't JSON
      */
     public JsonNode json() throws ApiUnreachableException {
-        return Json.parse(body);
+        return JsonAnswers.parse(body);
     }
 }

@@ -40,7 +40,7 @@ public final class EventStream implements AutoCloseable {
             if (line.startsWith("event:")) {
                 type = value;
             } else if (line.startsWith("data:")) {
-                return new Event(type, Json.parse(value));
+                return new Event(type, JsonAnswers.parse(value));
             }
         }
     }

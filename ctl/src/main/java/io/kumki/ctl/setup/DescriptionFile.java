@@ -37,10 +37,10 @@ public final class DescriptionFile {
 
     /** Throws a {@link CtlException} that names {@code file} and the mistake. */
     public static Description parse(String text, String file) {
-        return Fields.read(text, file, KEYS, DescriptionFile::description);
+        return YamlFields.read(text, file, KEYS, DescriptionFile::description);
     }
 
-    private static Description description(Fields fields) {
+    private static Description description(YamlFields fields) {
         return new Description(
                 fields.text("name"),
                 new Layout(
@@ -74,8 +74,8 @@ public final class DescriptionFile {
     }
 
     private static Machine machine(@Nullable Object item) {
-        Fields fields =
-                new Fields(item, List.of("name", "address", "etcd", "added", "group", "site"));
+        YamlFields fields =
+                new YamlFields(item, List.of("name", "address", "etcd", "added", "group", "site"));
         return new Machine(
                 fields.text("name"),
                 fields.text("address"),
@@ -85,7 +85,7 @@ public final class DescriptionFile {
                 site(fields));
     }
 
-    private static Machine witness(Fields fields) {
+    private static Machine witness(YamlFields fields) {
         return new Machine(
                 fields.text("name"),
                 fields.text("address"),
@@ -95,9 +95,9 @@ public final class DescriptionFile {
                 site(fields));
     }
 
-    private static Optional<Site> site(Fields fields) {
+    private static Optional<Site> site(YamlFields fields) {
         return fields.has("site")
-                ? Optional.of(Sites.parse(fields.text("name"), fields.text("site")))
+                ? Optional.of(SiteLayout.parse(fields.text("name"), fields.text("site")))
                 : Optional.empty();
     }
 

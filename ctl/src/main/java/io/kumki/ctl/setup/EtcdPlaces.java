@@ -46,7 +46,8 @@ final class EtcdPlaces {
         while (chosen.size() < servers && !free.isEmpty()) {
             Machine next =
                     Collections.min(
-                            free, Comparator.comparingInt(one -> Sites.beside(one, chosen).size()));
+                            free,
+                            Comparator.comparingInt(one -> SiteLayout.beside(one, chosen).size()));
             chosen.add(next);
             free.remove(next);
         }

@@ -61,7 +61,7 @@ public record Layout(
                                 .formatted(machine, networks));
             }
         }
-        Sites.requireAllOrNone(all);
+        SiteLayout.requireAllOrNone(all);
         requireWholeCitus(machines);
     }
 

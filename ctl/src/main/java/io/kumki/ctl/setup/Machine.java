@@ -52,7 +52,7 @@ public record Machine(
         }
         Matcher at = SITE.matcher(parts[1]);
         Optional<Site> site =
-                at.find() ? Optional.of(Sites.parse(parts[0], at.group(1))) : Optional.empty();
+                at.find() ? Optional.of(SiteLayout.parse(parts[0], at.group(1))) : Optional.empty();
         String[] place = at.replaceFirst("").split(",", 2);
         if (place.length == 2 && !place[1].matches("group=\\d{1,9}")) {
             throw new CtlException(

@@ -74,10 +74,10 @@ public final class Passwords {
         List.of(Use.values()).forEach(use -> keys.add(use.name()));
         RENEWED.forEach(use -> keys.add(PREVIOUS + use));
         keys.add(RENEWED_IN);
-        return Fields.read(text, file, keys, Passwords::read);
+        return YamlFields.read(text, file, keys, Passwords::read);
     }
 
-    private static Passwords read(Fields fields) {
+    private static Passwords read(YamlFields fields) {
         Map<Use, String> values = new EnumMap<>(Use.class);
         for (Use use : Use.values()) {
             if (use != Use.pooler || fields.has(use.name())) {
@@ -92,7 +92,7 @@ public final class Passwords {
         return new Passwords(values, previous, fields.count(RENEWED_IN));
     }
 
-    private static String line(Fields fields, String key) {
+    private static String line(YamlFields fields, String key) {
         String value = fields.text(key);
         if (!value.matches("[^\\p{C}\\p{Zl}\\p{Zp}]+") || !value.equals(value.strip())) {
             throw new CtlException(

@@ -7,6 +7,7 @@ import io.kumki.ctl.CommandLineUnderTest.Result;
 import io.kumki.ctl.FakeApi;
 import io.kumki.ctl.FakeStore;
 import io.kumki.ctl.Views;
+import io.kumki.ctl.command.inspect.VersionCommand;
 import io.kumki.dcs.cluster.ClusterView;
 import io.kumki.dcs.cluster.Lsn;
 import io.kumki.dcs.cluster.Member;

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.kumki.ctl.console.AbortedException;
+import io.kumki.ctl.install.machine.InstalledFiles;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.Optional;

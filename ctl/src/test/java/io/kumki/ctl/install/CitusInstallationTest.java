@@ -4,6 +4,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatCode;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.kumki.ctl.install.machine.ClusterAccessRules;
+import io.kumki.ctl.install.machine.LocalSoftware;
 import io.kumki.ctl.setup.Clients;
 import io.kumki.ctl.setup.Description;
 import io.kumki.ctl.setup.Edition;
@@ -33,15 +35,15 @@ class CitusInstallationTest {
 
     @Test
     void theCoordinatorKeepsPasswordsForItsOwnMachines() {
-        assertThat(byCertificate(AccessRules.of(cluster, COORDINATOR)))
+        assertThat(byCertificate(ClusterAccessRules.of(cluster, COORDINATOR)))
                 .containsExactly("127.0.0.1/32", "10.0.0.2/32");
-        assertThat(byCertificate(AccessRules.of(cluster, OptionalInt.of(1))))
+        assertThat(byCertificate(ClusterAccessRules.of(cluster, OptionalInt.of(1))))
                 .containsExactly("127.0.0.1/32", "10.0.0.0/24");
     }
 
     @Test
     void theClustersOwnRolesNeedTheirPasswordsFirst() {
-        assertThat(AccessRules.of(cluster, COORDINATOR))
+        assertThat(ClusterAccessRules.of(cluster, COORDINATOR))
                 .containsSubsequence(
                         "hostssl \"shop\" postgres,replicator,rewinder,kumki_pooler 10.0.0.2/32 scram-sha-256 # between Citus nodes",
                         "hostssl \"shop\" all 10.0.0.2/32 trust clientcert=verify-ca # between Citus nodes",
@@ -50,38 +52,41 @@ class CitusInstallationTest {
 
     @Test
     void aNewWorkerAdmitsItselfAndKeepsTheOperatorsRules() {
-        List<String> present = withOwnRules(AccessRules.of(cluster, COORDINATOR));
-        List<String> wanted = withOwnRules(AccessRules.of(grown, COORDINATOR));
+        List<String> present = withOwnRules(ClusterAccessRules.of(cluster, COORDINATOR));
+        List<String> wanted = withOwnRules(ClusterAccessRules.of(grown, COORDINATOR));
 
-        assertThat(AccessRules.withWorkers(present, grown)).contains(wanted);
-        assertThat(AccessRules.withWorkers(wanted, grown)).contains(wanted);
+        assertThat(ClusterAccessRules.withWorkers(present, grown)).contains(wanted);
+        assertThat(ClusterAccessRules.withWorkers(wanted, grown)).contains(wanted);
     }
 
     @Test
     void anOlderBundleDoesNotShutANewerWorkerOut() {
-        List<String> present = AccessRules.of(grown, COORDINATOR);
+        List<String> present = ClusterAccessRules.of(grown, COORDINATOR);
 
-        assertThat(AccessRules.withWorkers(present, cluster)).contains(present);
+        assertThat(ClusterAccessRules.withWorkers(present, cluster)).contains(present);
     }
 
     @Test
     void aRetiredWorkersAddressLosesItsRuleUnlessAnotherWorkerHasIt() {
-        List<String> present = AccessRules.of(grown, COORDINATOR);
+        List<String> present = ClusterAccessRules.of(grown, COORDINATOR);
         Description removed = grown.with(grown.layout().removing("w2"));
         Description replaced =
                 grown.with(grown.layout().replacing("w2", Machine.parse("w3=10.0.0.3")));
 
-        assertThat(AccessRules.withWorkers(present, removed))
-                .contains(AccessRules.of(cluster, COORDINATOR));
-        assertThat(AccessRules.withWorkers(present, replaced)).contains(present);
+        assertThat(ClusterAccessRules.withWorkers(present, removed))
+                .contains(ClusterAccessRules.of(cluster, COORDINATOR));
+        assertThat(ClusterAccessRules.withWorkers(present, replaced)).contains(present);
     }
 
     @Test
     void aRecoveryDropsTheLostWorkers() {
         List<String> wanted =
-                AccessRules.of(cluster("c1=10.0.2.1,group=0", "w1=10.0.2.2,group=1"), COORDINATOR);
+                ClusterAccessRules.of(
+                        cluster("c1=10.0.2.1,group=0", "w1=10.0.2.2,group=1"), COORDINATOR);
 
-        assertThat(AccessRules.recovered(AccessRules.of(cluster, COORDINATOR), wanted))
+        assertThat(
+                        ClusterAccessRules.recovered(
+                                ClusterAccessRules.of(cluster, COORDINATOR), wanted))
                 .contains(wanted);
     }
 

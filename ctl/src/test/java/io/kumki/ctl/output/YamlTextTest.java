@@ -30,7 +30,7 @@ class YamlTextTest {
         config.put(
                 "postgresql",
                 Map.of("parameters", parameters, "pg_hba", List.of("host all all 0.0.0.0/0 md5")));
-        assertThat(YamlText.block(config))
+        assertThat(OperatorYaml.block(config))
                 .isEqualTo(
                         """
                         empty: {}
@@ -57,31 +57,31 @@ class YamlTextTest {
 
     @Test
     void tags_fit_in_one_line() {
-        assertThat(YamlText.flow(Map.of("nofailover", true))).isEqualTo("{nofailover: true}");
+        assertThat(OperatorYaml.flow(Map.of("nofailover", true))).isEqualTo("{nofailover: true}");
     }
 
     @Test
     void values_are_yaml_1_1() {
-        assertThat(YamlText.parse("on", "x")).isEqualTo(true);
-        assertThat(YamlText.parse("0644", "x")).isEqualTo(420);
-        assertThat(YamlText.parse("10:20", "x")).isEqualTo(620);
-        assertThat(YamlText.parse("null", "x")).isNull();
-        assertThat(YamlText.parse("[1,2]", "x")).isEqualTo(Arrays.asList(1, 2));
-        assertThat(YamlText.parse("2030-01-01", "x")).isEqualTo("2030-01-01");
-        assertThat(YamlText.parse("8MB", "x")).isEqualTo("8MB");
+        assertThat(OperatorYaml.parse("on", "x")).isEqualTo(true);
+        assertThat(OperatorYaml.parse("0644", "x")).isEqualTo(420);
+        assertThat(OperatorYaml.parse("10:20", "x")).isEqualTo(620);
+        assertThat(OperatorYaml.parse("null", "x")).isNull();
+        assertThat(OperatorYaml.parse("[1,2]", "x")).isEqualTo(Arrays.asList(1, 2));
+        assertThat(OperatorYaml.parse("2030-01-01", "x")).isEqualTo("2030-01-01");
+        assertThat(OperatorYaml.parse("8MB", "x")).isEqualTo("8MB");
     }
 
     @Test
     void of_duplicate_keys_the_last_wins() {
-        assertThat(YamlText.parseMapping("a: 1\na: 2\n", "x")).isEqualTo(Map.of("a", 2));
+        assertThat(OperatorYaml.parseMapping("a: 1\na: 2\n", "x")).isEqualTo(Map.of("a", 2));
     }
 
     @Test
     void what_is_no_yaml_is_named() {
-        assertThatThrownBy(() -> YamlText.parse("a: [", "node.yml"))
+        assertThatThrownBy(() -> OperatorYaml.parse("a: [", "node.yml"))
                 .isInstanceOf(CtlException.class)
                 .hasMessageStartingWith("node.yml is not valid YAML at line 1, column 5: ");
-        assertThatThrownBy(() -> YamlText.parseMapping("- a", "node.yml"))
+        assertThatThrownBy(() -> OperatorYaml.parseMapping("- a", "node.yml"))
                 .hasMessage("node.yml does not contain a mapping of keys to values");
     }
 }

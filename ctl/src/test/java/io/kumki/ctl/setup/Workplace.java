@@ -5,7 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.kumki.config.Section;
 import io.kumki.ctl.CommandLineUnderTest;
 import io.kumki.ctl.CommandLineUnderTest.Result;
-import io.kumki.ctl.output.YamlText;
+import io.kumki.ctl.output.OperatorYaml;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
@@ -70,7 +70,7 @@ record Workplace(Path home) {
     Object setting(String path) {
         return Objects.requireNonNullElse(
                 Section.at(
-                        YamlText.parseMapping(
+                        OperatorYaml.parseMapping(
                                 Disk.read(installed("etc/kumki/kumki.yml")), "kumki.yml"),
                         path),
                 "absent");

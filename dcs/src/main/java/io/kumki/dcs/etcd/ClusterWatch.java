@@ -44,7 +44,7 @@ final class ClusterWatch implements WatchStream.Receiver {
     private final Vertx vertx;
     private final Context context;
     private final EtcdCalls calls;
-    private final Endpoints endpoints;
+    private final EtcdEndpoints endpoints;
     private final Tokens tokens;
     private final String prefix;
     private final LongSupplier nanoClock;
@@ -67,7 +67,7 @@ final class ClusterWatch implements WatchStream.Receiver {
             Vertx vertx,
             Context context,
             EtcdCalls calls,
-            Endpoints endpoints,
+            EtcdEndpoints endpoints,
             Tokens tokens,
             String prefix,
             LongSupplier nanoClock) {
@@ -90,7 +90,7 @@ final class ClusterWatch implements WatchStream.Receiver {
             return; // only the listener changes
         }
         timer = vertx.setPeriodic(SILENCE_LIMIT.toMillis() / 2, _ -> checkAlive());
-        Optional<Endpoint> endpoint = endpoints.preferred();
+        Optional<EtcdEndpoint> endpoint = endpoints.preferred();
         if (readRevision > 0 && endpoint.isPresent()) {
             open(endpoint.get(), readRevision);
         } else {
@@ -119,7 +119,7 @@ final class ClusterWatch implements WatchStream.Receiver {
     }
 
     /** Checks the watch after another request to this endpoint got no answer. */
-    void suspect(Endpoint endpoint) {
+    void suspect(EtcdEndpoint endpoint) {
         if (stream != null && stream.endpoint() == endpoint && !asked) {
             ask();
         }
@@ -158,7 +158,7 @@ final class ClusterWatch implements WatchStream.Receiver {
                 .onFailure(failure -> later());
     }
 
-    private void open(Endpoint endpoint, long revision) {
+    private void open(EtcdEndpoint endpoint, long revision) {
         if (closed) {
             return;
         }
@@ -193,7 +193,7 @@ final class ClusterWatch implements WatchStream.Receiver {
         });
     }
 
-    private void heard(Endpoint endpoint, WatchResponse response) {
+    private void heard(EtcdEndpoint endpoint, WatchResponse response) {
         lastHeardNanos = nanoClock.getAsLong();
         asked = false;
         if (response.getCanceled() || response.getCompactRevision() != 0) {

@@ -22,14 +22,14 @@ final class Discovery {
 
     private final Vertx vertx;
     private final EtcdCalls calls;
-    private final Endpoints endpoints;
+    private final EtcdEndpoints endpoints;
     private final LongSupplier nanoClock;
     private long timer = -1;
     private long lastStartNanos;
     private boolean running;
     private boolean failedBefore;
 
-    Discovery(Vertx vertx, EtcdCalls calls, Endpoints endpoints, LongSupplier nanoClock) {
+    Discovery(Vertx vertx, EtcdCalls calls, EtcdEndpoints endpoints, LongSupplier nanoClock) {
         this.vertx = vertx;
         this.calls = calls;
         this.endpoints = endpoints;

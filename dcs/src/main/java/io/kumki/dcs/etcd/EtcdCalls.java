@@ -64,14 +64,14 @@ final class EtcdCalls {
      * @param sentAtNanos just before the request that was answered was sent
      * @param inDoubtBefore whether an earlier try may have been applied as well
      */
-    record Answered<A>(A message, Endpoint endpoint, long sentAtNanos, boolean inDoubtBefore) {}
+    record Answered<A>(A message, EtcdEndpoint endpoint, long sentAtNanos, boolean inDoubtBefore) {}
 
     private final Vertx vertx;
     private final Context context;
-    private final Endpoints endpoints;
+    private final EtcdEndpoints endpoints;
     private final Tokens tokens;
     private final LongSupplier nanoClock;
-    private final Consumer<Endpoint> suspicion;
+    private final Consumer<EtcdEndpoint> suspicion;
     private final Terms terms = new Terms();
     private Timing timing = Timing.DEFAULT;
     private Runnable roundLost = () -> {};
@@ -87,10 +87,10 @@ final class EtcdCalls {
     EtcdCalls(
             Vertx vertx,
             Context context,
-            Endpoints endpoints,
+            EtcdEndpoints endpoints,
             Tokens tokens,
             LongSupplier nanoClock,
-            Consumer<Endpoint> suspicion) {
+            Consumer<EtcdEndpoint> suspicion) {
         this.vertx = vertx;
         this.context = context;
         this.endpoints = endpoints;
@@ -150,7 +150,7 @@ final class EtcdCalls {
         private final long startNanos = nanoClock.getAsLong();
         private final long deadlineNanos;
         private final Promise<Answered<A>> promise = Promise.promise();
-        private Deque<Endpoint> round = new ArrayDeque<>(endpoints.inOrder());
+        private Deque<EtcdEndpoint> round = new ArrayDeque<>(endpoints.inOrder());
         private int rounds;
         private int waits;
         private int authentications;
@@ -174,7 +174,7 @@ final class EtcdCalls {
                 giveUp();
                 return;
             }
-            Endpoint endpoint = round.poll();
+            EtcdEndpoint endpoint = round.poll();
             if (endpoint != null) {
                 ask(endpoint);
                 return;
@@ -212,7 +212,7 @@ final class EtcdCalls {
                     + ThreadLocalRandom.current().nextInt(MAX_JITTER_MILLIS);
         }
 
-        private void ask(Endpoint endpoint) {
+        private void ask(EtcdEndpoint endpoint) {
             if (closed) {
                 giveUp();
                 return;
@@ -255,7 +255,7 @@ final class EtcdCalls {
             return method.equals(EtcdApi.RANGE) && nanoClock.getAsLong() - hurryUntilNanos < 0;
         }
 
-        private Duration tryTime(Endpoint endpoint) {
+        private Duration tryTime(EtcdEndpoint endpoint) {
             if (hurries() && left().compareTo(CallTimes.HURRIED_TRY) > 0) {
                 return CallTimes.HURRIED_TRY;
             }
@@ -264,7 +264,7 @@ final class EtcdCalls {
                             timing, rounds, endpoint.everAnswered(), round.size(), left()));
         }
 
-        private void send(Endpoint endpoint, Optional<String> token) {
+        private void send(EtcdEndpoint endpoint, Optional<String> token) {
             if (closed || left().compareTo(CallTimes.MINIMUM) < 0) {
                 giveUp();
                 return;
@@ -298,7 +298,7 @@ final class EtcdCalls {
                     });
         }
 
-        private void succeeded(Endpoint endpoint, A answer, long sentAtNanos) {
+        private void succeeded(EtcdEndpoint endpoint, A answer, long sentAtNanos) {
             ResponseHeader header = method.header().apply(answer);
             if (method.backing() == Backing.MAJORITY) {
                 terms.confirmed(endpoint, header, sentAtNanos, nanoClock.getAsLong());
@@ -319,7 +319,7 @@ final class EtcdCalls {
             promise.complete(new Answered<>(answer, endpoint, sentAtNanos, inDoubt));
         }
 
-        private void failed(Endpoint endpoint, CallFailure failure) {
+        private void failed(EtcdEndpoint endpoint, CallFailure failure) {
             if (!tried || !failure.ranOutOfTime()) {
                 last = failure;
                 lastError = endpoint + ": " + failure.text();
@@ -344,7 +344,7 @@ final class EtcdCalls {
             }
         }
 
-        private void authenticateAgain(Endpoint endpoint, CallFailure failure) {
+        private void authenticateAgain(EtcdEndpoint endpoint, CallFailure failure) {
             if (!tokens.hasCredentials() || authentications == MAX_AUTHENTICATIONS) {
                 refused(endpoint, new CallFailure(CallFailure.Kind.REFUSED, failure.text()));
                 return;
@@ -354,7 +354,7 @@ final class EtcdCalls {
             ask(endpoint);
         }
 
-        private void refused(Endpoint endpoint, CallFailure failure) {
+        private void refused(EtcdEndpoint endpoint, CallFailure failure) {
             CallFailure told =
                     inDoubt ? new CallFailure(CallFailure.Kind.IN_DOUBT, failure.text()) : failure;
             promise.fail(
@@ -366,7 +366,7 @@ final class EtcdCalls {
                                     + failure.text()));
         }
 
-        private void distrust(Endpoint endpoint) {
+        private void distrust(EtcdEndpoint endpoint) {
             endpoints.failed(endpoint);
             suspicion.accept(endpoint);
         }

@@ -49,7 +49,7 @@ public final class EtcdClusterStore extends KeyValueStore {
 
     private final Channels channels;
     private final Tokens tokens;
-    private final Endpoints endpoints;
+    private final EtcdEndpoints endpoints;
     private final EtcdCalls calls;
     private final Leases leases;
     private final Reads reads;
@@ -58,7 +58,7 @@ public final class EtcdClusterStore extends KeyValueStore {
 
     private final ClusterWatch watch;
     private final Discovery discovery;
-    private final Inspection inspection;
+    private final EtcdInspection inspection;
     private final HostChange hostChange;
     private long readRevision;
     private volatile String endpointInUse;
@@ -69,21 +69,21 @@ public final class EtcdClusterStore extends KeyValueStore {
             EtcdConfig config,
             ClusterPath path,
             LongSupplier nanoClock,
-            Function<Context, Hosts.Resolver> names) {
+            Function<Context, EtcdAddresses.Resolver> names) {
         super(path);
         this.vertx = vertx;
         this.context = ((VertxInternal) vertx).createEventLoopContext();
         this.config = config;
         this.channels = new Channels(vertx, usable(config));
         this.endpoints =
-                new Endpoints(
+                new EtcdEndpoints(
                         config.endpoints(), names.apply(context), channels::connect, nanoClock);
         this.endpointInUse =
                 config.endpoints().stream().map(URI::toString).collect(Collectors.joining(", "));
         this.tokens = new Tokens(config.credentials(), context);
         this.calls =
                 new EtcdCalls(vertx, context, endpoints, tokens, nanoClock, this::suspectWatchOn);
-        this.inspection = new Inspection(path, context, calls, endpoints, tokens, nanoClock);
+        this.inspection = new EtcdInspection(path, context, calls, endpoints, tokens, nanoClock);
         this.leases = new Leases(calls);
         this.reads = new Reads(path.prefix());
         this.writes = new Writes(calls);
@@ -139,7 +139,7 @@ public final class EtcdClusterStore extends KeyValueStore {
             EtcdConfig config,
             ClusterPath path,
             LongSupplier nanoClock,
-            Function<Context, Hosts.Resolver> names) {
+            Function<Context, EtcdAddresses.Resolver> names) {
         return new EtcdClusterStore(vertx, config, path, nanoClock, names);
     }
 
@@ -159,8 +159,9 @@ public final class EtcdClusterStore extends KeyValueStore {
         context.runOnContext(_ -> reader.limitMembers(self));
     }
 
-    private HostChange.Trial trial(URI server, Hosts.Resolver names, LongSupplier nanoClock) {
-        Endpoints one = new Endpoints(List.of(server), names, channels::connect, nanoClock);
+    private HostChange.Trial trial(
+            URI server, EtcdAddresses.Resolver names, LongSupplier nanoClock) {
+        EtcdEndpoints one = new EtcdEndpoints(List.of(server), names, channels::connect, nanoClock);
         return new HostChange.Trial(
                 one, new EtcdCalls(vertx, context, one, tokens.separate(), nanoClock, _ -> {}));
     }
@@ -302,7 +303,7 @@ public final class EtcdClusterStore extends KeyValueStore {
                 writes.perform(write, calls.deadlineNanos()).andThen(_ -> reads.expectChange()));
     }
 
-    private void suspectWatchOn(Endpoint endpoint) {
+    private void suspectWatchOn(EtcdEndpoint endpoint) {
         watch.suspect(endpoint);
     }
 
@@ -316,7 +317,7 @@ public final class EtcdClusterStore extends KeyValueStore {
                             endpointInUse =
                                     endpoints
                                             .preferred()
-                                            .map(Endpoint::toString)
+                                            .map(EtcdEndpoint::toString)
                                             .orElseGet(endpoints::toString);
                             promise.handle(result);
                         }));

@@ -31,11 +31,11 @@ final class HostChange {
     private static final Duration AGAIN = Duration.ofSeconds(15);
 
     /** A connection that knows only one server. */
-    record Trial(Endpoints endpoint, EtcdCalls calls) {}
+    record Trial(EtcdEndpoints endpoint, EtcdCalls calls) {}
 
     private final Vertx vertx;
     private final EtcdCalls calls;
-    private final Endpoints endpoints;
+    private final EtcdEndpoints endpoints;
     private final RangeRequest read;
     private final Function<URI, Trial> trials;
     private List<URI> inForce;
@@ -48,7 +48,7 @@ final class HostChange {
     HostChange(
             Vertx vertx,
             EtcdCalls calls,
-            Endpoints endpoints,
+            EtcdEndpoints endpoints,
             String key,
             Function<URI, Trial> trials) {
         this.vertx = vertx;
@@ -63,7 +63,7 @@ final class HostChange {
     void to(List<URI> servers) {
         round++;
         logged = "";
-        List<URI> wanted = Endpoints.inOneSpelling(servers);
+        List<URI> wanted = EtcdEndpoints.inOneSpelling(servers);
         if (!wanted.equals(inForce)) {
             attempt(wanted, round);
         }

@@ -18,7 +18,7 @@ import org.slf4j.LoggerFactory;
  * Looks up host names as the system does. Each lookup has a thread of its own, because a resolver
  * may hang for many seconds.
  */
-final class Names implements Hosts.Resolver {
+final class Names implements EtcdAddresses.Resolver {
 
     private static final Logger LOG = LoggerFactory.getLogger(Names.class);
 

@@ -21,13 +21,13 @@ final class ServiceDiscovery {
 
     private final Srv srv;
     private final Context context;
-    private final Endpoints endpoints;
+    private final EtcdEndpoints endpoints;
     private final LongSupplier nanoClock;
     private boolean running;
     private long endedNanos;
     private String lastProblem = "";
 
-    ServiceDiscovery(Srv srv, Context context, Endpoints endpoints, LongSupplier nanoClock) {
+    ServiceDiscovery(Srv srv, Context context, EtcdEndpoints endpoints, LongSupplier nanoClock) {
         this.srv = srv;
         this.context = context;
         this.endpoints = endpoints;

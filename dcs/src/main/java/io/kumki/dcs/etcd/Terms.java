@@ -27,7 +27,7 @@ final class Terms {
      * @param sentAtNanos just before the request was sent
      * @param nowNanos when the answer arrived
      */
-    void confirmed(Endpoint endpoint, ResponseHeader header, long sentAtNanos, long nowNanos) {
+    void confirmed(EtcdEndpoint endpoint, ResponseHeader header, long sentAtNanos, long nowNanos) {
         boolean sameCluster = known && header.getClusterId() == clusterId;
         if (known && !sameCluster) {
             LOG.atWarn()

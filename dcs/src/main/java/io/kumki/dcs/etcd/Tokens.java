@@ -81,7 +81,7 @@ final class Tokens {
     }
 
     /** The token, requested from {@code endpoint} if none is cached. */
-    Future<String> token(Endpoint endpoint, Duration tryTime) {
+    Future<String> token(EtcdEndpoint endpoint, Duration tryTime) {
         if (token != null) {
             return Future.succeededFuture(token);
         }
@@ -95,7 +95,7 @@ final class Tokens {
         return pending;
     }
 
-    private Future<String> withFormer(Endpoint endpoint, Duration tryTime, Throwable refusal) {
+    private Future<String> withFormer(EtcdEndpoint endpoint, Duration tryTime, Throwable refusal) {
         boolean refused =
                 refusal instanceof EtcdCallException known
                         && known.failure().kind() == CallFailure.Kind.REFUSED;
@@ -121,7 +121,7 @@ final class Tokens {
         }
     }
 
-    private Future<String> authenticate(Endpoint endpoint, Credentials user, Duration tryTime) {
+    private Future<String> authenticate(EtcdEndpoint endpoint, Credentials user, Duration tryTime) {
         Promise<String> promise = Promise.promise();
         AuthenticateRequest request =
                 AuthenticateRequest.newBuilder()
@@ -151,7 +151,8 @@ final class Tokens {
         return promise.future();
     }
 
-    private void refused(Endpoint endpoint, Status status, boolean sent, Promise<String> promise) {
+    private void refused(
+            EtcdEndpoint endpoint, Status status, boolean sent, Promise<String> promise) {
         CallFailure failure = CallFailure.of(status, sent);
         if (failure.text().toLowerCase(Locale.ROOT).contains("authentication is not enabled")) {
             LOG.atWarn()

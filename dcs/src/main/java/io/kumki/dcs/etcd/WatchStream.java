@@ -34,11 +34,11 @@ final class WatchStream extends ClientCall.Listener<WatchResponse> {
                     .addField(8, UnknownFieldSet.Field.newBuilder().addVarint(1).build())
                     .build();
 
-    private final Endpoint endpoint;
+    private final EtcdEndpoint endpoint;
     private final ClientCall<WatchRequest, WatchResponse> call;
     private final Receiver receiver;
 
-    private WatchStream(Endpoint endpoint, Channel channel, Receiver receiver) {
+    private WatchStream(EtcdEndpoint endpoint, Channel channel, Receiver receiver) {
         this.endpoint = endpoint;
         this.call = channel.newCall(WatchGrpc.getWatchMethod(), CallOptions.DEFAULT);
         this.receiver = receiver;
@@ -46,7 +46,7 @@ final class WatchStream extends ClientCall.Listener<WatchResponse> {
 
     /** Watches all keys below {@code prefix} from {@code revision} on. */
     static WatchStream open(
-            Endpoint endpoint,
+            EtcdEndpoint endpoint,
             String prefix,
             long revision,
             Optional<String> token,
@@ -66,7 +66,7 @@ final class WatchStream extends ClientCall.Listener<WatchResponse> {
         return stream;
     }
 
-    Endpoint endpoint() {
+    EtcdEndpoint endpoint() {
         return endpoint;
     }
 

@@ -19,7 +19,8 @@ public final class ConfigJson {
     public static Parsed<Optional<DynamicConfig>> read(String text, long modRevision) {
         try {
             if (!(JsonText.parse(text) instanceof Map<?, ?> object)) {
-                return Parsed.poor(Optional.empty(), "not a JSON object: " + Fields.quoted(text));
+                return Parsed.poor(
+                        Optional.empty(), "not a JSON object: " + JsonFields.quoted(text));
             }
             if (object.isEmpty()) {
                 return Parsed.fine(Optional.empty());
@@ -28,7 +29,8 @@ public final class ConfigJson {
             object.forEach((key, value) -> values.put(String.valueOf(key), value));
             return Parsed.fine(Optional.of(config(values, modRevision)));
         } catch (IllegalArgumentException notJson) {
-            return Parsed.poor(Optional.empty(), notJson.getMessage() + ": " + Fields.quoted(text));
+            return Parsed.poor(
+                    Optional.empty(), notJson.getMessage() + ": " + JsonFields.quoted(text));
         }
     }
 

@@ -37,9 +37,9 @@ public final class FailoverJson {
                         Optional.empty(), Optional.empty(), Optional.empty(), modRevision);
         try {
             if (!(JsonText.parse(text) instanceof Map<?, ?> object)) {
-                return Parsed.poor(none, "not a JSON object: " + Fields.quoted(text));
+                return Parsed.poor(none, "not a JSON object: " + JsonFields.quoted(text));
             }
-            Fields fields = new Fields(object, new ArrayList<>());
+            JsonFields fields = new JsonFields(object, new ArrayList<>());
             FailoverRequest request =
                     new FailoverRequest(
                             fields.memberName("leader"),
@@ -64,7 +64,8 @@ public final class FailoverJson {
         if (names.length != 2
                 || text.indexOf('/') >= 0
                 || text.matches("(?s).*[{}\"\\[\\]\\n].*")) {
-            return Parsed.poor(none, "neither JSON nor leader:candidate: " + Fields.quoted(text));
+            return Parsed.poor(
+                    none, "neither JSON nor leader:candidate: " + JsonFields.quoted(text));
         }
         return Parsed.fine(
                 new FailoverRequest(

@@ -24,21 +24,23 @@ public final class FailsafeJson {
     public static Parsed<Optional<SortedMap<MemberName, String>>> read(String text) {
         try {
             if (!(JsonText.parse(text) instanceof Map<?, ?> object)) {
-                return Parsed.poor(Optional.empty(), "not a JSON object: " + Fields.quoted(text));
+                return Parsed.poor(
+                        Optional.empty(), "not a JSON object: " + JsonFields.quoted(text));
             }
-            Fields fields = new Fields(object, new ArrayList<>());
+            JsonFields fields = new JsonFields(object, new ArrayList<>());
             SortedMap<MemberName, String> members = new TreeMap<>();
             for (Object key : object.keySet()) {
                 String name = String.valueOf(key);
                 if (name.isBlank() || name.indexOf('/') >= 0) {
-                    fields.problems().add("not a member name: " + Fields.quoted(name));
+                    fields.problems().add("not a member name: " + JsonFields.quoted(name));
                 } else {
                     fields.text(name).ifPresent(url -> members.put(new MemberName(name), url));
                 }
             }
             return new Parsed<>(Optional.of(members), fields.problems());
         } catch (IllegalArgumentException notJson) {
-            return Parsed.poor(Optional.empty(), notJson.getMessage() + ": " + Fields.quoted(text));
+            return Parsed.poor(
+                    Optional.empty(), notJson.getMessage() + ": " + JsonFields.quoted(text));
         }
     }
 }

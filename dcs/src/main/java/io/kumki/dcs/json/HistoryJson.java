@@ -41,7 +41,7 @@ public final class HistoryJson {
         try {
             if (!(JsonText.parse(text) instanceof List<?> lines)) {
                 return Parsed.poor(
-                        TimelineHistory.UNKNOWN, "not a JSON array: " + Fields.quoted(text));
+                        TimelineHistory.UNKNOWN, "not a JSON array: " + JsonFields.quoted(text));
             }
             List<TimelineHistory.Entry> entries = new ArrayList<>();
             for (Object line : newest(lines)) {
@@ -50,7 +50,7 @@ public final class HistoryJson {
             return Parsed.fine(new TimelineHistory(true, entries));
         } catch (IllegalArgumentException e) {
             return Parsed.poor(
-                    TimelineHistory.UNKNOWN, e.getMessage() + ": " + Fields.quoted(text));
+                    TimelineHistory.UNKNOWN, e.getMessage() + ": " + JsonFields.quoted(text));
         }
     }
 
@@ -58,8 +58,8 @@ public final class HistoryJson {
         if (!(line instanceof List<?> fields) || fields.size() < 3) {
             throw new IllegalArgumentException("a line has fewer than three fields");
         }
-        OptionalLong timeline = Fields.integerOf(fields.get(0));
-        OptionalLong position = Fields.integerOf(fields.get(1));
+        OptionalLong timeline = JsonFields.integerOf(fields.get(0));
+        OptionalLong position = JsonFields.integerOf(fields.get(1));
         if (timeline.orElse(-1) < 1
                 || timeline.getAsLong() >= Integer.MAX_VALUE
                 || position.orElse(-1) < 0) {

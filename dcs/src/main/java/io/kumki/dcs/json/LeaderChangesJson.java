@@ -37,7 +37,7 @@ public final class LeaderChangesJson {
         List<String> problems = new ArrayList<>();
         List<LeaderChanges.Entry> entries = new ArrayList<>();
         if (!(parse(text, problems) instanceof List<?> items)) {
-            return Parsed.poor(entries, "not a JSON array: " + Fields.quoted(text));
+            return Parsed.poor(entries, "not a JSON array: " + JsonFields.quoted(text));
         }
         items.forEach(item -> entry(fields(item, problems), phases(item)).ifPresent(entries::add));
         return new Parsed<>(entries, problems);
@@ -46,7 +46,7 @@ public final class LeaderChangesJson {
     public static Parsed<Optional<LeaderChanges.Resignation>> readResignation(String text) {
         List<String> problems = new ArrayList<>();
         Object item = parse(text, problems);
-        Fields fields = fields(item, problems);
+        JsonFields fields = fields(item, problems);
         return new Parsed<>(
                 fields.memberName("member")
                         .map(member ->
@@ -76,7 +76,7 @@ public final class LeaderChangesJson {
     }
 
     private static Optional<LeaderChanges.Entry> entry(
-            Fields fields, List<LeaderChanges.Phase> phases) {
+            JsonFields fields, List<LeaderChanges.Phase> phases) {
         String time = fields.text("time").orElse("");
         try {
             Instant instant = Instant.parse(time);
@@ -124,8 +124,8 @@ public final class LeaderChangesJson {
         return phases;
     }
 
-    private static Fields fields(@Nullable Object item, List<String> problems) {
-        return new Fields(item instanceof Map<?, ?> object ? object : Map.of(), problems);
+    private static JsonFields fields(@Nullable Object item, List<String> problems) {
+        return new JsonFields(item instanceof Map<?, ?> object ? object : Map.of(), problems);
     }
 
     private static @Nullable Object parse(String text, List<String> problems) {

@@ -104,9 +104,9 @@ public final class MemberJson {
                         leaseId);
         try {
             if (!(JsonText.parse(text) instanceof Map<?, ?> object)) {
-                return Parsed.poor(nameOnly, "not a JSON object: " + Fields.quoted(text));
+                return Parsed.poor(nameOnly, "not a JSON object: " + JsonFields.quoted(text));
             }
-            Fields fields = new Fields(object, new ArrayList<>());
+            JsonFields fields = new JsonFields(object, new ArrayList<>());
             Member member =
                     new Member(
                             name,
@@ -118,22 +118,22 @@ public final class MemberJson {
                                     .orElse(Tags.NONE),
                             leaseId,
                             fields.map("volumes")
-                                    .map(map -> volumes(new Fields(map, fields.problems())))
+                                    .map(map -> volumes(new JsonFields(map, fields.problems())))
                                     .orElse(Volumes.UNKNOWN)
                                     .withArchiverStuck(fields.text("archiver_stuck")),
                             fields.site("site"));
             return new Parsed<>(member, fields.problems());
         } catch (IllegalArgumentException notJson) {
-            return Parsed.poor(nameOnly, notJson.getMessage() + ": " + Fields.quoted(text));
+            return Parsed.poor(nameOnly, notJson.getMessage() + ": " + JsonFields.quoted(text));
         }
     }
 
-    private static Addresses addresses(Fields fields) {
+    private static Addresses addresses(JsonFields fields) {
         return new Addresses(
                 fields.text("conn_url"), fields.text("api_url"), fields.text("proxy_url"));
     }
 
-    private static Status status(Fields fields) {
+    private static Status status(JsonFields fields) {
         String role = fields.text("role").orElse("");
         return new Status(
                 fields.text("state").orElse(""),
@@ -145,13 +145,13 @@ public final class MemberJson {
                         .map(reasons -> changes(reasons, fields.problems()))
                         .orElseGet(TreeMap::new),
                 fields.map("scheduled_restart")
-                        .flatMap(restart -> restart(new Fields(restart, fields.problems()))),
+                        .flatMap(restart -> restart(new JsonFields(restart, fields.problems()))),
                 fields.isTrue("pause"),
                 fields.isTrue("fast_failover"),
                 fields.isTrue("fast_failover_alone"));
     }
 
-    private static WalProgress progress(Fields fields) {
+    private static WalProgress progress(JsonFields fields) {
         OptionalLong timeline = fields.integer("timeline");
         boolean sane = timeline.orElse(0) >= 0 && timeline.orElse(0) <= Integer.MAX_VALUE;
         return new WalProgress(
@@ -177,13 +177,13 @@ public final class MemberJson {
         return fields;
     }
 
-    private static Volumes volumes(Fields fields) {
+    private static Volumes volumes(JsonFields fields) {
         return new Volumes(
-                fields.map("data").flatMap(map -> volume(new Fields(map, fields.problems()))),
-                fields.map("wal").flatMap(map -> volume(new Fields(map, fields.problems()))));
+                fields.map("data").flatMap(map -> volume(new JsonFields(map, fields.problems()))),
+                fields.map("wal").flatMap(map -> volume(new JsonFields(map, fields.problems()))));
     }
 
-    private static Optional<Volumes.Volume> volume(Fields fields) {
+    private static Optional<Volumes.Volume> volume(JsonFields fields) {
         OptionalLong free = fields.integer("free_bytes");
         OptionalLong total = fields.integer("total_bytes");
         return free.isPresent() && total.isPresent()
@@ -211,7 +211,7 @@ public final class MemberJson {
         SortedMap<String, ParameterChange> changes = new TreeMap<>();
         reasons.forEach((parameter, reason) -> {
             if (reason instanceof Map<?, ?> values) {
-                Fields fields = new Fields(values, problems);
+                JsonFields fields = new JsonFields(values, problems);
                 changes.put(
                         String.valueOf(parameter),
                         new ParameterChange(
@@ -224,7 +224,7 @@ public final class MemberJson {
         return changes;
     }
 
-    private static Optional<ScheduledRestart> restart(Fields fields) {
+    private static Optional<ScheduledRestart> restart(JsonFields fields) {
         OptionalLong timeout = fields.integer("timeout");
         return fields.text("schedule")
                 .map(schedule ->

@@ -65,9 +65,9 @@ public final class ProcedureJson {
         ProcedureState empty = new ProcedureState(Optional.empty(), Optional.empty(), modRevision);
         try {
             if (!(JsonText.parse(text) instanceof Map<?, ?> object)) {
-                return Parsed.poor(empty, "not a JSON object: " + Fields.quoted(text));
+                return Parsed.poor(empty, "not a JSON object: " + JsonFields.quoted(text));
             }
-            Fields fields = new Fields(object, new ArrayList<>());
+            JsonFields fields = new JsonFields(object, new ArrayList<>());
             ProcedureState state =
                     new ProcedureState(
                             fields.part("run", ProcedureJson::run),
@@ -75,16 +75,16 @@ public final class ProcedureJson {
                             modRevision);
             return new Parsed<>(state, fields.problems());
         } catch (IllegalArgumentException notJson) {
-            return Parsed.poor(empty, notJson.getMessage() + ": " + Fields.quoted(text));
+            return Parsed.poor(empty, notJson.getMessage() + ": " + JsonFields.quoted(text));
         }
     }
 
-    private static ProcedureRun run(Fields fields) {
+    private static ProcedureRun run(JsonFields fields) {
         SortedMap<String, String> values = new TreeMap<>();
         fields.map("values")
                 .orElseThrow()
                 .forEach((name, value) -> values.put(String.valueOf(name), String.valueOf(value)));
-        Fields stored = fields.part("reports", all -> all).orElseThrow();
+        JsonFields stored = fields.part("reports", all -> all).orElseThrow();
         SortedMap<MemberName, Report> reports = new TreeMap<>();
         for (Object key : stored.object().keySet()) {
             String name = String.valueOf(key);
@@ -101,14 +101,14 @@ public final class ProcedureJson {
                 fields.text("detail").orElse(""));
     }
 
-    private static Report report(Fields fields) {
+    private static Report report(JsonFields fields) {
         return new Report(
                 fields.text("step").orElseThrow(),
                 fields.isTrue("ok"),
                 fields.text("text").orElse(""));
     }
 
-    private static MajorUpgrade upgrade(Fields fields) {
+    private static MajorUpgrade upgrade(JsonFields fields) {
         return new MajorUpgrade(
                 (int) fields.integer("from").orElseThrow(),
                 (int) fields.integer("to").orElseThrow(),

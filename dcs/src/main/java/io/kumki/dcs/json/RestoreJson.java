@@ -75,17 +75,17 @@ public final class RestoreJson {
         RestoreState empty = new RestoreState(Optional.empty(), Optional.empty(), modRevision);
         try {
             if (!(JsonText.parse(text) instanceof Map<?, ?> object)) {
-                return Parsed.poor(empty, "not a JSON object: " + Fields.quoted(text));
+                return Parsed.poor(empty, "not a JSON object: " + JsonFields.quoted(text));
             }
-            Fields fields = new Fields(object, new ArrayList<>());
+            JsonFields fields = new JsonFields(object, new ArrayList<>());
             RestoreState state = state(fields, modRevision);
             return new Parsed<>(state, fields.problems());
         } catch (IllegalArgumentException notJson) {
-            return Parsed.poor(empty, notJson.getMessage() + ": " + Fields.quoted(text));
+            return Parsed.poor(empty, notJson.getMessage() + ": " + JsonFields.quoted(text));
         }
     }
 
-    private static RestoreState state(Fields fields, long modRevision) {
+    private static RestoreState state(JsonFields fields, long modRevision) {
         return new RestoreState(
                 fields.part("current", RestoreJson::generation),
                 fields.part("request", RestoreJson::request),
@@ -93,7 +93,7 @@ public final class RestoreJson {
                 modRevision);
     }
 
-    private static Generation generation(Fields fields) {
+    private static Generation generation(JsonFields fields) {
         return new Generation(
                 fields.integer("generation").orElseThrow(),
                 target(fields),
@@ -108,8 +108,8 @@ public final class RestoreJson {
                 fields.text("detail").orElse(""));
     }
 
-    private static Request request(Fields fields) {
-        Fields stored = new Fields(fields.map("reports").orElseThrow(), fields.problems());
+    private static Request request(JsonFields fields) {
+        JsonFields stored = new JsonFields(fields.map("reports").orElseThrow(), fields.problems());
         Map<MemberName, Report> reports = new LinkedHashMap<>();
         for (Object key : stored.object().keySet()) {
             String name = String.valueOf(key);
@@ -124,12 +124,12 @@ public final class RestoreJson {
                 fields.text("detail").orElse(""));
     }
 
-    private static Report report(Fields fields) {
+    private static Report report(JsonFields fields) {
         Optional<String> ok = fields.text("ok");
         return new Report(ok.isPresent(), ok.or(() -> fields.text("refused")).orElseThrow());
     }
 
-    private static Optional<Instant> target(Fields fields) {
+    private static Optional<Instant> target(JsonFields fields) {
         String text = fields.text("target").orElseThrow();
         return text.equals(UNDO) ? Optional.empty() : Optional.of(Instant.parse(text));
     }

@@ -43,7 +43,7 @@ public final class RosterJson {
         Roster empty = new Roster(members, modRevision);
         try {
             if (!(JsonText.parse(text) instanceof Map<?, ?> object)) {
-                return Parsed.poor(empty, "not a JSON object: " + Fields.quoted(text));
+                return Parsed.poor(empty, "not a JSON object: " + JsonFields.quoted(text));
             }
             object.forEach((name, value) ->
                     members.put(

@@ -69,32 +69,33 @@ public final class StatusJson {
     public static Parsed<ClusterStatus> read(String text) {
         try {
             return switch (JsonText.parse(text)) {
-                case Map<?, ?> object -> read(new Fields(object, new ArrayList<>()));
-                case Object other when Fields.integerOf(other).orElse(-1) >= 0 ->
-                        Parsed.fine(positionOnly(Fields.integerOf(other).getAsLong()));
+                case Map<?, ?> object -> read(new JsonFields(object, new ArrayList<>()));
+                case Object other when JsonFields.integerOf(other).orElse(-1) >= 0 ->
+                        Parsed.fine(positionOnly(JsonFields.integerOf(other).getAsLong()));
                 case null, default ->
                         Parsed.poor(
-                                ClusterStatus.NONE, "not a JSON object: " + Fields.quoted(text));
+                                ClusterStatus.NONE,
+                                "not a JSON object: " + JsonFields.quoted(text));
             };
         } catch (IllegalArgumentException notJson) {
             return Parsed.poor(
-                    ClusterStatus.NONE, notJson.getMessage() + ": " + Fields.quoted(text));
+                    ClusterStatus.NONE, notJson.getMessage() + ": " + JsonFields.quoted(text));
         }
     }
 
     /** Reads {@code optime/leader}, a decimal number. */
     public static Parsed<ClusterStatus> readPosition(String text) {
-        OptionalLong bytes = Fields.integerOf(text);
+        OptionalLong bytes = JsonFields.integerOf(text);
         return bytes.orElse(-1) >= 0
                 ? Parsed.fine(positionOnly(bytes.getAsLong()))
-                : Parsed.poor(ClusterStatus.NONE, "not a position: " + Fields.quoted(text));
+                : Parsed.poor(ClusterStatus.NONE, "not a position: " + JsonFields.quoted(text));
     }
 
     private static ClusterStatus positionOnly(long bytes) {
         return new ClusterStatus(Optional.of(new Lsn(bytes)), new TreeMap<>(), List.of());
     }
 
-    private static Parsed<ClusterStatus> read(Fields fields) {
+    private static Parsed<ClusterStatus> read(JsonFields fields) {
         return new Parsed<>(
                 new ClusterStatus(
                         fields.lsn("optime"),
@@ -103,12 +104,12 @@ public final class StatusJson {
                         slots(fields, LOST),
                         Optional.ofNullable(fields.object().get(REMOTE)).map(Object::toString),
                         fields.map(WRITER)
-                                .flatMap(map -> writer(new Fields(map, fields.problems()))),
+                                .flatMap(map -> writer(new JsonFields(map, fields.problems()))),
                         fields.site(SITE)),
                 fields.problems());
     }
 
-    private static Optional<ClusterStatus.Writer> writer(Fields fields) {
+    private static Optional<ClusterStatus.Writer> writer(JsonFields fields) {
         Optional<MemberName> name = fields.memberName("name");
         Optional<String> identifier = fields.text("system_identifier");
         long timeline = fields.integer("timeline").orElse(0);
@@ -122,12 +123,12 @@ public final class StatusJson {
                 : Optional.empty();
     }
 
-    private static SortedMap<String, Lsn> slots(Fields fields, String field) {
+    private static SortedMap<String, Lsn> slots(JsonFields fields, String field) {
         SortedMap<String, Lsn> slots = new TreeMap<>();
         switch (unfolded(fields, field)) {
             case null -> {}
             case Map<?, ?> map -> {
-                Fields positions = new Fields(map, fields.problems());
+                JsonFields positions = new JsonFields(map, fields.problems());
                 for (Object slot : map.keySet()) {
                     String name = String.valueOf(slot);
                     positions.lsn(name).ifPresent(lsn -> slots.put(name, lsn));
@@ -138,7 +139,7 @@ public final class StatusJson {
         return slots;
     }
 
-    private static List<String> retainSlots(Fields fields) {
+    private static List<String> retainSlots(JsonFields fields) {
         return switch (unfolded(fields, "retain_slots")) {
             case null -> List.of();
             case List<?> list ->
@@ -151,7 +152,7 @@ public final class StatusJson {
     }
 
     /** The field's value; JSON text inside a text is parsed once more. */
-    private static @Nullable Object unfolded(Fields fields, String name) {
+    private static @Nullable Object unfolded(JsonFields fields, String name) {
         Object value = fields.object().get(name);
         if (!(value instanceof String text)) {
             return value;

@@ -37,9 +37,9 @@ public final class SyncJson {
         SyncState unreadable = SyncState.unreadable(modRevision);
         try {
             if (!(JsonText.parse(text) instanceof Map<?, ?> object)) {
-                return Parsed.poor(unreadable, "not a JSON object: " + Fields.quoted(text));
+                return Parsed.poor(unreadable, "not a JSON object: " + JsonFields.quoted(text));
             }
-            Fields fields = new Fields(object, new ArrayList<>());
+            JsonFields fields = new JsonFields(object, new ArrayList<>());
             Optional<MemberName> leader = fields.memberName("leader");
             long syncQuorum = fields.integer("quorum").orElse(0);
             if (syncQuorum < 0) {
@@ -58,11 +58,11 @@ public final class SyncJson {
                                     modRevision);
             return new Parsed<>(state, fields.problems());
         } catch (IllegalArgumentException notJson) {
-            return Parsed.poor(unreadable, notJson.getMessage() + ": " + Fields.quoted(text));
+            return Parsed.poor(unreadable, notJson.getMessage() + ": " + JsonFields.quoted(text));
         }
     }
 
-    private static List<MemberName> standbys(Fields fields) {
+    private static List<MemberName> standbys(JsonFields fields) {
         List<MemberName> standbys = new ArrayList<>();
         for (String name : fields.text("sync_standby").orElse("").split(",", -1)) {
             if (name.indexOf('/') >= 0) {

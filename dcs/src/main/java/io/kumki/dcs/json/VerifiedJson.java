@@ -32,7 +32,7 @@ public final class VerifiedJson {
                             new Verified(
                                     Instant.ofEpochMilli(millis.longValue()), passed, modRevision),
                             List.of())
-                    : Parsed.poor(damaged, "not a result: " + Fields.quoted(text));
+                    : Parsed.poor(damaged, "not a result: " + JsonFields.quoted(text));
         } catch (IllegalArgumentException e) {
             return Parsed.poor(damaged, String.valueOf(e.getMessage()));
         }

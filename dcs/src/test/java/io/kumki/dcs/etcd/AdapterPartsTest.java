@@ -275,9 +275,9 @@ class AdapterPartsTest {
         assertThatThrownBy(() -> EtcdConfig.of(List.of())).hasMessageContaining("endpoint");
     }
 
-    private static Endpoint anyEndpoint() {
+    private static EtcdEndpoint anyEndpoint() {
         InetAddress address = InetAddress.ofLiteral("10.0.0.1");
-        return new Endpoint(
+        return new EtcdEndpoint(
                 URI.create("http://10.0.0.1:2379"), address, EndpointsTest.NONE, () -> 0);
     }
 

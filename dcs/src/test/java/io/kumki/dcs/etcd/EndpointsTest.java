@@ -13,7 +13,7 @@ import org.junit.jupiter.api.Test;
 /** Which servers are asked, and in which order: names, addresses, what etcd advertises. */
 class EndpointsTest {
 
-    static final Endpoint.Connector NONE =
+    static final EtcdEndpoint.Connector NONE =
             (uri, _) -> {
                 throw new AssertionError("no connection in this test: " + uri);
             };
@@ -25,8 +25,8 @@ class EndpointsTest {
 
     @Test
     void the_endpoint_that_answered_last_is_asked_first() {
-        Endpoints endpoints = started("http://10.0.0.1:2379", "http://10.0.0.2:2379");
-        Endpoint first = endpoints.preferred().orElseThrow();
+        EtcdEndpoints endpoints = started("http://10.0.0.1:2379", "http://10.0.0.2:2379");
+        EtcdEndpoint first = endpoints.preferred().orElseThrow();
 
         endpoints.failed(first);
         assertThat(endpoints.inOrder().getLast()).isSameAs(first);
@@ -36,7 +36,7 @@ class EndpointsTest {
 
     @Test
     void useless_advertised_addresses_do_not_replace_the_configured_ones() {
-        Endpoints endpoints = started("http://10.0.0.1:2379");
+        EtcdEndpoints endpoints = started("http://10.0.0.1:2379");
 
         endpoints.discovered(
                 List.of(
@@ -50,13 +50,13 @@ class EndpointsTest {
                         "http://10.0.0.2:2379"));
 
         assertThat(endpoints.inOrder())
-                .extracting(Endpoint::toString)
+                .extracting(EtcdEndpoint::toString)
                 .containsExactly("http://10.0.0.1:2379", "http://10.0.0.2:2379");
     }
 
     @Test
     void a_client_with_tls_reports_plain_addresses() {
-        Endpoints endpoints = started("https://10.0.0.1:2389");
+        EtcdEndpoints endpoints = started("https://10.0.0.1:2389");
         List<String> advertised =
                 List.of("http://10.0.0.1:2379", "http://localhost:2379", "https://10.0.0.2:2389");
 
@@ -95,7 +95,7 @@ class EndpointsTest {
     @Test
     void a_server_that_moved_is_found_after_its_old_address_failed() {
         dns.put("etcd", List.of("10.0.0.1"));
-        Endpoints endpoints = started("http://etcd:2379");
+        EtcdEndpoints endpoints = started("http://etcd:2379");
         endpoints.answered(endpoints.preferred().orElseThrow());
 
         dns.put("etcd", List.of("10.0.0.7"));
@@ -108,9 +108,9 @@ class EndpointsTest {
     @Test
     void a_server_that_answers_stays_although_the_resolver_names_only_others() {
         dns.put("etcd", List.of("10.0.0.1", "10.0.0.2"));
-        Endpoints endpoints = started("http://etcd:2379");
-        Endpoint good = endpoints.inOrder().getFirst();
-        Endpoint bad = endpoints.inOrder().getLast();
+        EtcdEndpoints endpoints = started("http://etcd:2379");
+        EtcdEndpoint good = endpoints.inOrder().getFirst();
+        EtcdEndpoint bad = endpoints.inOrder().getLast();
         endpoints.answered(good);
 
         dns.put("etcd", List.of("10.0.0.3"));
@@ -124,7 +124,7 @@ class EndpointsTest {
     @Test
     void addresses_stay_while_the_resolver_knows_nothing() {
         dns.put("etcd", List.of("10.0.0.1"));
-        Endpoints endpoints = started("http://etcd:2379");
+        EtcdEndpoints endpoints = started("http://etcd:2379");
 
         dns.clear();
         nanos += SECOND;
@@ -135,7 +135,7 @@ class EndpointsTest {
 
     @Test
     void an_unknown_host_is_named_and_looked_up_again() {
-        Endpoints endpoints = started("http://etcd:2379");
+        EtcdEndpoints endpoints = started("http://etcd:2379");
         assertThat(endpoints.inOrder()).isEmpty();
         assertThat(endpoints).hasToString("http://etcd:2379 (unknown host)");
 
@@ -147,13 +147,13 @@ class EndpointsTest {
         assertThat(endpoints.inOrder()).hasSize(1);
     }
 
-    private static List<String> shown(Endpoints endpoints) {
-        return endpoints.inOrder().stream().map(Endpoint::toString).toList();
+    private static List<String> shown(EtcdEndpoints endpoints) {
+        return endpoints.inOrder().stream().map(EtcdEndpoint::toString).toList();
     }
 
-    private Endpoints started(String... uris) {
-        Endpoints endpoints =
-                new Endpoints(
+    private EtcdEndpoints started(String... uris) {
+        EtcdEndpoints endpoints =
+                new EtcdEndpoints(
                         Stream.of(uris).map(URI::create).toList(),
                         (host, answer) -> answer.accept(addresses(host)),
                         NONE,

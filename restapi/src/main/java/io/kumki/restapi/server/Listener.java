@@ -166,8 +166,8 @@ final class Listener {
                 });
     }
 
-    private static Access access(Prepared prepared) {
-        return new Access(prepared.config(), prepared.allowlist());
+    private static RequestAccess access(Prepared prepared) {
+        return new RequestAccess(prepared.config(), prepared.allowlist());
     }
 
     private static HttpServerOptions options(Prepared prepared) {

@@ -54,14 +54,14 @@ final class Routes implements Handler<HttpServerRequest> {
     private final HealthHandler health;
     private final RequestLimiter limiter;
     private final Responder responder;
-    private volatile Access access;
+    private volatile RequestAccess access;
 
     Routes(
             Vertx vertx,
             RestServer.Ports ports,
             Endpoints endpoints,
             Connections connections,
-            Access access) {
+            RequestAccess access) {
         this.router = Router.router(vertx);
         this.view = ports.view();
         this.endpoints = endpoints;
@@ -84,7 +84,7 @@ final class Routes implements Handler<HttpServerRequest> {
     }
 
     /** Applies another configuration to later requests. */
-    void adopt(Access other) {
+    void adopt(RequestAccess other) {
         access = other;
     }
 
@@ -157,10 +157,10 @@ final class Routes implements Handler<HttpServerRequest> {
 
     private void checkClient(RoutingContext context, Endpoint endpoint) {
         context.request().pause(); // until the authentication handler, as a DNS lookup may follow
-        Access.Members members =
+        RequestAccess.Members members =
                 endpoint.protection() == Endpoint.Protection.FAILSAFE
-                        ? Access.Members.NEVER
-                        : Access.Members.AS_CONFIGURED;
+                        ? RequestAccess.Members.NEVER
+                        : RequestAccess.Members.AS_CONFIGURED;
 
         access.check(context.vertx(), context.request(), members, Probes.of(view))
                 .onComplete(refusal -> refuseOrContinue(context, refusal), context::fail);

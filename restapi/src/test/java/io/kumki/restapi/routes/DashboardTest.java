@@ -4,10 +4,10 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.kumki.restapi.Nodes;
 import io.kumki.restapi.RestConfig;
-import io.kumki.restapi.server.Access;
 import io.kumki.restapi.server.Api;
 import io.kumki.restapi.server.Api.Reply;
 import io.kumki.restapi.server.Origins;
+import io.kumki.restapi.server.RequestAccess;
 import java.util.List;
 import java.util.regex.Pattern;
 import org.junit.jupiter.api.AfterEach;
@@ -197,9 +197,9 @@ class DashboardTest {
         "http://10.0.0.1:8008, 10.0.0.1",
     })
     void theHostOfAMembersAddressIsFoundWhateverItsForm(String url, String host) {
-        assertThat(Access.host(url)).contains(host);
-        assertThat(Access.host("nonsense")).isEmpty();
-        assertThat(Access.host("http://a b/")).isEmpty();
+        assertThat(RequestAccess.host(url)).contains(host);
+        assertThat(RequestAccess.host("nonsense")).isEmpty();
+        assertThat(RequestAccess.host("http://a b/")).isEmpty();
     }
 
     @ParameterizedTest

@@ -14,10 +14,10 @@ final class AddressChecks {
     private static final Set<String> NOT_REACHABLE_BY_OTHERS =
             Set.of("127.0.0.1", "0.0.0.0", "*", "::1", "localhost");
 
-    private final Surroundings surroundings;
+    private final MachineQueries surroundings;
     private final boolean ignoreListenPort;
 
-    AddressChecks(Surroundings surroundings, boolean ignoreListenPort) {
+    AddressChecks(MachineQueries surroundings, boolean ignoreListenPort) {
         this.surroundings = surroundings;
         this.ignoreListenPort = ignoreListenPort;
     }

@@ -89,7 +89,7 @@ public final class ConfigValidator {
         if (etcd3 == null) {
             problems.add(new Problem("etcd3", "", missingStore(tree)));
         } else if (etcd3 instanceof Map) {
-            problems.addAll(EtcdChecks.problems(Section.of(etcd3)));
+            problems.addAll(EtcdSectionChecks.problems(Section.of(etcd3)));
         }
     }
 

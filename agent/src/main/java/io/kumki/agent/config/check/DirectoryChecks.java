@@ -27,10 +27,10 @@ final class DirectoryChecks {
 
     private static final Pattern VERSION = Pattern.compile("(\\d+)(\\.\\d+)?");
 
-    private final Surroundings surroundings;
+    private final MachineQueries surroundings;
     private final Section postgresql;
 
-    DirectoryChecks(Surroundings surroundings, Section postgresql) {
+    DirectoryChecks(MachineQueries surroundings, Section postgresql) {
         this.surroundings = surroundings;
         this.postgresql = postgresql;
     }

@@ -46,7 +46,7 @@ public final class StrictValidator {
     private final List<Problem> problems = new ArrayList<>();
 
     private StrictValidator(
-            Map<String, ?> tree, boolean ignoreListenPort, Surroundings surroundings) {
+            Map<String, ?> tree, boolean ignoreListenPort, MachineQueries surroundings) {
         this.tree = tree;
         this.addresses = new AddressChecks(surroundings, ignoreListenPort);
         this.directories = new DirectoryChecks(surroundings, Section.of(tree.get("postgresql")));
@@ -63,7 +63,7 @@ public final class StrictValidator {
             LocalConfig local, boolean ignoreListenPort, String searchPath) {
         List<Problem> problems = new ArrayList<>(local.problems());
         problems.addAll(local.mistakes());
-        Surroundings machine = Surroundings.real(searchPath);
+        MachineQueries machine = MachineQueries.real(searchPath);
         problems.addAll(validate(local.tree(), ignoreListenPort, machine));
         problems.addAll(ofStart(OldLayouts.renewed(local.tree()), problems, machine));
         return ImageDefaults.adapt(problems, local);
@@ -71,7 +71,7 @@ public final class StrictValidator {
 
     /** What the start refuses or ignores besides. */
     static List<Problem> ofStart(
-            Map<String, ?> tree, List<Problem> found, Surroundings surroundings) {
+            Map<String, ?> tree, List<Problem> found, MachineQueries surroundings) {
         DirectoryChecks programs =
                 new DirectoryChecks(surroundings, Section.of(tree.get("postgresql")));
         Set<String> named = found.stream().map(Problem::path).collect(Collectors.toSet());
@@ -105,7 +105,7 @@ public final class StrictValidator {
     }
 
     static List<Problem> validate(
-            Map<String, ?> tree, boolean ignoreListenPort, Surroundings surroundings) {
+            Map<String, ?> tree, boolean ignoreListenPort, MachineQueries surroundings) {
         StrictValidator validator = new StrictValidator(tree, ignoreListenPort, surroundings);
         Settings.ALL.forEach(validator::check);
         return List.copyOf(validator.problems);

@@ -20,7 +20,7 @@ import io.kumki.agent.postgres.rejoin.data.SetAside;
 import io.kumki.agent.postgres.rejoin.data.UnfinishedMarker;
 import io.kumki.agent.postgres.rejoin.data.WorkPlace;
 import io.kumki.agent.postgres.settings.ConfigFiles.Role;
-import io.kumki.agent.postgres.settings.Installation;
+import io.kumki.agent.postgres.settings.ServerSetup;
 import io.kumki.agent.postgres.sql.ConnInfo;
 import io.kumki.agent.postgres.sql.LocalAddress;
 import io.kumki.agent.postgres.sql.PgConnections;
@@ -60,7 +60,7 @@ public final class Bootstrapper {
 
     private static final Logger LOG = LoggerFactory.getLogger(Bootstrapper.class);
 
-    private final Installation installation;
+    private final ServerSetup installation;
     private final ServerStarter starter;
     private final CustomBootstrap custom;
     private final ServerHooks hooks;
@@ -68,7 +68,7 @@ public final class Bootstrapper {
     private volatile Optional<WorkPlace> begun = Optional.empty();
 
     public Bootstrapper(
-            Installation installation,
+            ServerSetup installation,
             ServerStarter starter,
             CustomBootstrap custom,
             ServerHooks hooks,

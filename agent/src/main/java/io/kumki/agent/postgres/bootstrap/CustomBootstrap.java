@@ -16,8 +16,8 @@ import io.kumki.agent.postgres.programs.ShellWords;
 import io.kumki.agent.postgres.rejoin.data.ConfigBackups;
 import io.kumki.agent.postgres.settings.BootstrapAccess;
 import io.kumki.agent.postgres.settings.ConfigFiles.Role;
-import io.kumki.agent.postgres.settings.Installation;
 import io.kumki.agent.postgres.settings.RecoverySettings;
+import io.kumki.agent.postgres.settings.ServerSetup;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -46,13 +46,12 @@ public final class CustomBootstrap {
                     "scope",
                     "datadir");
 
-    private final Installation installation;
+    private final ServerSetup installation;
     private final ServerStarter starter;
     private final ServerStopper stopper;
     private final BootstrapAccess access;
 
-    public CustomBootstrap(
-            Installation installation, ServerStarter starter, ServerStopper stopper) {
+    public CustomBootstrap(ServerSetup installation, ServerStarter starter, ServerStopper stopper) {
         this.installation = installation;
         this.access = new BootstrapAccess(installation);
         this.starter = starter;

@@ -2,11 +2,11 @@ package io.kumki.agent.postgres.bootstrap;
 
 import io.kumki.agent.linux.MarkedProcesses;
 import io.kumki.agent.postgres.files.AtomicFiles;
+import io.kumki.agent.postgres.files.ClusterLinks;
+import io.kumki.agent.postgres.files.DataRemoval;
 import io.kumki.agent.postgres.files.KumkiFile;
 import io.kumki.agent.postgres.isolated.IsolatedServer;
-import io.kumki.agent.postgres.rejoin.data.ClusterLinks;
-import io.kumki.agent.postgres.rejoin.data.DataRemoval;
-import io.kumki.agent.postgres.settings.Installation;
+import io.kumki.agent.postgres.settings.ServerSetup;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.LinkOption;
@@ -18,7 +18,7 @@ import java.nio.file.attribute.PosixFilePermissions;
  * data directory counts as empty meanwhile. So no agent starts a half-restored backup, even where
  * no marker survives a kill.
  */
-record StagedBackup(Installation installation) {
+record StagedBackup(ServerSetup installation) {
 
     private static final String CONTROL = "global";
 

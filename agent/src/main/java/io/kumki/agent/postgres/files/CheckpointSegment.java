@@ -1,7 +1,7 @@
 package io.kumki.agent.postgres.files;
 
-import io.kumki.agent.ha.model.LocalServer.ClusterState;
-import io.kumki.agent.ha.model.LocalServer.ControlData;
+import io.kumki.ha.model.LocalServer.ClusterState;
+import io.kumki.ha.model.LocalServer.ControlData;
 import java.io.IOException;
 import java.io.InputStream;
 import java.nio.ByteBuffer;

@@ -1,11 +1,11 @@
 package io.kumki.agent.postgres.files;
 
-import io.kumki.agent.ha.model.LocalServer.ClusterState;
-import io.kumki.agent.ha.model.LocalServer.ControlData;
 import io.kumki.agent.postgres.programs.PgPrograms;
 import io.kumki.agent.postgres.programs.ProgramRun;
 import io.kumki.agent.postgres.programs.Programs;
 import io.kumki.dcs.cluster.Lsn;
+import io.kumki.ha.model.LocalServer.ClusterState;
+import io.kumki.ha.model.LocalServer.ControlData;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;

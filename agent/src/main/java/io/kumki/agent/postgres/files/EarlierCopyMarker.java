@@ -5,8 +5,8 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 
 /**
- * The file that marks an {@link io.kumki.agent.ha.history.EarlierCopy}. It is inside the data
- * directory, so it stays with that data if an operator puts the real data back.
+ * The file that marks an {@link io.kumki.ha.history.EarlierCopy}. It is inside the data directory,
+ * so it stays with that data if an operator puts the real data back.
  */
 public final class EarlierCopyMarker {
 

@@ -1,7 +1,7 @@
 package io.kumki.agent.postgres.health;
 
 import io.kumki.agent.postgres.files.ProcessIdentity;
-import io.kumki.agent.postgres.settings.Installation;
+import io.kumki.agent.postgres.settings.ServerSetup;
 import io.kumki.agent.postgres.sql.LocalAddress;
 import io.kumki.common.background.Background;
 import io.kumki.common.background.PeriodicWork;
@@ -35,11 +35,11 @@ final class AcceptWatch {
 
     private record Probe(ProcessIdentity server, PeriodicWork connections) {}
 
-    private final Installation installation;
+    private final ServerSetup installation;
     private @Nullable Probe probe;
     private String wakeUpsBefore = "";
 
-    AcceptWatch(Installation installation) {
+    AcceptWatch(ServerSetup installation) {
         this.installation = installation;
     }
 
@@ -73,7 +73,7 @@ final class AcceptWatch {
      * Returns when the server reacts or ends, with what it said. Only a postmaster that can't start
      * a process says anything.
      */
-    static String knock(Installation installation) {
+    static String knock(ServerSetup installation) {
         LocalAddress at = LocalAddress.ofSuperuser(installation.config());
         try (SocketChannel channel =
                 SocketChannel.open(

@@ -1,8 +1,8 @@
 package io.kumki.agent.postgres.health;
 
-import io.kumki.agent.ha.model.Health.Cause;
 import io.kumki.agent.postgres.files.ServerLogFile;
 import io.kumki.agent.postgres.process.ServerProcess;
+import io.kumki.ha.model.Health.Cause;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.channels.FileChannel;

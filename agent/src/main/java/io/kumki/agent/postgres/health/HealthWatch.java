@@ -1,9 +1,9 @@
 package io.kumki.agent.postgres.health;
 
-import io.kumki.agent.ha.model.Health;
-import io.kumki.agent.ha.model.LocalServer;
 import io.kumki.agent.postgres.files.ArchiveBacklog;
-import io.kumki.agent.postgres.settings.Installation;
+import io.kumki.agent.postgres.settings.ServerSetup;
+import io.kumki.ha.model.Health;
+import io.kumki.ha.model.LocalServer;
 import java.time.Duration;
 import java.time.InstantSource;
 import java.util.Optional;
@@ -17,7 +17,7 @@ public final class HealthWatch {
     /** While a server is down, the cause is checked repeatedly, because it may have been fixed. */
     private static final Duration AGAIN = Duration.ofSeconds(5);
 
-    private final Installation installation;
+    private final ServerSetup installation;
     private final VolumeWatch volumes;
     private final ArchiverWatch archiver = new ArchiverWatch();
     private final LongSupplier clock;
@@ -28,7 +28,7 @@ public final class HealthWatch {
     /**
      * @param clock monotonic nanoseconds
      */
-    public HealthWatch(Installation installation, LongSupplier clock, InstantSource wall) {
+    public HealthWatch(ServerSetup installation, LongSupplier clock, InstantSource wall) {
         this.installation = installation;
         this.volumes = new VolumeWatch(installation, clock);
         this.clock = clock;

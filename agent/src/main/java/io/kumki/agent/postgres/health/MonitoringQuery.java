@@ -1,16 +1,16 @@
 package io.kumki.agent.postgres.health;
 
-import io.kumki.agent.ha.model.Confirmation;
-import io.kumki.agent.ha.model.LocalServer.Answer;
-import io.kumki.agent.ha.model.LocalServer.Receiver;
-import io.kumki.agent.ha.model.LocalServer.Sender;
-import io.kumki.agent.ha.model.LocalServer.ServerInfo;
-import io.kumki.agent.ha.model.LocalServer.Slot;
-import io.kumki.agent.ha.model.LocalServer.SyncSetting;
 import io.kumki.agent.postgres.settings.RecoverySettings;
 import io.kumki.agent.postgres.sql.ConnInfo;
 import io.kumki.dcs.cluster.Lsn;
 import io.kumki.dcs.json.JsonTrees;
+import io.kumki.ha.model.Confirmation;
+import io.kumki.ha.model.LocalServer.Answer;
+import io.kumki.ha.model.LocalServer.Receiver;
+import io.kumki.ha.model.LocalServer.Sender;
+import io.kumki.ha.model.LocalServer.ServerInfo;
+import io.kumki.ha.model.LocalServer.Slot;
+import io.kumki.ha.model.LocalServer.SyncSetting;
 import java.io.IOException;
 import java.sql.Connection;
 import java.sql.PreparedStatement;

@@ -1,11 +1,11 @@
 package io.kumki.agent.postgres.health;
 
-import io.kumki.agent.ha.model.LocalServer.Answer;
-import io.kumki.agent.ha.model.LocalServer.Receiver;
 import io.kumki.agent.postgres.files.ProcessIdentity;
-import io.kumki.agent.postgres.settings.Installation;
+import io.kumki.agent.postgres.settings.ServerSetup;
 import io.kumki.agent.postgres.sql.PgConnections;
 import io.kumki.dcs.cluster.Lsn;
+import io.kumki.ha.model.LocalServer.Answer;
+import io.kumki.ha.model.LocalServer.Receiver;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.time.Duration;
@@ -25,12 +25,12 @@ final class ReplayedTimeline {
 
     private static final Duration LIMIT = Duration.ofSeconds(1);
 
-    private final Installation installation;
+    private final ServerSetup installation;
     private final AtomicReference<@Nullable Known> known = new AtomicReference<>();
 
     private record Known(ProcessIdentity server, Lsn replayed, int timeline) {}
 
-    ReplayedTimeline(Installation installation) {
+    ReplayedTimeline(ServerSetup installation) {
         this.installation = installation;
     }
 

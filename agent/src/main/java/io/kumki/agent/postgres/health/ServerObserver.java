@@ -1,11 +1,5 @@
 package io.kumki.agent.postgres.health;
 
-import io.kumki.agent.ha.model.LocalServer;
-import io.kumki.agent.ha.model.LocalServer.Answer;
-import io.kumki.agent.ha.model.LocalServer.ControlData;
-import io.kumki.agent.ha.model.LocalServer.DataDirectory;
-import io.kumki.agent.ha.model.LocalServer.Postmaster;
-import io.kumki.agent.ha.model.LocalServer.UnfinishedWork;
 import io.kumki.agent.postgres.files.CheckpointSegment;
 import io.kumki.agent.postgres.files.ControlFile;
 import io.kumki.agent.postgres.files.CoveredServerMarker;
@@ -21,10 +15,16 @@ import io.kumki.agent.postgres.process.Orphans;
 import io.kumki.agent.postgres.process.ServerProcess;
 import io.kumki.agent.postgres.rejoin.data.OutsidePlaces;
 import io.kumki.agent.postgres.settings.ConfigFiles;
-import io.kumki.agent.postgres.settings.Installation;
 import io.kumki.agent.postgres.settings.RecoverySettings;
+import io.kumki.agent.postgres.settings.ServerSetup;
 import io.kumki.common.sql.Sql;
 import io.kumki.dcs.cluster.ParameterChange;
+import io.kumki.ha.model.LocalServer;
+import io.kumki.ha.model.LocalServer.Answer;
+import io.kumki.ha.model.LocalServer.ControlData;
+import io.kumki.ha.model.LocalServer.DataDirectory;
+import io.kumki.ha.model.LocalServer.Postmaster;
+import io.kumki.ha.model.LocalServer.UnfinishedWork;
 import java.io.IOException;
 import java.net.SocketException;
 import java.nio.file.Path;
@@ -57,7 +57,7 @@ public final class ServerObserver {
     /** How long to wait for another caller's query on the connection. */
     private static final Duration WAIT = Duration.ofSeconds(1);
 
-    private final Installation installation;
+    private final ServerSetup installation;
     private final ServerProcess process;
     private final Orphans orphans;
     private final CoveredServer covered;
@@ -78,7 +78,7 @@ public final class ServerObserver {
     private final AcceptWatch accepts;
 
     public ServerObserver(
-            Installation installation,
+            ServerSetup installation,
             ServerProcess process,
             Orphans orphans,
             CoveredServer covered,

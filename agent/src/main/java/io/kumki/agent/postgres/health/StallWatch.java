@@ -1,15 +1,15 @@
 package io.kumki.agent.postgres.health;
 
-import io.kumki.agent.ha.model.LocalServer;
-import io.kumki.agent.ha.model.Stall;
 import io.kumki.agent.postgres.files.FullVolume;
 import io.kumki.agent.postgres.files.PostmasterPid;
 import io.kumki.agent.postgres.files.ProcessIdentity;
 import io.kumki.agent.postgres.process.Heartbeat;
 import io.kumki.agent.postgres.process.ServerProcess;
-import io.kumki.agent.postgres.settings.Installation;
+import io.kumki.agent.postgres.settings.ServerSetup;
 import io.kumki.common.background.PeriodicWork;
 import io.kumki.dcs.cluster.Lsn;
+import io.kumki.ha.model.LocalServer;
+import io.kumki.ha.model.Stall;
 import java.io.IOException;
 import java.nio.file.AccessDeniedException;
 import java.nio.file.AccessMode;
@@ -57,7 +57,7 @@ public final class StallWatch implements AutoCloseable {
                 OR wait_event = 'SyncRep' AND query_start < now() - interval '1 s'
             """;
 
-    private final Installation installation;
+    private final ServerSetup installation;
     private final ServerProcess process;
     private final Heartbeat heartbeat;
     private final LongSupplier clock;
@@ -70,7 +70,7 @@ public final class StallWatch implements AutoCloseable {
     private record Watched(
             ProcessIdentity server,
             DiskWaits waits,
-            LoginCheck logins,
+            NewSessionCheck logins,
             Trouble disk,
             Trouble volumes,
             Trouble sessions) {}
@@ -79,7 +79,7 @@ public final class StallWatch implements AutoCloseable {
      * @param clock monotonic nanoseconds
      */
     public StallWatch(
-            Installation installation,
+            ServerSetup installation,
             ServerProcess process,
             Heartbeat heartbeat,
             LongSupplier clock) {
@@ -119,7 +119,7 @@ public final class StallWatch implements AutoCloseable {
                     new Watched(
                             server,
                             DiskWaits.of(installation.dataDir(), installation.walDirectory()),
-                            new LoginCheck(installation, sessions),
+                            new NewSessionCheck(installation, sessions),
                             new Trouble(clock),
                             new Trouble(clock),
                             sessions));

@@ -1,6 +1,6 @@
 package io.kumki.agent.postgres.health;
 
-import io.kumki.agent.ha.model.Stall;
+import io.kumki.ha.model.Stall;
 import java.time.Duration;
 import java.util.Optional;
 import java.util.function.LongSupplier;

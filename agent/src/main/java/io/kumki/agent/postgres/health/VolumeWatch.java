@@ -1,6 +1,6 @@
 package io.kumki.agent.postgres.health;
 
-import io.kumki.agent.postgres.settings.Installation;
+import io.kumki.agent.postgres.settings.ServerSetup;
 import io.kumki.dcs.cluster.Volumes;
 import io.kumki.dcs.cluster.Volumes.Volume;
 import java.nio.file.Path;
@@ -27,7 +27,7 @@ final class VolumeWatch {
     /** The warning ends at a higher threshold than it starts, so that it doesn't flap. */
     private static final Duration WARNS_NO_MORE = Duration.ofMinutes(90);
 
-    private final Installation installation;
+    private final ServerSetup installation;
     private final LongSupplier clock;
     private final ReentrantLock lock = new ReentrantLock();
     private final Place data = new Place("data");
@@ -38,7 +38,7 @@ final class VolumeWatch {
     /**
      * @param clock monotonic nanoseconds
      */
-    VolumeWatch(Installation installation, LongSupplier clock) {
+    VolumeWatch(ServerSetup installation, LongSupplier clock) {
         this.installation = installation;
         this.clock = clock;
     }

@@ -1,7 +1,6 @@
 package io.kumki.agent.postgres.isolated;
 
 import io.kumki.agent.config.ShellQuotes;
-import io.kumki.agent.ha.model.LocalServer;
 import io.kumki.agent.linux.SystemCallException;
 import io.kumki.agent.linux.SystemCalls;
 import io.kumki.agent.postgres.files.AtomicFiles;
@@ -16,9 +15,10 @@ import io.kumki.agent.postgres.programs.PgPrograms;
 import io.kumki.agent.postgres.programs.ProgramCall;
 import io.kumki.agent.postgres.programs.ProgramRun;
 import io.kumki.agent.postgres.programs.Programs;
-import io.kumki.agent.postgres.settings.Installation;
 import io.kumki.agent.postgres.settings.ServerParameters;
+import io.kumki.agent.postgres.settings.ServerSetup;
 import io.kumki.agent.time.Deadline;
+import io.kumki.ha.model.LocalServer;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
@@ -47,7 +47,7 @@ import java.util.stream.Stream;
  * @param environment further variables of its processes
  */
 public record IsolatedServer(
-        Installation installation,
+        ServerSetup installation,
         Path data,
         ServerHome home,
         String configuration,
@@ -103,7 +103,7 @@ public record IsolatedServer(
     }
 
     /** With the member's parameters. */
-    public static IsolatedServer of(Installation installation, Path data, ServerHome home) {
+    public static IsolatedServer of(ServerSetup installation, Path data, ServerHome home) {
         return new IsolatedServer(
                 installation, data, home, GeneratedConf.lines(installation.parameters()), Map.of());
     }
@@ -199,7 +199,7 @@ public record IsolatedServer(
     }
 
     /** Ends a recovery that has failed, or that a killed agent left running. */
-    public static void stopLeftover(Installation installation, Path data) throws IOException {
+    public static void stopLeftover(ServerSetup installation, Path data) throws IOException {
         try {
             if (PostmasterPid.runsIn(data)) {
                 stop(installation, data, "immediate");
@@ -266,7 +266,7 @@ public record IsolatedServer(
         }
     }
 
-    private static void stop(Installation installation, Path data, String mode) throws IOException {
+    private static void stop(ServerSetup installation, Path data, String mode) throws IOException {
         ProgramRun run =
                 Programs.run(
                         installation

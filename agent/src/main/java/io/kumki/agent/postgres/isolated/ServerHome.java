@@ -1,7 +1,7 @@
 package io.kumki.agent.postgres.isolated;
 
 import io.kumki.agent.config.PostgresConfig;
-import io.kumki.agent.postgres.rejoin.data.DataRemoval;
+import io.kumki.agent.postgres.files.DataRemoval;
 import io.kumki.agent.postgres.sql.PgConnections;
 import java.io.IOException;
 import java.nio.file.Files;

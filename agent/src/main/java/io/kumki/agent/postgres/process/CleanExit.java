@@ -1,9 +1,9 @@
 package io.kumki.agent.postgres.process;
 
-import io.kumki.agent.ha.model.LocalServer.ClusterState;
 import io.kumki.agent.postgres.files.ControlFile;
 import io.kumki.agent.postgres.files.ProcessIdentity;
-import io.kumki.agent.postgres.settings.Installation;
+import io.kumki.agent.postgres.settings.ServerSetup;
+import io.kumki.ha.model.LocalServer.ClusterState;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.util.Optional;
@@ -17,11 +17,11 @@ import java.util.Optional;
  */
 final class CleanExit {
 
-    private final Installation installation;
+    private final ServerSetup installation;
     private final ServerProcess process;
     private volatile Optional<ProcessIdentity> inDoubt = Optional.empty();
 
-    CleanExit(Installation installation, ServerProcess process) {
+    CleanExit(ServerSetup installation, ServerProcess process) {
         this.installation = installation;
         this.process = process;
     }

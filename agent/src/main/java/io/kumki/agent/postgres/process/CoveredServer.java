@@ -5,7 +5,7 @@ import io.kumki.agent.postgres.files.ControlFile;
 import io.kumki.agent.postgres.files.CoveredServerMarker;
 import io.kumki.agent.postgres.files.PostmasterPid;
 import io.kumki.agent.postgres.files.ProcessIdentity;
-import io.kumki.agent.postgres.settings.Installation;
+import io.kumki.agent.postgres.settings.ServerSetup;
 import java.io.IOException;
 import java.nio.file.InvalidPathException;
 import java.nio.file.Path;
@@ -32,14 +32,14 @@ public final class CoveredServer {
     /** Killed processes end in milliseconds. */
     private static final Duration END_LIMIT = Duration.ofSeconds(1);
 
-    private final Installation installation;
+    private final ServerSetup installation;
     private final ServerProcess process;
     private volatile boolean searched;
 
     /** The directory in which the marker couldn't be written yet. */
     private volatile Optional<DirectoryIdentity> unmarked = Optional.empty();
 
-    public CoveredServer(Installation installation, ServerProcess process) {
+    public CoveredServer(ServerSetup installation, ServerProcess process) {
         this.installation = installation;
         this.process = process;
     }

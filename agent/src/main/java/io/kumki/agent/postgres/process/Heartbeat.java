@@ -1,7 +1,7 @@
 package io.kumki.agent.postgres.process;
 
 import io.kumki.agent.postgres.files.ProcessIdentity;
-import io.kumki.agent.postgres.settings.Installation;
+import io.kumki.agent.postgres.settings.ServerSetup;
 import io.kumki.agent.postgres.sql.PgConnections;
 import io.kumki.common.background.Background;
 import java.net.SocketTimeoutException;
@@ -35,7 +35,7 @@ public final class Heartbeat {
 
     private record Login(ProcessIdentity server, CompletableFuture<Connection> result) {}
 
-    private final Installation installation;
+    private final ServerSetup installation;
     private final String purpose;
     private final Duration statementLimit;
     private final Duration loginLimit;
@@ -50,12 +50,12 @@ public final class Heartbeat {
     /** The server that has let a query or a login run into its time limit, without any reply. */
     private volatile @Nullable ProcessIdentity unresponsive;
 
-    public Heartbeat(Installation installation, String purpose, Duration statementLimit) {
+    public Heartbeat(ServerSetup installation, String purpose, Duration statementLimit) {
         this(installation, purpose, statementLimit, LOGIN_LIMIT);
     }
 
     Heartbeat(
-            Installation installation,
+            ServerSetup installation,
             String purpose,
             Duration statementLimit,
             Duration loginLimit) {

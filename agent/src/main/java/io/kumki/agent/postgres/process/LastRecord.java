@@ -3,7 +3,7 @@ package io.kumki.agent.postgres.process;
 import io.kumki.agent.postgres.files.ControlFile;
 import io.kumki.agent.postgres.programs.ProgramRun;
 import io.kumki.agent.postgres.programs.Programs;
-import io.kumki.agent.postgres.settings.Installation;
+import io.kumki.agent.postgres.settings.ServerSetup;
 import io.kumki.dcs.cluster.Lsn;
 import java.util.Optional;
 import java.util.regex.Matcher;
@@ -29,9 +29,9 @@ final class LastRecord {
     private static final Pattern RECORD =
             Pattern.compile("lsn: ([0-9A-F]+/[0-9A-F]+), prev ([0-9A-F]+/[0-9A-F]+), desc: (\\S+)");
 
-    private final Installation installation;
+    private final ServerSetup installation;
 
-    LastRecord(Installation installation) {
+    LastRecord(ServerSetup installation) {
         this.installation = installation;
     }
 

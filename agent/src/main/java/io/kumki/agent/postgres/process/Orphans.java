@@ -1,10 +1,10 @@
 package io.kumki.agent.postgres.process;
 
-import io.kumki.agent.ha.model.LocalServer.Postmaster;
 import io.kumki.agent.linux.DirectoryIdentity;
 import io.kumki.agent.postgres.files.ProcessIdentity;
-import io.kumki.agent.postgres.settings.Installation;
+import io.kumki.agent.postgres.settings.ServerSetup;
 import io.kumki.agent.time.Deadline;
+import io.kumki.ha.model.LocalServer.Postmaster;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.DirectoryStream;
@@ -50,7 +50,7 @@ public final class Orphans {
 
     private static final Pattern PID = Pattern.compile("\\d{1,18}");
 
-    private final Installation installation;
+    private final ServerSetup installation;
     private final ServerProcess process;
     private final CleanExit cleanExit;
 
@@ -60,7 +60,7 @@ public final class Orphans {
     /** The working directory of the last postmaster that was seen, as the kernel shows it. */
     private volatile String lastPath = "";
 
-    public Orphans(Installation installation, ServerProcess process) {
+    public Orphans(ServerSetup installation, ServerProcess process) {
         this.installation = installation;
         this.process = process;
         this.cleanExit = new CleanExit(installation, process);

@@ -1,18 +1,18 @@
 package io.kumki.agent.postgres.process;
 
-import io.kumki.agent.ha.model.DamagedWal;
-import io.kumki.agent.ha.model.LocalServer;
-import io.kumki.agent.ha.model.LocalServer.Answer;
 import io.kumki.agent.postgres.files.ControlFile;
 import io.kumki.agent.postgres.files.ProcessIdentity;
 import io.kumki.agent.postgres.files.WalScan;
 import io.kumki.agent.postgres.programs.Cancellation;
 import io.kumki.agent.postgres.programs.OperationResult;
 import io.kumki.agent.postgres.rejoin.HistoryFile;
-import io.kumki.agent.postgres.settings.Installation;
+import io.kumki.agent.postgres.settings.ServerSetup;
 import io.kumki.agent.postgres.sql.PgConnections;
 import io.kumki.agent.time.Deadline;
 import io.kumki.dcs.cluster.Lsn;
+import io.kumki.ha.model.DamagedWal;
+import io.kumki.ha.model.LocalServer;
+import io.kumki.ha.model.LocalServer.Answer;
 import java.io.IOException;
 import java.sql.SQLException;
 import java.time.Duration;
@@ -40,13 +40,13 @@ public final class ReplayCheck {
     private static final String POSITIONS =
             "SELECT pg_last_wal_replay_lsn()::text, pg_last_wal_receive_lsn()::text";
 
-    private final Installation installation;
+    private final ServerSetup installation;
     private final Heartbeat heartbeat;
     private volatile Optional<Answer.Standby> observed = Optional.empty();
     private volatile Optional<DamagedWal> damage = Optional.empty();
     private final AtomicBoolean accepted = new AtomicBoolean();
 
-    public ReplayCheck(Installation installation, Heartbeat heartbeat) {
+    public ReplayCheck(ServerSetup installation, Heartbeat heartbeat) {
         this.installation = installation;
         this.heartbeat = heartbeat;
     }

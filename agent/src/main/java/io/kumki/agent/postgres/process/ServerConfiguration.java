@@ -12,9 +12,9 @@ import io.kumki.agent.postgres.rejoin.data.ConfigBackups;
 import io.kumki.agent.postgres.rejoin.data.UnfinishedMarker;
 import io.kumki.agent.postgres.settings.ConfigFiles;
 import io.kumki.agent.postgres.settings.ConfigFiles.Role;
-import io.kumki.agent.postgres.settings.Installation;
 import io.kumki.agent.postgres.settings.OverriddenParameters;
 import io.kumki.agent.postgres.settings.PendingRestart;
+import io.kumki.agent.postgres.settings.ServerSetup;
 import io.kumki.agent.postgres.sql.PgConnections;
 import io.kumki.agent.time.Deadline;
 import io.kumki.dcs.cluster.ParameterChange;
@@ -55,7 +55,7 @@ public final class ServerConfiguration {
                     + " FROM pg_catalog.pg_hba_file_rules WHERE error IS NOT NULL"
                     + " ORDER BY type IS NOT NULL, line_number LIMIT 20";
 
-    private final Installation installation;
+    private final ServerSetup installation;
     private final ServerProcess process;
     private final ConfigFiles files;
     private final Heartbeat heartbeat;
@@ -74,7 +74,7 @@ public final class ServerConfiguration {
      * @param onReload called after the running server was signalled to reload
      */
     public ServerConfiguration(
-            Installation installation,
+            ServerSetup installation,
             ServerProcess process,
             ConfigFiles files,
             Heartbeat heartbeat,

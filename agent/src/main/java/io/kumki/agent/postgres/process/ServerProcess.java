@@ -9,7 +9,7 @@ import io.kumki.agent.postgres.files.ServerLogFile;
 import io.kumki.agent.postgres.files.VolumeLock;
 import io.kumki.agent.postgres.programs.ProgramCall;
 import io.kumki.agent.postgres.programs.Programs;
-import io.kumki.agent.postgres.settings.Installation;
+import io.kumki.agent.postgres.settings.ServerSetup;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
@@ -50,13 +50,13 @@ public final class ServerProcess {
         }
     }
 
-    private final Installation installation;
+    private final ServerSetup installation;
     private final AtomicReference<Optional<ProcessIdentity>> known =
             new AtomicReference<>(Optional.empty());
 
     private volatile Optional<ProcessIdentity> lastSeen = Optional.empty();
 
-    public ServerProcess(Installation installation) {
+    public ServerProcess(ServerSetup installation) {
         this.installation = installation;
     }
 

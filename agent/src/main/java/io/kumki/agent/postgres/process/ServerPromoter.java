@@ -1,6 +1,5 @@
 package io.kumki.agent.postgres.process;
 
-import io.kumki.agent.ha.model.LocalServer.ClusterState;
 import io.kumki.agent.postgres.files.ControlFile;
 import io.kumki.agent.postgres.files.DataDirectories;
 import io.kumki.agent.postgres.files.ProcessIdentity;
@@ -12,9 +11,10 @@ import io.kumki.agent.postgres.programs.ProgramCall;
 import io.kumki.agent.postgres.programs.ProgramRun;
 import io.kumki.agent.postgres.programs.Programs;
 import io.kumki.agent.postgres.programs.ShellWords;
-import io.kumki.agent.postgres.settings.Installation;
 import io.kumki.agent.postgres.settings.LimitedFetch;
+import io.kumki.agent.postgres.settings.ServerSetup;
 import io.kumki.agent.time.Deadline;
+import io.kumki.ha.model.LocalServer.ClusterState;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -55,14 +55,14 @@ public final class ServerPromoter {
     /** After this time even short transactions are ended, because their delays add up. */
     private static final Duration READERS_LIMIT = Duration.ofSeconds(3);
 
-    private final Installation installation;
+    private final ServerSetup installation;
     private final ServerProcess process;
     private final Heartbeat heartbeat;
     private final ServerStopper stopper;
     private final ReplayCheck replay;
 
     public ServerPromoter(
-            Installation installation,
+            ServerSetup installation,
             ServerProcess process,
             Heartbeat heartbeat,
             ServerStopper stopper,

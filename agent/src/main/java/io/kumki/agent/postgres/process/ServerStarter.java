@@ -1,6 +1,5 @@
 package io.kumki.agent.postgres.process;
 
-import io.kumki.agent.ha.model.LocalServer.UnfinishedWork;
 import io.kumki.agent.linux.DirectoryIdentity;
 import io.kumki.agent.postgres.files.ControlFile;
 import io.kumki.agent.postgres.files.CoveredServerMarker;
@@ -19,11 +18,12 @@ import io.kumki.agent.postgres.rejoin.data.UnfinishedMarker;
 import io.kumki.agent.postgres.settings.BootstrapAccess;
 import io.kumki.agent.postgres.settings.ConfigFiles;
 import io.kumki.agent.postgres.settings.ConfigFiles.Role;
-import io.kumki.agent.postgres.settings.Installation;
 import io.kumki.agent.postgres.settings.ProvenConfiguration;
 import io.kumki.agent.postgres.settings.ServerParameters;
+import io.kumki.agent.postgres.settings.ServerSetup;
 import io.kumki.agent.time.Deadline;
 import io.kumki.dcs.cluster.ParameterChange;
+import io.kumki.ha.model.LocalServer.UnfinishedWork;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -53,14 +53,14 @@ public final class ServerStarter {
     /** Two small reads each time. */
     private static final Duration STEP = Duration.ofMillis(10);
 
-    private final Installation installation;
+    private final ServerSetup installation;
     private final ServerProcess process;
     private final ConfigFiles files;
     private final ServerStopper stopper;
     private final CoveredServer covered;
 
     public ServerStarter(
-            Installation installation,
+            ServerSetup installation,
             ServerProcess process,
             ConfigFiles files,
             ServerStopper stopper,

@@ -1,8 +1,5 @@
 package io.kumki.agent.postgres.process;
 
-import io.kumki.agent.ha.model.CleanShutdown;
-import io.kumki.agent.ha.model.Durations;
-import io.kumki.agent.ha.model.LocalServer.ClusterState;
 import io.kumki.agent.postgres.files.ControlFile;
 import io.kumki.agent.postgres.files.FullVolume;
 import io.kumki.agent.postgres.files.ProcessIdentity;
@@ -12,10 +9,13 @@ import io.kumki.agent.postgres.programs.ProgramCall;
 import io.kumki.agent.postgres.programs.ProgramRun;
 import io.kumki.agent.postgres.programs.Programs;
 import io.kumki.agent.postgres.programs.ShellWords;
-import io.kumki.agent.postgres.settings.Installation;
+import io.kumki.agent.postgres.settings.ServerSetup;
 import io.kumki.agent.postgres.sql.PgConnections;
 import io.kumki.agent.time.Deadline;
 import io.kumki.dcs.cluster.MemberName;
+import io.kumki.ha.model.CleanShutdown;
+import io.kumki.ha.model.Durations;
+import io.kumki.ha.model.LocalServer.ClusterState;
 import java.io.IOException;
 import java.sql.Connection;
 import java.sql.SQLException;
@@ -74,7 +74,7 @@ public final class ServerStopper {
     /** Commits that are under way end in milliseconds, unless something is broken. */
     private static final Duration PERMIT_LIMIT = Duration.ofSeconds(5);
 
-    private final Installation installation;
+    private final ServerSetup installation;
     private final ServerProcess process;
     private final Orphans orphans;
     private final CoveredServer covered;
@@ -84,7 +84,7 @@ public final class ServerStopper {
     private volatile List<MemberName> members = List.of();
 
     public ServerStopper(
-            Installation installation,
+            ServerSetup installation,
             ServerProcess process,
             Orphans orphans,
             CoveredServer covered,

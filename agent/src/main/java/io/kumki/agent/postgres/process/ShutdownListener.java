@@ -1,6 +1,6 @@
 package io.kumki.agent.postgres.process;
 
-import io.kumki.agent.ha.model.CleanShutdown;
+import io.kumki.ha.model.CleanShutdown;
 
 /** Called during a clean stop. */
 @FunctionalInterface

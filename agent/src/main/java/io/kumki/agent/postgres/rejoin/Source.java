@@ -2,7 +2,6 @@ package io.kumki.agent.postgres.rejoin;
 
 import io.kumki.agent.config.PostgresConfig;
 import io.kumki.agent.config.PostgresConfig.Credentials;
-import io.kumki.agent.ha.model.Upstream;
 import io.kumki.agent.postgres.sql.ConnInfo;
 import io.kumki.agent.postgres.sql.PgConnections;
 import io.kumki.agent.postgres.sql.PgConnections.Target;
@@ -11,6 +10,7 @@ import io.kumki.agent.postgres.sql.RoleSql;
 import io.kumki.common.sql.SessionSettings;
 import io.kumki.dcs.cluster.Lsn;
 import io.kumki.dcs.cluster.TimelineHistory.Entry;
+import io.kumki.ha.model.Upstream;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.sql.Connection;

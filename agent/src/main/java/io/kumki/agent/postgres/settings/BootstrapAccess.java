@@ -29,9 +29,9 @@ public final class BootstrapAccess {
     private static final String FILE = "pg_hba.conf";
     private static final String SAVED = KumkiFile.SAVED_ACCESS.text();
 
-    private final Installation installation;
+    private final ServerSetup installation;
 
-    public BootstrapAccess(Installation installation) {
+    public BootstrapAccess(ServerSetup installation) {
         this.installation = installation;
     }
 
@@ -120,7 +120,7 @@ public final class BootstrapAccess {
     }
 
     /** Cleans up after an interrupted bootstrap whose data directory was removed by hand. */
-    static void endLeftOver(Installation installation) throws IOException {
+    static void endLeftOver(ServerSetup installation) throws IOException {
         BootstrapAccess access = new BootstrapAccess(installation);
         if (!runs(installation.dataDir()) && access.putBack()) {
             LOG.atWarn()

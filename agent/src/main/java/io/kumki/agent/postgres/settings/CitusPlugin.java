@@ -20,7 +20,7 @@ final class CitusPlugin {
      *
      * @param before that file's present values. A running server may be older than its programs
      */
-    static Map<String, String> defaults(Installation installation, Map<String, String> before) {
+    static Map<String, String> defaults(ServerSetup installation, Map<String, String> before) {
         Map<String, String> list = Map.of(LIST, WITH_CITUS);
         Map<String, String> configured = installation.config().parameters();
         if (!configured.getOrDefault("shared_preload_libraries", "").matches("citus(,.*)?")

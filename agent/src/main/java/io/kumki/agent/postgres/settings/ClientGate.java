@@ -32,9 +32,9 @@ final class ClientGate {
     static final String FIRST_LINE =
             "# Kumki holds clients off until standbys have confirmed the end of the log.";
 
-    private final Installation installation;
+    private final ServerSetup installation;
 
-    ClientGate(Installation installation) {
+    ClientGate(ServerSetup installation) {
         this.installation = installation;
     }
 

@@ -48,7 +48,7 @@ public final class ConfigFiles {
     private static final Pattern RECOVERY_LINE =
             Pattern.compile("\\s*(\\w+)\\s*=.*", Pattern.CASE_INSENSITIVE);
 
-    private final Installation installation;
+    private final ServerSetup installation;
     private final ClientGate gate;
     private final ReentrantLock lock = new ReentrantLock();
     private @Nullable SyncNames syncNames;
@@ -56,7 +56,7 @@ public final class ConfigFiles {
     /** The value requested since the agent started. If empty, the configured value applies. */
     private record SyncNames(Optional<String> value) {}
 
-    public ConfigFiles(Installation installation) {
+    public ConfigFiles(ServerSetup installation) {
         this.installation = installation;
         this.gate = new ClientGate(installation);
     }

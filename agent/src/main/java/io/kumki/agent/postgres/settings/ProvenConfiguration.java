@@ -56,7 +56,7 @@ public record ProvenConfiguration(
      * @return empty if nothing was changed since the last start that succeeded
      */
     public static Optional<ProvenConfiguration> insteadOf(
-            SortedMap<String, String> failed, Installation installation, boolean standby) {
+            SortedMap<String, String> failed, ServerSetup installation, boolean standby) {
         Path dataDir = installation.dataDir();
         SortedMap<String, String> last =
                 GeneratedConf.read(
@@ -103,7 +103,7 @@ public record ProvenConfiguration(
     }
 
     private static Optional<String> accessRules(
-            Installation installation, SortedMap<String, String> failed) {
+            ServerSetup installation, SortedMap<String, String> failed) {
         if (installation.config().pgHba().isEmpty() || failed.containsKey("hba_file")) {
             return Optional.empty();
         }

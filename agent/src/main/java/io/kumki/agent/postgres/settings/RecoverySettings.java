@@ -1,11 +1,11 @@
 package io.kumki.agent.postgres.settings;
 
 import io.kumki.agent.config.PostgresConfig;
-import io.kumki.agent.ha.model.StandbyTarget;
-import io.kumki.agent.ha.model.Upstream;
 import io.kumki.agent.postgres.sql.ConnInfo;
 import io.kumki.agent.postgres.sql.PgPass;
 import io.kumki.dcs.cluster.ApplicationNames;
+import io.kumki.ha.model.StandbyTarget;
+import io.kumki.ha.model.Upstream;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;

@@ -1,12 +1,12 @@
 package io.kumki.agent.postgres.slots;
 
-import io.kumki.agent.ha.model.PermanentSlot;
-import io.kumki.agent.ha.model.Upstream;
 import io.kumki.agent.postgres.files.AtomicFiles;
 import io.kumki.agent.postgres.files.KumkiFile;
-import io.kumki.agent.postgres.settings.Installation;
+import io.kumki.agent.postgres.settings.ServerSetup;
 import io.kumki.agent.postgres.sql.PgConnections;
 import io.kumki.dcs.cluster.Lsn;
+import io.kumki.ha.model.PermanentSlot;
+import io.kumki.ha.model.Upstream;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.channels.FileChannel;
@@ -82,7 +82,7 @@ final class SlotCopier {
      * @return copies by name, without slots that are missing or defined differently on the primary
      */
     static SortedMap<String, Copy> read(
-            Installation installation, Upstream primary, Map<String, PermanentSlot.Logical> wanted)
+            ServerSetup installation, Upstream primary, Map<String, PermanentSlot.Logical> wanted)
             throws SQLException {
         SortedMap<String, Copy> copies = new TreeMap<>();
         try (Connection connection =
@@ -192,7 +192,7 @@ final class SlotCopier {
     }
 
     /** The rewind role may read files there. */
-    static PgConnections.Target target(Installation installation, Upstream primary) {
+    static PgConnections.Target target(ServerSetup installation, Upstream primary) {
         var config = installation.config();
         return PgConnections.Target.of(
                         config,

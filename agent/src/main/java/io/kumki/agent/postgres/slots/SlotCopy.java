@@ -1,11 +1,11 @@
 package io.kumki.agent.postgres.slots;
 
-import io.kumki.agent.ha.model.PermanentSlot;
-import io.kumki.agent.ha.model.Upstream;
 import io.kumki.agent.postgres.files.ControlFile;
 import io.kumki.agent.postgres.programs.OperationResult;
-import io.kumki.agent.postgres.settings.Installation;
+import io.kumki.agent.postgres.settings.ServerSetup;
 import io.kumki.agent.postgres.sql.PgConnections;
+import io.kumki.ha.model.PermanentSlot;
+import io.kumki.ha.model.Upstream;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.sql.Connection;
@@ -25,14 +25,14 @@ public final class SlotCopy {
 
     private static final Duration STATEMENT_LIMIT = Duration.ofSeconds(2);
 
-    private final Installation installation;
+    private final ServerSetup installation;
     private final SortedSet<String> withoutLog = new TreeSet<>();
     private final SortedSet<String> withoutRoom = new TreeSet<>();
     private SortedMap<String, SlotCopier.Copy> copies = new TreeMap<>();
     private long segment;
     private int places;
 
-    public SlotCopy(Installation installation) {
+    public SlotCopy(ServerSetup installation) {
         this.installation = installation;
     }
 

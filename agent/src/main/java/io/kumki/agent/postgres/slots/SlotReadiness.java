@@ -1,10 +1,10 @@
 package io.kumki.agent.postgres.slots;
 
-import io.kumki.agent.ha.model.SlotChange;
-import io.kumki.agent.ha.model.Upstream;
 import io.kumki.agent.postgres.files.ProcessIdentity;
-import io.kumki.agent.postgres.settings.Installation;
+import io.kumki.agent.postgres.settings.ServerSetup;
 import io.kumki.agent.postgres.sql.PgConnections;
+import io.kumki.ha.model.SlotChange;
+import io.kumki.ha.model.Upstream;
 import java.sql.Connection;
 import java.sql.PreparedStatement;
 import java.sql.ResultSet;
@@ -52,7 +52,7 @@ public final class SlotReadiness {
                     + ", true)).size IS NOT NULL"
                     + " FROM pg_replication_slots WHERE slot_name = ?";
 
-    private final Installation installation;
+    private final ServerSetup installation;
     private final SortedMap<String, Integer> remembered = new TreeMap<>();
     private @Nullable ProcessIdentity server;
     private @Nullable Holder holder;
@@ -61,7 +61,7 @@ public final class SlotReadiness {
     /** Where catalog rows are held back for this server, and by which slot. */
     private record Holder(Upstream primary, String slot) {}
 
-    SlotReadiness(Installation installation) {
+    SlotReadiness(ServerSetup installation) {
         this.installation = installation;
     }
 

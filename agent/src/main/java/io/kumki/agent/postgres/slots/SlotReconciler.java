@@ -1,12 +1,12 @@
 package io.kumki.agent.postgres.slots;
 
-import io.kumki.agent.ha.model.SlotChange;
 import io.kumki.agent.postgres.files.ProcessIdentity;
 import io.kumki.agent.postgres.process.Heartbeat;
 import io.kumki.agent.postgres.process.ServerProcess;
-import io.kumki.agent.postgres.settings.Installation;
+import io.kumki.agent.postgres.settings.ServerSetup;
 import io.kumki.agent.postgres.sql.PgConnections;
 import io.kumki.common.background.Background;
+import io.kumki.ha.model.SlotChange;
 import java.sql.Connection;
 import java.sql.PreparedStatement;
 import java.sql.ResultSet;
@@ -69,7 +69,7 @@ public final class SlotReconciler {
 
     private final ServerProcess process;
     private final Heartbeat connection;
-    private final Installation installation;
+    private final ServerSetup installation;
     private final SlotReadiness readiness;
     private final Set<String> advancing = ConcurrentHashMap.newKeySet();
     private final Set<String> skipped = new TreeSet<>();
@@ -78,7 +78,7 @@ public final class SlotReconciler {
     private boolean blockingUnknown;
     private long fullUntilNanos = System.nanoTime();
 
-    public SlotReconciler(Installation installation, ServerProcess process, Heartbeat connection) {
+    public SlotReconciler(ServerSetup installation, ServerProcess process, Heartbeat connection) {
         this.installation = installation;
         this.process = process;
         this.connection = connection;

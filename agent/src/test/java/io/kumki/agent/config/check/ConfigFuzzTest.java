@@ -69,8 +69,8 @@ class ConfigFuzzTest {
                     true,
                     false);
 
-    private static final Surroundings NOWHERE =
-            new Surroundings() {
+    private static final MachineQueries NOWHERE =
+            new MachineQueries() {
                 @Override
                 public boolean answers(HostPort address) {
                     return address.port() % 2 == 0;

@@ -129,7 +129,7 @@ class StrictValidatorTest {
             throws Exception {
         assertThat(
                         StrictValidator.ofStart(
-                                Configs.local(yaml).tree(), List.of(), Surroundings.real("")))
+                                Configs.local(yaml).tree(), List.of(), MachineQueries.real("")))
                 .contains(
                         new Problem(
                                 key,
@@ -184,7 +184,7 @@ class StrictValidatorTest {
 
     @Test
     void noticesAPortThatIsReallyInUse() throws Exception {
-        Surroundings real = Surroundings.real("");
+        MachineQueries real = MachineQueries.real("");
         try (ServerSocket socket = new ServerSocket(0, 1, InetAddress.getLoopbackAddress())) {
             String listen = "127.0.0.1:" + socket.getLocalPort();
 
@@ -205,7 +205,7 @@ class StrictValidatorTest {
     }
 
     /** Where etcd answers, PostgreSQL is 15, and one port is taken. */
-    private final class Machine implements Surroundings {
+    private final class Machine implements MachineQueries {
         @Override
         public boolean answers(HostPort address) {
             return Set.of("10.0.0.9", "used").contains(address.host());
@@ -219,6 +219,18 @@ class StrictValidatorTest {
         @Override
         public String searchPath() {
             return "/nowhere:" + directory.resolve("bin") + ":" + directory.resolve("bin");
+        }
+    }
+
+    @Test
+    void refusesAnAllowlistEntryThatIsNeitherNetworkNorHost() {
+        for (String wrong : List.of("10.0.0.0/99", "10.0.0.x/8", "a b")) {
+            assertThat(
+                            ConfigValidator.problems(
+                                    Map.of("restapi", Map.of("allowlist", List.of(wrong)))))
+                    .extracting(Problem::path)
+                    .as(wrong)
+                    .contains("restapi.allowlist");
         }
     }
 }

@@ -34,7 +34,7 @@ class UnusedKeysIT {
         return StrictValidator.ofStart(
                         Configs.local(Configs.MINIMAL + yaml).tree(),
                         List.of(),
-                        Surroundings.real(InstalledPostgres.BIN))
+                        MachineQueries.real(InstalledPostgres.BIN))
                 .stream()
                 .map(Problem::line)
                 .toList();

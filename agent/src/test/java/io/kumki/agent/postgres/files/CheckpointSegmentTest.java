@@ -2,9 +2,9 @@ package io.kumki.agent.postgres.files;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.kumki.agent.ha.model.LocalServer.ClusterState;
-import io.kumki.agent.ha.model.LocalServer.ControlData;
 import io.kumki.dcs.cluster.Lsn;
+import io.kumki.ha.model.LocalServer.ClusterState;
+import io.kumki.ha.model.LocalServer.ControlData;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.ByteOrder;

@@ -2,8 +2,8 @@ package io.kumki.agent.postgres.files;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.kumki.agent.ha.model.LocalServer.ClusterState;
 import io.kumki.dcs.cluster.Lsn;
+import io.kumki.ha.model.LocalServer.ClusterState;
 import org.junit.jupiter.api.Test;
 
 class ControlFileTest {

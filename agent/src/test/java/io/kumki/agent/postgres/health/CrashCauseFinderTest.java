@@ -2,7 +2,7 @@ package io.kumki.agent.postgres.health;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.kumki.agent.ha.model.Health.Cause;
+import io.kumki.ha.model.Health.Cause;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;

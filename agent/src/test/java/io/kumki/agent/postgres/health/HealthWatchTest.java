@@ -2,11 +2,11 @@ package io.kumki.agent.postgres.health;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.kumki.agent.ha.model.LocalServer;
-import io.kumki.agent.ha.model.LocalServer.ClusterState;
 import io.kumki.agent.postgres.ServerFixture;
-import io.kumki.agent.postgres.settings.Installation;
+import io.kumki.agent.postgres.settings.ServerSetup;
 import io.kumki.dcs.cluster.Lsn;
+import io.kumki.ha.model.LocalServer;
+import io.kumki.ha.model.LocalServer.ClusterState;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -33,7 +33,7 @@ class HealthWatchTest {
         fixture = new ServerFixture(directory, "pg-1");
         Path stands = fixture.dataDir().resolve(CrashCauseFinder.PROBE).resolve("something");
         Files.createDirectories(stands);
-        watch = new HealthWatch(new Installation(fixture.config), () -> 0, InstantSource.system());
+        watch = new HealthWatch(new ServerSetup(fixture.config), () -> 0, InstantSource.system());
     }
 
     @Test

@@ -2,7 +2,7 @@ package io.kumki.agent.postgres.health;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.kumki.agent.ha.model.Stall;
+import io.kumki.ha.model.Stall;
 import java.util.Optional;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -24,6 +24,6 @@ class LoginCheckTest {
     })
     void onlyACauseOnThisMachineCounts(String state, String source, Stall.Cause cause) {
         var error = new ServerErrorMessage("C" + state + "\0F" + source + "\0");
-        assertThat(LoginCheck.causeOf(error)).isEqualTo(Optional.ofNullable(cause));
+        assertThat(NewSessionCheck.causeOf(error)).isEqualTo(Optional.ofNullable(cause));
     }
 }

@@ -2,7 +2,7 @@ package io.kumki.agent.postgres.health;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.kumki.agent.ha.model.Stall;
+import io.kumki.ha.model.Stall;
 import java.time.Duration;
 import java.util.Optional;
 import org.jspecify.annotations.Nullable;
@@ -52,6 +52,6 @@ class TroubleTest {
             String state, String file, Stall.@Nullable Cause cause) {
         ServerErrorMessage error = new ServerErrorMessage("C" + state + "\0F" + file + "\0");
 
-        assertThat(LoginCheck.causeOf(error)).isEqualTo(Optional.ofNullable(cause));
+        assertThat(NewSessionCheck.causeOf(error)).isEqualTo(Optional.ofNullable(cause));
     }
 }

@@ -2,7 +2,7 @@ package io.kumki.agent.postgres.health;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.kumki.agent.ha.model.Stall;
+import io.kumki.ha.model.Stall;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;

@@ -19,7 +19,7 @@ class CallbacksTest {
 
     @TempDir private Path directory;
 
-    private Callbacks callbacks(String script) throws IOException {
+    private CallbackScripts callbacks(String script) throws IOException {
         Path file = Files.writeString(directory.resolve("callback"), "#!/bin/sh\n" + script);
         Files.setPosixFilePermissions(file, PosixFilePermissions.fromString("rwx------"));
         TreeMap<String, String> commands = new TreeMap<>();
@@ -31,13 +31,13 @@ class CallbacksTest {
                 ServerFixture.withScripts(
                         new ServerFixture(directory, "pg-1").config,
                         new PostgresConfig.Scripts(commands, Optional.empty(), Optional.empty()));
-        return new Callbacks(() -> config);
+        return new CallbackScripts(() -> config);
     }
 
     @Test
     void passesNameRoleScopeAndDataDirectory() throws IOException {
         Path seen = directory.resolve("seen");
-        try (Callbacks callbacks =
+        try (CallbackScripts callbacks =
                 callbacks("echo \"$@\" $PGDATA > " + seen + ".new; mv " + seen + ".new " + seen)) {
             callbacks.call("on_role_change", "promoted");
             await().untilAsserted(() ->
@@ -52,7 +52,7 @@ class CallbacksTest {
     void oneThatIgnoresItsEndIsKilledWithItsChildrenBeforeTheNextBegins() throws IOException {
         Path log = directory.resolve("log");
         Path child = directory.resolve("child");
-        try (Callbacks callbacks =
+        try (CallbackScripts callbacks =
                 callbacks(
                         "trap '' TERM; [ $2 = on_role_change ] && { grep -q 'State:.[^Z]' /proc/$(cat "
                                 + child
@@ -73,7 +73,7 @@ class CallbacksTest {
     @Test
     void stopsAndReloadsAreToldInTheLastRoleAndNotWhileTheClusterIsMade() throws IOException {
         Path log = directory.resolve("log");
-        try (Callbacks callbacks = callbacks("echo $2 $3 >> " + log)) {
+        try (CallbackScripts callbacks = callbacks("echo $2 $3 >> " + log)) {
             callbacks.stopped();
             callbacks.reloaded();
             callbacks.unlessRoleChanges("on_restart", false);
@@ -92,7 +92,7 @@ class CallbacksTest {
     void aReloadEndsNoOtherCallback() throws IOException {
         Path log = directory.resolve("log");
         Path go = directory.resolve("go");
-        try (Callbacks callbacks =
+        try (CallbackScripts callbacks =
                 callbacks(
                         "[ $2 = on_reload ] && touch "
                                 + go
@@ -110,7 +110,7 @@ class CallbacksTest {
     @Test
     void aNewerCallbackEndsTheRunningOne() throws IOException {
         Path log = directory.resolve("log");
-        try (Callbacks callbacks =
+        try (CallbackScripts callbacks =
                 callbacks(
                         "trap 'echo ended >> "
                                 + log

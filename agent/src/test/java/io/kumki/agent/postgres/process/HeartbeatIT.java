@@ -5,7 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.kumki.agent.postgres.ServerFixture;
 import io.kumki.agent.postgres.files.ProcessIdentity;
 import io.kumki.agent.postgres.rejoin.Await;
-import io.kumki.agent.postgres.settings.Installation;
+import io.kumki.agent.postgres.settings.ServerSetup;
 import io.kumki.agent.postgres.sql.PgConnections;
 import java.nio.file.Path;
 import java.sql.Connection;
@@ -21,7 +21,7 @@ class HeartbeatIT {
     @Test
     void onlyALockExcusesALoginBeyondItsLimit(@TempDir Path directory) throws Exception {
         try (ServerFixture pg = new ServerFixture(directory, "pg").bootstrapped()) {
-            Installation installation = new Installation(pg.config);
+            ServerSetup installation = new ServerSetup(pg.config);
             ProcessIdentity server = new ServerProcess(installation).postmaster().orElseThrow();
             Heartbeat heartbeat =
                     new Heartbeat(installation, "test", ServerFixture.LIMIT, LOGIN_LIMIT);

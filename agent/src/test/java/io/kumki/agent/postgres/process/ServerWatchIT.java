@@ -7,7 +7,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.kumki.agent.linux.ProcessExit;
 import io.kumki.agent.postgres.ServerFixture;
-import io.kumki.agent.postgres.settings.Installation;
+import io.kumki.agent.postgres.settings.ServerSetup;
 import java.nio.file.Path;
 import java.util.Optional;
 import java.util.concurrent.Semaphore;
@@ -27,7 +27,7 @@ class ServerWatchIT {
                 };
         try (ServerFixture pg = new ServerFixture(directory, "pg-1").bootstrapped();
                 ServerWatch watch =
-                        new ServerWatch(new ServerProcess(new Installation(pg.config)), refused)) {
+                        new ServerWatch(new ServerProcess(new ServerSetup(pg.config)), refused)) {
             watch.listen(told::release);
             assertThat(asked.tryAcquire(LIMIT.toSeconds(), SECONDS)).isTrue();
             assertThat(told.tryAcquire(1, SECONDS)).as("while the server runs").isFalse();

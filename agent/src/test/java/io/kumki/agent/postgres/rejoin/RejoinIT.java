@@ -2,16 +2,16 @@ package io.kumki.agent.postgres.rejoin;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.kumki.agent.ha.model.Divergence;
-import io.kumki.agent.ha.model.LocalServer.ClusterState;
-import io.kumki.agent.ha.model.LocalServer.UnfinishedWork;
-import io.kumki.agent.ha.model.Upstream;
 import io.kumki.agent.postgres.files.DataDirectories;
 import io.kumki.agent.postgres.programs.Cancellation;
 import io.kumki.agent.postgres.programs.OperationResult;
 import io.kumki.agent.postgres.rejoin.data.UnfinishedMarker;
 import io.kumki.agent.postgres.rejoin.rewind.SingleUserRecovery;
 import io.kumki.dcs.cluster.MemberName;
+import io.kumki.ha.model.Divergence;
+import io.kumki.ha.model.LocalServer.ClusterState;
+import io.kumki.ha.model.LocalServer.UnfinishedWork;
+import io.kumki.ha.model.Upstream;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.attribute.PosixFilePermissions;

@@ -2,8 +2,6 @@ package io.kumki.agent.postgres.rejoin;
 
 import io.kumki.agent.config.PostgresConfig;
 import io.kumki.agent.config.PostgresConfig.Credentials;
-import io.kumki.agent.ha.model.LocalServer.Postmaster;
-import io.kumki.agent.ha.model.Upstream;
 import io.kumki.agent.postgres.InstalledPostgres;
 import io.kumki.agent.postgres.files.ControlFile;
 import io.kumki.agent.postgres.programs.OperationResult;
@@ -16,6 +14,8 @@ import io.kumki.agent.postgres.rejoin.rewind.Rewind;
 import io.kumki.agent.postgres.sql.PgConnections;
 import io.kumki.agent.postgres.sql.PgConnections.Target;
 import io.kumki.dcs.FreePort;
+import io.kumki.ha.model.LocalServer.Postmaster;
+import io.kumki.ha.model.Upstream;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;

@@ -20,7 +20,7 @@ class BootstrapAccessTest {
     @TempDir private Path directory;
     private Path data;
     private Path file;
-    private Installation installation;
+    private ServerSetup installation;
     private BootstrapAccess access;
 
     @BeforeEach
@@ -30,7 +30,7 @@ class BootstrapAccessTest {
         file = Files.createDirectories(directory.resolve("etc")).resolve("pg_hba.conf");
         PostgresConfig.Files files = pg.config.files();
         installation =
-                new Installation(
+                new ServerSetup(
                         ServerFixture.changed(
                                 pg.config,
                                 pg.config.listen(),

@@ -43,7 +43,7 @@ class CitusPluginIT {
         try (ServerFixture running =
                 new ServerFixture(directory, "a", Map.of(), Optional.of(NewestPrograms.BIN))
                         .bootstrapped()) {
-            Installation installation = new Installation(running.config(CITUS));
+            ServerSetup installation = new ServerSetup(running.config(CITUS));
 
             assertThat(CitusPlugin.defaults(installation, Map.of())).isEmpty();
             assertThat(
@@ -55,7 +55,7 @@ class CitusPluginIT {
 
     private Map<String, String> defaults(Map<String, String> parameters, Path programs) {
         return CitusPlugin.defaults(
-                new Installation(
+                new ServerSetup(
                         new ServerFixture(directory, "a", parameters, Optional.of(programs))
                                 .config),
                 Map.of());

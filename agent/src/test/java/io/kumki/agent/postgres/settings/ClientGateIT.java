@@ -8,7 +8,6 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
 import io.kumki.agent.config.PostgresConfig;
-import io.kumki.agent.ha.model.StandbyTarget;
 import io.kumki.agent.postgres.LocalPostgres;
 import io.kumki.agent.postgres.ServerFixture;
 import io.kumki.agent.postgres.process.ShutdownListener;
@@ -16,6 +15,7 @@ import io.kumki.agent.postgres.process.StopMode;
 import io.kumki.agent.postgres.programs.Cancellation;
 import io.kumki.agent.postgres.sql.PgConnections;
 import io.kumki.agent.postgres.sql.PgConnections.Target;
+import io.kumki.ha.model.StandbyTarget;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.sql.SQLException;

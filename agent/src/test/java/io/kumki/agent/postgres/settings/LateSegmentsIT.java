@@ -5,10 +5,10 @@ import static io.kumki.agent.postgres.ServerFixture.expectDone;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
-import io.kumki.agent.ha.model.StandbyTarget;
-import io.kumki.agent.ha.model.Upstream;
 import io.kumki.agent.postgres.ServerFixture;
 import io.kumki.agent.postgres.programs.Cancellation;
+import io.kumki.ha.model.StandbyTarget;
+import io.kumki.ha.model.Upstream;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;

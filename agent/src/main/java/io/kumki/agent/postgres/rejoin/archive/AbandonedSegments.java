@@ -2,8 +2,8 @@ package io.kumki.agent.postgres.rejoin.archive;
 
 import io.kumki.agent.postgres.files.AtomicFiles;
 import io.kumki.agent.postgres.files.CheckpointSegment;
+import io.kumki.agent.postgres.files.ClusterLinks;
 import io.kumki.agent.postgres.rejoin.HistoryFile;
-import io.kumki.agent.postgres.rejoin.data.ClusterLinks;
 import io.kumki.dcs.cluster.TimelineHistory.Entry;
 import java.io.IOException;
 import java.nio.file.Files;

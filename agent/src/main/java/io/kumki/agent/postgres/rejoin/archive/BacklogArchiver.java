@@ -1,8 +1,8 @@
 package io.kumki.agent.postgres.rejoin.archive;
 
 import io.kumki.agent.config.PostgresConfig;
-import io.kumki.agent.ha.model.LocalServer;
 import io.kumki.agent.postgres.files.ArchiveBacklog;
+import io.kumki.agent.postgres.files.ClusterLinks;
 import io.kumki.agent.postgres.files.StandbySignal;
 import io.kumki.agent.postgres.programs.Cancellation;
 import io.kumki.agent.postgres.programs.PgPrograms;
@@ -11,10 +11,10 @@ import io.kumki.agent.postgres.programs.ProgramRun;
 import io.kumki.agent.postgres.programs.Programs;
 import io.kumki.agent.postgres.rejoin.ServerSettings;
 import io.kumki.agent.postgres.rejoin.WalCommand;
-import io.kumki.agent.postgres.rejoin.data.ClusterLinks;
 import io.kumki.agent.time.Deadline;
 import io.kumki.common.background.Background;
 import io.kumki.common.background.PeriodicWork;
+import io.kumki.ha.model.LocalServer;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;

@@ -1,9 +1,9 @@
 package io.kumki.agent.postgres.rejoin.archive;
 
-import io.kumki.agent.ha.model.LocalServer;
 import io.kumki.agent.postgres.programs.Cancellation;
 import io.kumki.common.background.Background;
 import io.kumki.common.background.PeriodicWork;
+import io.kumki.ha.model.LocalServer;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;

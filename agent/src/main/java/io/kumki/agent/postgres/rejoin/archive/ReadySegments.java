@@ -1,15 +1,15 @@
 package io.kumki.agent.postgres.rejoin.archive;
 
-import io.kumki.agent.ha.model.Durations;
 import io.kumki.agent.postgres.files.ArchiveBacklog;
 import io.kumki.agent.postgres.files.AtomicFiles;
+import io.kumki.agent.postgres.files.ClusterLinks;
 import io.kumki.agent.postgres.programs.Cancellation;
 import io.kumki.agent.postgres.programs.ProgramCall;
 import io.kumki.agent.postgres.programs.ProgramRun;
 import io.kumki.agent.postgres.programs.Programs;
 import io.kumki.agent.postgres.rejoin.WalCommand;
-import io.kumki.agent.postgres.rejoin.data.ClusterLinks;
 import io.kumki.agent.time.Deadline;
+import io.kumki.ha.model.Durations;
 import java.io.IOException;
 import java.nio.file.DirectoryStream;
 import java.nio.file.Files;

@@ -1,9 +1,6 @@
 package io.kumki.agent.postgres.rejoin.compare;
 
 import io.kumki.agent.config.PostgresConfig;
-import io.kumki.agent.ha.model.Divergence;
-import io.kumki.agent.ha.model.LocalServer.Postmaster;
-import io.kumki.agent.ha.model.Upstream;
 import io.kumki.agent.postgres.files.ControlFile;
 import io.kumki.agent.postgres.programs.PgPrograms;
 import io.kumki.agent.postgres.rejoin.HistoryFile;
@@ -13,6 +10,9 @@ import io.kumki.agent.postgres.sql.PgConnections;
 import io.kumki.agent.postgres.sql.PgConnections.Target;
 import io.kumki.dcs.cluster.Lsn;
 import io.kumki.dcs.cluster.TimelineHistory.Entry;
+import io.kumki.ha.model.Divergence;
+import io.kumki.ha.model.LocalServer.Postmaster;
+import io.kumki.ha.model.Upstream;
 import java.io.IOException;
 import java.io.RandomAccessFile;
 import java.nio.file.Files;

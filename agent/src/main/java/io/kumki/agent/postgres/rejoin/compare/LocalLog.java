@@ -1,8 +1,8 @@
 package io.kumki.agent.postgres.rejoin.compare;
 
-import io.kumki.agent.ha.model.LocalServer.ClusterState;
 import io.kumki.agent.postgres.files.ControlFile;
 import io.kumki.dcs.cluster.Lsn;
+import io.kumki.ha.model.LocalServer.ClusterState;
 import java.util.Optional;
 
 /**

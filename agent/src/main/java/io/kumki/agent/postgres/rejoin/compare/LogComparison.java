@@ -1,8 +1,8 @@
 package io.kumki.agent.postgres.rejoin.compare;
 
-import io.kumki.agent.ha.model.Divergence;
 import io.kumki.dcs.cluster.Lsn;
 import io.kumki.dcs.cluster.TimelineHistory.Entry;
+import io.kumki.ha.model.Divergence;
 import java.util.List;
 import java.util.Optional;
 import java.util.function.Supplier;

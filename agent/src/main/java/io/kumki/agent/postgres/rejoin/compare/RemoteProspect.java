@@ -1,9 +1,6 @@
 package io.kumki.agent.postgres.rejoin.compare;
 
 import io.kumki.agent.config.PostgresConfig;
-import io.kumki.agent.ha.model.Divergence;
-import io.kumki.agent.ha.model.RemoteFit;
-import io.kumki.agent.ha.model.Upstream;
 import io.kumki.agent.postgres.files.ControlFile;
 import io.kumki.agent.postgres.programs.PgPrograms;
 import io.kumki.agent.postgres.rejoin.ServerSettings;
@@ -11,6 +8,9 @@ import io.kumki.agent.postgres.rejoin.Source;
 import io.kumki.agent.postgres.rejoin.archive.LastSegment;
 import io.kumki.dcs.cluster.Lsn;
 import io.kumki.dcs.cluster.TimelineHistory.Entry;
+import io.kumki.ha.model.Divergence;
+import io.kumki.ha.model.RemoteFit;
+import io.kumki.ha.model.Upstream;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;

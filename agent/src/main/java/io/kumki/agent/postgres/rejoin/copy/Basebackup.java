@@ -1,21 +1,21 @@
 package io.kumki.agent.postgres.rejoin.copy;
 
 import io.kumki.agent.config.PostgresConfig;
-import io.kumki.agent.ha.model.Upstream;
-import io.kumki.agent.ha.standby.RejoinStep;
 import io.kumki.agent.linux.MarkedProcesses;
+import io.kumki.agent.postgres.files.ClusterLinks;
 import io.kumki.agent.postgres.programs.Cancellation;
 import io.kumki.agent.postgres.programs.PgPrograms;
 import io.kumki.agent.postgres.programs.ProgramCall;
 import io.kumki.agent.postgres.programs.ProgramRun;
 import io.kumki.agent.postgres.programs.Programs;
 import io.kumki.agent.postgres.rejoin.Source;
-import io.kumki.agent.postgres.rejoin.data.ClusterLinks;
 import io.kumki.agent.postgres.rejoin.data.IdleData;
 import io.kumki.agent.postgres.rejoin.data.UnfinishedMarker;
 import io.kumki.agent.postgres.rejoin.data.WorkPlace;
 import io.kumki.agent.postgres.sql.PgPass;
 import io.kumki.agent.time.Deadline;
+import io.kumki.ha.model.Upstream;
+import io.kumki.ha.standby.RejoinStep;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.sql.SQLException;

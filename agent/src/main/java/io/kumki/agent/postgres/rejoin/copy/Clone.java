@@ -1,8 +1,6 @@
 package io.kumki.agent.postgres.rejoin.copy;
 
 import io.kumki.agent.config.PostgresConfig;
-import io.kumki.agent.ha.model.ClonePurpose;
-import io.kumki.agent.ha.model.Upstream;
 import io.kumki.agent.linux.MarkedProcesses;
 import io.kumki.agent.postgres.programs.Cancellation;
 import io.kumki.agent.postgres.programs.OperationResult;
@@ -18,6 +16,8 @@ import io.kumki.agent.postgres.rejoin.data.MountPoints;
 import io.kumki.agent.postgres.rejoin.data.OwnFiles;
 import io.kumki.agent.postgres.rejoin.data.UnfinishedMarker;
 import io.kumki.agent.postgres.rejoin.data.WorkPlace;
+import io.kumki.ha.model.ClonePurpose;
+import io.kumki.ha.model.Upstream;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.ArrayList;

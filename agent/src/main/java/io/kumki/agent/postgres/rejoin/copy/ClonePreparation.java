@@ -1,13 +1,13 @@
 package io.kumki.agent.postgres.rejoin.copy;
 
 import io.kumki.agent.config.PostgresConfig;
-import io.kumki.agent.ha.model.ClonePurpose;
-import io.kumki.agent.ha.model.Upstream;
 import io.kumki.agent.postgres.files.CoveredServerMarker;
 import io.kumki.agent.postgres.rejoin.Source;
 import io.kumki.agent.postgres.rejoin.Source.Sizes;
 import io.kumki.agent.postgres.rejoin.data.UnfinishedMarker;
 import io.kumki.agent.postgres.rejoin.data.WorkPlace;
+import io.kumki.ha.model.ClonePurpose;
+import io.kumki.ha.model.Upstream;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.sql.SQLException;

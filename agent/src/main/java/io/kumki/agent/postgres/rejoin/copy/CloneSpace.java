@@ -1,8 +1,8 @@
 package io.kumki.agent.postgres.rejoin.copy;
 
 import io.kumki.agent.config.PostgresConfig;
+import io.kumki.agent.postgres.files.ClusterLinks;
 import io.kumki.agent.postgres.rejoin.Source.Sizes;
-import io.kumki.agent.postgres.rejoin.data.ClusterLinks;
 import io.kumki.agent.postgres.rejoin.data.CopyLog;
 import java.io.IOException;
 import java.nio.file.FileStore;

@@ -1,7 +1,7 @@
 package io.kumki.agent.postgres.rejoin.copy;
 
 import io.kumki.agent.config.PostgresConfig;
-import io.kumki.agent.postgres.rejoin.data.ClusterLinks;
+import io.kumki.agent.postgres.files.ClusterLinks;
 import io.kumki.agent.postgres.rejoin.data.CopyLog;
 import io.kumki.agent.postgres.rejoin.data.OutsidePlaces;
 import java.io.IOException;

@@ -1,8 +1,6 @@
 package io.kumki.agent.postgres.rejoin.copy;
 
 import io.kumki.agent.config.PostgresConfig;
-import io.kumki.agent.ha.model.Upstream;
-import io.kumki.agent.ha.standby.RejoinStep;
 import io.kumki.agent.linux.MarkedProcesses;
 import io.kumki.agent.postgres.files.AtomicFiles;
 import io.kumki.agent.postgres.files.DataDirectories;
@@ -19,6 +17,8 @@ import io.kumki.agent.postgres.rejoin.data.KeptData;
 import io.kumki.agent.postgres.rejoin.data.UnfinishedMarker;
 import io.kumki.agent.postgres.rejoin.data.WorkPlace;
 import io.kumki.agent.postgres.sql.PgPass;
+import io.kumki.ha.model.Upstream;
+import io.kumki.ha.standby.RejoinStep;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.List;

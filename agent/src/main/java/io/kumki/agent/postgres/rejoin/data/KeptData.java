@@ -1,6 +1,8 @@
 package io.kumki.agent.postgres.rejoin.data;
 
 import io.kumki.agent.linux.MarkedProcesses;
+import io.kumki.agent.postgres.files.ClusterLinks;
+import io.kumki.agent.postgres.files.DataRemoval;
 import io.kumki.agent.postgres.rejoin.data.CopyLog.Rename;
 import java.io.IOException;
 import java.nio.file.Files;

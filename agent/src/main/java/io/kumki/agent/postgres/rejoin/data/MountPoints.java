@@ -1,5 +1,7 @@
 package io.kumki.agent.postgres.rejoin.data;
 
+import io.kumki.agent.postgres.files.ClusterLinks;
+import io.kumki.agent.postgres.files.DataRemoval;
 import io.kumki.agent.postgres.files.ForeignText;
 import java.io.IOException;
 import java.nio.file.Files;

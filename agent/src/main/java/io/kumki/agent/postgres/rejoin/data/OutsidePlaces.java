@@ -2,6 +2,7 @@ package io.kumki.agent.postgres.rejoin.data;
 
 import io.kumki.agent.config.PostgresConfig;
 import io.kumki.agent.postgres.files.AtomicFiles;
+import io.kumki.agent.postgres.files.ClusterLinks;
 import io.kumki.agent.postgres.files.DataDirectories;
 import io.kumki.agent.postgres.files.KumkiFile;
 import java.io.IOException;

@@ -1,11 +1,12 @@
 package io.kumki.agent.postgres.rejoin.data;
 
-import io.kumki.agent.ha.model.LocalServer.UnfinishedWork;
 import io.kumki.agent.postgres.files.AtomicFiles;
+import io.kumki.agent.postgres.files.ClusterLinks;
 import io.kumki.agent.postgres.files.KumkiFile;
 import io.kumki.agent.postgres.programs.ProgramCall;
 import io.kumki.agent.postgres.programs.ProgramRun;
 import io.kumki.agent.postgres.programs.Programs;
+import io.kumki.ha.model.LocalServer.UnfinishedWork;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.LinkOption;

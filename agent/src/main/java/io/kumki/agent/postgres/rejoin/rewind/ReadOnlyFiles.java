@@ -1,7 +1,7 @@
 package io.kumki.agent.postgres.rejoin.rewind;
 
-import io.kumki.agent.postgres.rejoin.data.ClusterLinks;
-import io.kumki.agent.postgres.rejoin.data.DataRemoval;
+import io.kumki.agent.postgres.files.ClusterLinks;
+import io.kumki.agent.postgres.files.DataRemoval;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.LinkOption;

@@ -1,8 +1,6 @@
 package io.kumki.agent.postgres.rejoin.rewind;
 
 import io.kumki.agent.config.PostgresConfig;
-import io.kumki.agent.ha.model.Upstream;
-import io.kumki.agent.ha.standby.RejoinStep;
 import io.kumki.agent.postgres.files.AtomicFiles;
 import io.kumki.agent.postgres.files.ControlFile;
 import io.kumki.agent.postgres.files.CoveredServerMarker;
@@ -20,6 +18,8 @@ import io.kumki.agent.postgres.rejoin.data.IdleData;
 import io.kumki.agent.postgres.rejoin.data.OwnFiles;
 import io.kumki.agent.postgres.rejoin.data.UnfinishedMarker;
 import io.kumki.agent.postgres.sql.PgPass;
+import io.kumki.ha.model.Upstream;
+import io.kumki.ha.standby.RejoinStep;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;

@@ -1,10 +1,10 @@
 package io.kumki.agent.postgres.rejoin.rewind;
 
 import io.kumki.agent.config.PostgresConfig;
-import io.kumki.agent.ha.model.Situation;
 import io.kumki.agent.postgres.sql.ConfiguredRoles;
 import io.kumki.common.background.Background;
 import io.kumki.common.background.PeriodicWork;
+import io.kumki.ha.model.Situation;
 import java.sql.SQLException;
 import java.time.Duration;
 import java.util.Optional;

@@ -1,8 +1,6 @@
 package io.kumki.agent.postgres.rejoin.rewind;
 
 import io.kumki.agent.config.PostgresConfig;
-import io.kumki.agent.ha.model.LocalServer.ClusterState;
-import io.kumki.agent.ha.standby.RejoinStep;
 import io.kumki.agent.postgres.files.AtomicFiles;
 import io.kumki.agent.postgres.files.ControlFile;
 import io.kumki.agent.postgres.files.DataDirectories;
@@ -20,6 +18,8 @@ import io.kumki.agent.postgres.rejoin.ServerSettings;
 import io.kumki.agent.postgres.rejoin.archive.ReadySegments;
 import io.kumki.agent.postgres.rejoin.data.IdleData;
 import io.kumki.agent.postgres.rejoin.data.UnfinishedMarker;
+import io.kumki.ha.model.LocalServer.ClusterState;
+import io.kumki.ha.standby.RejoinStep;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.NoSuchFileException;

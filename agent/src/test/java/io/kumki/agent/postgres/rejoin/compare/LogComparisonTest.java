@@ -3,11 +3,11 @@ package io.kumki.agent.postgres.rejoin.compare;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.params.provider.Arguments.argumentSet;
 
-import io.kumki.agent.ha.model.Divergence;
 import io.kumki.agent.postgres.rejoin.HistoryFile;
 import io.kumki.agent.postgres.rejoin.compare.LogComparison.RecordEnd;
 import io.kumki.dcs.cluster.Lsn;
 import io.kumki.dcs.cluster.TimelineHistory.Entry;
+import io.kumki.ha.model.Divergence;
 import java.util.List;
 import java.util.Optional;
 import java.util.stream.Stream;

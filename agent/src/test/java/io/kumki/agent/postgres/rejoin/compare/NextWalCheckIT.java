@@ -2,12 +2,12 @@ package io.kumki.agent.postgres.rejoin.compare;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.kumki.agent.ha.model.Divergence;
 import io.kumki.agent.postgres.programs.Cancellation;
 import io.kumki.agent.postgres.rejoin.Await;
 import io.kumki.agent.postgres.rejoin.TestServer;
 import io.kumki.agent.postgres.rejoin.archive.LastSegment;
 import io.kumki.dcs.cluster.Lsn;
+import io.kumki.ha.model.Divergence;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;

@@ -3,9 +3,9 @@ package io.kumki.agent.postgres.rejoin.copy;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.kumki.agent.ha.model.ClonePurpose;
 import io.kumki.agent.postgres.rejoin.Source;
 import io.kumki.agent.postgres.rejoin.TestServer;
+import io.kumki.ha.model.ClonePurpose;
 import java.io.IOException;
 import java.io.RandomAccessFile;
 import java.nio.file.Files;

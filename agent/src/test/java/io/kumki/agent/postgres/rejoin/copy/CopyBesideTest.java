@@ -4,13 +4,13 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.kumki.agent.config.PostgresConfig;
-import io.kumki.agent.ha.model.LocalServer.UnfinishedWork;
+import io.kumki.agent.postgres.files.ClusterLinks;
+import io.kumki.agent.postgres.files.DataRemoval;
 import io.kumki.agent.postgres.rejoin.TestServer;
-import io.kumki.agent.postgres.rejoin.data.ClusterLinks;
 import io.kumki.agent.postgres.rejoin.data.CopyLog;
-import io.kumki.agent.postgres.rejoin.data.DataRemoval;
 import io.kumki.agent.postgres.rejoin.data.OutsidePlaces;
 import io.kumki.agent.postgres.rejoin.data.UnfinishedMarker;
+import io.kumki.ha.model.LocalServer.UnfinishedWork;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.ByteOrder;

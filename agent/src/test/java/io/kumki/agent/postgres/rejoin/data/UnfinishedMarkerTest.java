@@ -3,7 +3,8 @@ package io.kumki.agent.postgres.rejoin.data;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.kumki.agent.ha.model.LocalServer.UnfinishedWork;
+import io.kumki.agent.postgres.files.DataRemoval;
+import io.kumki.ha.model.LocalServer.UnfinishedWork;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;

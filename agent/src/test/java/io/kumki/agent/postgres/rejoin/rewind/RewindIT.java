@@ -2,9 +2,7 @@ package io.kumki.agent.postgres.rejoin.rewind;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.kumki.agent.ha.model.Divergence;
-import io.kumki.agent.ha.model.LocalServer.ClusterState;
-import io.kumki.agent.ha.model.Upstream;
+import io.kumki.agent.postgres.files.ClusterLinks;
 import io.kumki.agent.postgres.programs.Cancellation;
 import io.kumki.agent.postgres.programs.OperationResult;
 import io.kumki.agent.postgres.programs.ProgramCall;
@@ -12,10 +10,12 @@ import io.kumki.agent.postgres.programs.Programs;
 import io.kumki.agent.postgres.rejoin.Await;
 import io.kumki.agent.postgres.rejoin.TestServer;
 import io.kumki.agent.postgres.rejoin.archive.LastSegment;
-import io.kumki.agent.postgres.rejoin.data.ClusterLinks;
 import io.kumki.agent.postgres.rejoin.data.OwnFiles;
 import io.kumki.agent.postgres.rejoin.data.UnfinishedMarker;
 import io.kumki.dcs.cluster.MemberName;
+import io.kumki.ha.model.Divergence;
+import io.kumki.ha.model.LocalServer.ClusterState;
+import io.kumki.ha.model.Upstream;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;

@@ -1,5 +1,0 @@
-/** Watches the certificates in use: their expiry, and their renewal. */
-@NullMarked
-package io.kumki.agent.certificates;
-
-import org.jspecify.annotations.NullMarked;

@@ -1,5 +1,0 @@
-/** Records in etcd why the leader changed, for {@code kumkictl why}. */
-@NullMarked
-package io.kumki.agent.changes;
-
-import org.jspecify.annotations.NullMarked;

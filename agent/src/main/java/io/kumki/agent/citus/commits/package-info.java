@@ -1,5 +1,0 @@
-/** Makes a distributed transaction commit in all Citus groups, or in none. */
-@NullMarked
-package io.kumki.agent.citus.commits;
-
-import org.jspecify.annotations.NullMarked;

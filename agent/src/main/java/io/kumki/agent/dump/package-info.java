@@ -1,5 +1,0 @@
-/** Scheduled dumps with {@code pg_dump}, and loading one into a database. */
-@NullMarked
-package io.kumki.agent.dump;
-
-import org.jspecify.annotations.NullMarked;

@@ -1,0 +1,119 @@
+package io.kumki.agent.features.backup;
+
+import com.fasterxml.jackson.databind.JsonNode;
+import com.fasterxml.jackson.databind.node.MissingNode;
+import io.kumki.agent.postgres.files.ControlFile;
+import io.kumki.agent.postgres.programs.PgPrograms;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.Optional;
+import java.util.Set;
+import java.util.stream.Collectors;
+
+/**
+ * Finds WAL that is missing in or after a backup, for example because archiving was off for a
+ * while. It compares only names.
+ */
+final class ArchiveGap {
+
+    private static final int NAME_LENGTH = 24;
+    private static final long DIRECTORY_BYTES = 1L << 32;
+
+    private ArchiveGap() {}
+
+    /** The first missing segment in the first repository. It blocks, and runs on the primary. */
+    static Optional<String> find(PgBackRest tool, JsonNode stanza, String label)
+            throws IOException {
+        JsonNode backup =
+                stanza.path("backup")
+                        .valueStream()
+                        .filter(one -> one.path("label").asText().equals(label))
+                        .findFirst()
+                        .orElseThrow();
+        return after(tool, stanza, backup);
+    }
+
+    /** The same after this entry of the stanza's backups. */
+    static Optional<String> after(PgBackRest tool, JsonNode stanza, JsonNode backup)
+            throws IOException {
+        JsonNode archive = archiveOf(stanza, backup);
+        String first = backup.at("/archive/stop").asText();
+        String last = archive.path("max").asText();
+        // a new timeline makes a backup due anyway
+        if (first.length() != NAME_LENGTH || !last.startsWith(first.substring(0, 8))) {
+            return Optional.empty();
+        }
+        long perDirectory = perDirectory(tool);
+        return between(tool, archive, next(first, perDirectory), last, perDirectory);
+    }
+
+    /**
+     * The first missing segment of those that make this entry of the stanza's backups consistent.
+     */
+    static Optional<String> within(PgBackRest tool, JsonNode stanza, JsonNode backup)
+            throws IOException {
+        String first = backup.at("/archive/start").asText();
+        String last = backup.at("/archive/stop").asText();
+        if (first.length() != NAME_LENGTH || !last.startsWith(first.substring(0, 8))) {
+            return Optional.empty(); // a backup of a stopped server has its WAL inside
+        }
+        JsonNode archive = archiveOf(stanza, backup);
+        if (archive.isMissingNode()) {
+            return Optional.of(first);
+        }
+        long perDirectory = perDirectory(tool);
+        return between(tool, archive, first, next(last, perDirectory), perDirectory);
+    }
+
+    private static JsonNode archiveOf(JsonNode stanza, JsonNode backup) {
+        return stanza.path("archive")
+                .valueStream()
+                .filter(one -> one.path("database").equals(backup.path("database")))
+                .findFirst()
+                .orElseGet(MissingNode::getInstance);
+    }
+
+    private static long perDirectory(PgBackRest tool) throws IOException {
+        return DIRECTORY_BYTES
+                / ControlFile.read(
+                                new PgPrograms(tool.postgres()::files),
+                                tool.postgres().files().dataDir())
+                        .number("Bytes per WAL segment");
+    }
+
+    /** From {@code first} up to, but without, {@code end}. */
+    private static Optional<String> between(
+            PgBackRest tool, JsonNode archive, String first, String end, long perDirectory)
+            throws IOException {
+        Path data = tool.postgres().files().dataDir();
+        Set<String> listed = Set.of();
+        for (String name = first; name.compareTo(end) < 0; name = next(name, perDirectory)) {
+            if (listed.contains(name)) {
+                continue;
+            }
+            // parallel uploads end in any order
+            if (Files.exists(data.resolve("pg_wal/archive_status/" + name + ".ready"))) {
+                return Optional.empty();
+            }
+            listed =
+                    tool.archivedFiles(archive, name.substring(0, 16)).stream()
+                            .filter(file -> file.indexOf('-') == NAME_LENGTH)
+                            .map(file -> file.substring(0, NAME_LENGTH))
+                            .collect(Collectors.toSet());
+            if (!listed.contains(name)) {
+                return Optional.of(name);
+            }
+        }
+        return Optional.empty();
+    }
+
+    static String next(String segment, long perDirectory) {
+        long number =
+                Long.parseLong(segment, 8, 16, 16) * perDirectory
+                        + Long.parseLong(segment, 16, NAME_LENGTH, 16)
+                        + 1;
+        return "%s%08X%08X"
+                .formatted(segment.substring(0, 8), number / perDirectory, number % perDirectory);
+    }
+}

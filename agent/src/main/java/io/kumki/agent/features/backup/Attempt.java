@@ -1,0 +1,215 @@
+package io.kumki.agent.features.backup;
+
+import com.fasterxml.jackson.databind.JsonNode;
+import io.kumki.restapi.BackupControl.BackupType;
+import io.kumki.restapi.BackupControl.Stored;
+import io.kumki.restapi.BackupStatus;
+import java.io.IOException;
+import java.time.Instant;
+import java.time.InstantSource;
+import java.util.List;
+import java.util.Optional;
+import java.util.OptionalInt;
+import java.util.concurrent.CountDownLatch;
+import java.util.concurrent.TimeUnit;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/** Reads the repository once, and takes at most one backup. Any thread may read its progress. */
+final class Attempt {
+
+    private static final Logger LOG = LoggerFactory.getLogger(Attempt.class);
+
+    /** Each question about progress reads the repository, so the pauses grow up to this. */
+    private static final int LONGEST_PAUSE_SECONDS = 30;
+
+    /** What to do after reading the repository. */
+    sealed interface Order {
+        record TakeWhatIsDue() implements Order {}
+
+        record OnlyWatch() implements Order {}
+
+        /** For a request of an operator. */
+        record Take(BackupType type) implements Order {}
+    }
+
+    sealed interface Outcome {
+        record NothingDue() implements Outcome {}
+
+        /** Another member or process takes the backup. */
+        record Elsewhere() implements Outcome {}
+
+        record Complete(Stored backup) implements Outcome {}
+
+        record Failed(String error) implements Outcome {}
+
+        record Cancelled() implements Outcome {}
+    }
+
+    private final PgBackRest tool;
+    private final Duty duty;
+    private final InstantSource clock;
+    private volatile Optional<Stored> newest;
+    private volatile Optional<String> gap = Optional.empty();
+    private volatile Optional<Instant> runningSince = Optional.empty();
+    private volatile OptionalInt percent = OptionalInt.empty();
+
+    /**
+     * @param newest reported until the repository has been read
+     */
+    Attempt(PgBackRest tool, Duty duty, InstantSource clock, Optional<Stored> newest) {
+        this.tool = tool;
+        this.duty = duty;
+        this.clock = clock;
+        this.newest = newest;
+    }
+
+    Optional<Stored> newest() {
+        return newest;
+    }
+
+    Optional<BackupStatus.Running> running() {
+        return runningSince.map(since -> new BackupStatus.Running(since, percent));
+    }
+
+    void cancel() {
+        tool.cancellation().cancel();
+    }
+
+    /** Blocks. */
+    Outcome run(Order order, boolean createsStanza) {
+        try {
+            if (createsStanza && !createStanza()) {
+                read();
+                return new Outcome.Elsewhere();
+            }
+            JsonNode stanza = tool.info();
+            Optional<BackupType> due =
+                    Schedule.due(duty.settings(), read(stanza), clock.instant(), duty.timeline());
+            if (due.isEmpty() && !(order instanceof Order.Take) && duty.leads() && hasGap(stanza)) {
+                return take(BackupType.DIFF, stanza);
+            }
+            return switch (order) {
+                case Order.Take(BackupType type) -> take(type, stanza);
+                case Order.TakeWhatIsDue() ->
+                        due.isPresent() ? take(due.get(), stanza) : new Outcome.NothingDue();
+                case Order.OnlyWatch() ->
+                        due.isPresent() ? new Outcome.Elsewhere() : new Outcome.NothingDue();
+            };
+        } catch (IOException | RuntimeException e) {
+            return tool.cancellation().cancelled()
+                    ? new Outcome.Cancelled()
+                    : new Outcome.Failed(String.valueOf(e.getMessage()));
+        }
+    }
+
+    private boolean createStanza() throws IOException {
+        try {
+            tool.createStanza(duty.formerIdentifier());
+            return true;
+        } catch (PgBackRest.Locked _) {
+            return false;
+        }
+    }
+
+    /** The segment whose loss made this backup necessary. */
+    Optional<String> gap() {
+        return gap;
+    }
+
+    private boolean hasGap(JsonNode stanza) throws IOException {
+        gap = ArchiveGap.find(tool, stanza, newest.orElseThrow().label());
+        gap.ifPresent(segment ->
+                LOG.atError()
+                        .addKeyValue("segment", segment)
+                        .log(
+                                "the archived WAL has a gap, so later commits can't be restored until a new backup is complete"));
+        return gap.isPresent();
+    }
+
+    private List<Stored> read() throws IOException {
+        return read(tool.info());
+    }
+
+    private List<Stored> read(JsonNode stanza) throws IOException {
+        List<Stored> backups = PgBackRest.list(stanza);
+        newest = Schedule.newest(backups);
+        return backups;
+    }
+
+    /** A backup that builds on lost files would be useless too. */
+    private BackupType whole(BackupType wanted, JsonNode stanza) {
+        if (wanted == BackupType.FULL || newest.isEmpty()) {
+            return wanted;
+        }
+        Optional<String> problem;
+        try {
+            problem =
+                    new BackupFiles(
+                                    tool,
+                                    stanza,
+                                    newest.get().label(),
+                                    stanza.at("/repo/0/key").asInt())
+                            .missingFile()
+                            .map(file -> "it lacks " + file);
+        } catch (IOException e) {
+            problem = Optional.of(String.valueOf(e.getMessage()));
+        }
+        problem.filter(_ -> !tool.cancellation().cancelled())
+                .ifPresent(reason ->
+                        LOG.atWarn()
+                                .addKeyValue("reason", reason)
+                                .log(
+                                        "the newest backup can't be built on, so the next one is a full backup"));
+        return problem.isPresent() ? BackupType.FULL : wanted;
+    }
+
+    private Outcome take(BackupType wanted, JsonNode stanza) throws IOException {
+        runningSince = Optional.of(clock.instant());
+        BackupType type = whole(wanted, stanza);
+        LOG.atInfo().addKeyValue("type", type).log("a backup begins");
+        CountDownLatch ended = new CountDownLatch(1);
+        Thread.ofVirtual().name("backup-progress").start(() -> followProgress(ended));
+        try {
+            tool.backup(type, duty.source());
+        } catch (PgBackRest.Locked _) {
+            LOG.atInfo().log("the backup didn't begin, because another one is running");
+            return new Outcome.Elsewhere();
+        } finally {
+            ended.countDown();
+        }
+        Stored backup =
+                Schedule.newest(read())
+                        .orElseThrow(() ->
+                                new IOException("pgbackrest info doesn't list the new backup"));
+        if (duty.keepsAll()) {
+            LOG.atInfo().log(
+                    "no backup expires, because a restore or recovery is unconfirmed or less than a day old, or an upgrade is unconfirmed");
+        } else if (!backup.damaged()) {
+            tool.expire();
+        }
+        return new Outcome.Complete(backup);
+    }
+
+    private void followProgress(CountDownLatch ended) {
+        try {
+            for (int round = 0;
+                    !ended.await(Math.min(1 + round / 5, LONGEST_PAUSE_SECONDS), TimeUnit.SECONDS);
+                    round++) {
+                askForProgress();
+            }
+        } catch (InterruptedException _) {
+            Thread.currentThread().interrupt();
+        }
+    }
+
+    private void askForProgress() {
+        try {
+            tool.percentCopied().ifPresent(copied -> percent = OptionalInt.of(copied));
+        } catch (IOException e) {
+            LOG.atDebug()
+                    .addKeyValue("error", e.getMessage())
+                    .log("the backup's progress is unknown");
+        }
+    }
+}

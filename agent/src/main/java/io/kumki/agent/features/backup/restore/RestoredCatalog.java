@@ -1,0 +1,115 @@
+package io.kumki.agent.features.backup.restore;
+
+import io.kumki.agent.postgres.sql.PgConnections;
+import io.kumki.agent.postgres.sql.RoleSql;
+import java.io.IOException;
+import java.sql.Connection;
+import java.sql.SQLException;
+import java.sql.Statement;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+
+/** Checks and adjusts the catalog of restored data, before any client sees it. Calls block. */
+public final class RestoredCatalog {
+
+    private static final Duration LIMIT = Duration.ofMinutes(1);
+
+    /** {@code DROP DATABASE} first marks the database as invalid, and then removes its files. */
+    private static final String HALF_DROPPED =
+            "SELECT datname FROM pg_database WHERE datconnlimit = -2 OR (pg_stat_file('base/' || oid || '/PG_VERSION', true)).size IS NULL";
+
+    private static final String SUBSCRIPTIONS =
+            "SELECT subname, datname FROM pg_subscription JOIN pg_database d ON d.oid = subdbid WHERE datconnlimit <> -2 AND ";
+
+    private final List<String> unusableNow;
+    private final List<String> lost = new ArrayList<>();
+    private final List<String> disabled = new ArrayList<>();
+
+    /** Databases that are unusable on the running server too don't fail a restore. */
+    RestoredCatalog(PgConnections.Target running) throws SQLException {
+        unusableNow = halfDropped(running);
+    }
+
+    /** Without a running server to compare with. */
+    public RestoredCatalog() {
+        unusableNow = List.of();
+    }
+
+    /** A running subscription would consume changes that an undo then lacks. */
+    public void visit(PgConnections.Target restored) throws SQLException {
+        lost.addAll(halfDropped(restored));
+        lost.removeAll(unusableNow);
+        disableSubscriptions(restored);
+    }
+
+    /**
+     * For a copy beside its source. {@code DROP SUBSCRIPTION} would otherwise drop the source's
+     * slot.
+     */
+    public void detachSubscriptions(PgConnections.Target restored) throws SQLException {
+        disableSubscriptions(restored);
+        alterSubscriptions(restored, "subslotname IS NOT NULL", "SET (slot_name = NONE)");
+    }
+
+    private void disableSubscriptions(PgConnections.Target restored) throws SQLException {
+        disabled.addAll(alterSubscriptions(restored, "subenabled", "DISABLE"));
+    }
+
+    private static List<String> alterSubscriptions(
+            PgConnections.Target restored, String condition, String change) throws SQLException {
+        List<String> names = new ArrayList<>();
+        for (List<Optional<String>> row :
+                rows(restored, SUBSCRIPTIONS + condition + " ORDER BY 1")) {
+            String name = row.getFirst().orElseThrow();
+            try (Connection connection =
+                            PgConnections.openPatiently(
+                                    restored.to(row.getLast().orElseThrow()), LIMIT);
+                    Statement statement = connection.createStatement()) {
+                statement.execute("ALTER SUBSCRIPTION " + RoleSql.identifier(name) + " " + change);
+            }
+            names.add(name);
+        }
+        return names;
+    }
+
+    /**
+     * The result for the operator.
+     *
+     * @throws IOException if a database is lost. Replay stops at the first commit after the target,
+     *     and a drop removes the files before its commit
+     */
+    public String verdict(Optional<String> lastCommit) throws IOException {
+        if (!lost.isEmpty()) {
+            throw new IOException(
+                    "the replay included the start of DROP DATABASE for "
+                            + String.join(", ", lost)
+                            + "; choose a time just before the last commit"
+                            + lastCommit
+                                    .map(time -> ", which was at " + time)
+                                    .orElse(" that preceded it"));
+        }
+        return lastCommit
+                        .map(time -> "The last restored transaction ended at " + time + ".")
+                        .orElse("")
+                + (disabled.isEmpty()
+                        ? ""
+                        : " These subscriptions are disabled: "
+                                + String.join(", ", disabled)
+                                + ".");
+    }
+
+    private static List<String> halfDropped(PgConnections.Target server) throws SQLException {
+        return rows(server, HALF_DROPPED).stream()
+                .map(row -> row.getFirst().orElseThrow())
+                .toList();
+    }
+
+    private static List<List<Optional<String>>> rows(PgConnections.Target server, String sql)
+            throws SQLException {
+        try (Connection connection = PgConnections.openPatiently(server, LIMIT)) {
+            return PgConnections.rows(connection, sql);
+        }
+    }
+}

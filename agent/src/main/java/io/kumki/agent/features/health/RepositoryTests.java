@@ -1,0 +1,64 @@
+package io.kumki.agent.features.health;
+
+import com.fasterxml.jackson.databind.JsonNode;
+import io.kumki.agent.config.PostgresConfig;
+import io.kumki.agent.features.backup.BackupFiles;
+import io.kumki.agent.features.backup.PgBackRest;
+import io.kumki.agent.features.backup.WriteTrial;
+import io.kumki.agent.features.backup.restore.BackupChoice;
+import io.kumki.agent.features.backup.restore.BaseBackup;
+import io.kumki.agent.postgres.rejoin.HistoryFile;
+import io.kumki.health.SelfTest;
+import io.kumki.health.SelfTest.Kind;
+import java.io.IOException;
+import java.time.Instant;
+import java.time.ZoneOffset;
+import java.util.List;
+import java.util.Optional;
+
+/** Tests the backups' repository, and changes none of its backups. Calls block. */
+record RepositoryTests(PgBackRest tool) {
+
+    List<SelfTest> readAndWrite() throws IOException {
+        PgBackRest.list(tool.info());
+        new WriteTrial(tool).run();
+        return List.of(SelfTest.passed(Kind.repository, ""));
+    }
+
+    /** On the primary. It chooses a backup as a restore to the present would. */
+    List<SelfTest> newestBackup(String systemIdentifier, int timeline) throws IOException {
+        PostgresConfig postgres = tool.postgres();
+        JsonNode stanza = tool.info();
+        List<BaseBackup> usable =
+                BaseBackup.usable(
+                        stanza,
+                        systemIdentifier,
+                        timeline,
+                        HistoryFile.read(
+                                postgres.files().dataDir(),
+                                timeline,
+                                postgres.memberName(),
+                                ZoneOffset.UTC));
+        BackupChoice choice =
+                BackupChoice.before(Instant.MAX, usable, tool, stanza, BackupFiles::missing);
+        Optional<String> failure =
+                usable.isEmpty()
+                        ? Optional.of("the repository has none that leads to the present data")
+                        : choice.incomplete().stream().findFirst();
+        SelfTest files =
+                SelfTest.ended(
+                        Kind.backup_files,
+                        choice.backup().map(BaseBackup::label).orElse(""),
+                        failure);
+        if (choice.backup().isEmpty()) {
+            return List.of(files);
+        }
+        BaseBackup backup = choice.backup().get();
+        Optional<String> gap =
+                new BackupFiles(tool, stanza, backup.label(), backup.repository()).laterGap();
+        return List.of(
+                files,
+                SelfTest.ended(
+                        Kind.archive, "", gap.map(segment -> "it lacks the segment " + segment)));
+    }
+}

@@ -1,0 +1,82 @@
+package io.kumki.agent.features.pooler;
+
+import io.kumki.ha.model.Situation;
+import java.time.Duration;
+import java.util.Optional;
+
+/** Derives the {@link Route} of both ports from what the member has seen. On the loop's context. */
+final class PoolerRoutes {
+
+    /** A shorter fault of the network disconnects no client. */
+    private static final Duration CUT_OFF_AFTER = Duration.ofSeconds(10);
+
+    private final Serving serving;
+    private final PrimarySearch search;
+    private String localRole = "";
+    private int renewals;
+    private long connectedNanos;
+
+    PoolerRoutes(Serving serving, PrimarySearch search, long nowNanos) {
+        this.serving = serving;
+        this.search = search;
+        this.connectedNanos = nowNanos;
+    }
+
+    void observe(Situation s) {
+        if (s.server().answer().isPresent()) {
+            localRole = s.server().primary() ? "primary " + s.timeline() : "standby";
+        }
+    }
+
+    /** Makes both ports replace their server connections. */
+    void renew() {
+        renewals++;
+    }
+
+    /** The port opens once the local server has answered. */
+    Route toLocal(Situation s, Target local) {
+        return new Route(
+                Optional.of(local).filter(_ -> !localRole.isEmpty()),
+                serving.admitsClients(s) ? Route.State.SERVES : Route.State.IN_DOUBT,
+                renewals + localRole);
+    }
+
+    /**
+     * If etcd or all members answer, no other pooler has a better target. So the port stays open,
+     * and clients can still read.
+     */
+    Route toPrimary(Situation s, Optional<Target> target, long nowNanos) {
+        if (!s.etcdSilent() || s.leads() || s.paused() || !search.incomplete()) {
+            connectedNanos = nowNanos;
+        }
+        boolean local = target.map(Target::member).equals(Optional.of(s.me()));
+        boolean declined = target.map(Target::member).filter(search::declined).isPresent();
+        boolean serves =
+                local
+                        ? serving.now()
+                        : target.isPresent()
+                                && !declined
+                                && target.map(Target::member).equals(s.cluster().leader());
+        String role =
+                local
+                        ? localRole
+                        : declined
+                                ? "declined"
+                                : target.flatMap(known -> s.cluster().member(known.member()))
+                                        .map(member ->
+                                                member.status().role() + search.timeline(member))
+                                        .orElse("");
+        return new Route(
+                target,
+                s.machines().cutOff() || nowNanos - connectedNanos > CUT_OFF_AFTER.toNanos()
+                        ? Route.State.CUT_OFF
+                        : isLost(s, target)
+                                ? Route.State.LOST
+                                : serves ? Route.State.SERVES : Route.State.IN_DOUBT,
+                renewals + role);
+    }
+
+    static boolean isLost(Situation s, Optional<Target> target) {
+        return target.map(Target::member).filter(s.machines().silent()::contains).isPresent();
+    }
+}

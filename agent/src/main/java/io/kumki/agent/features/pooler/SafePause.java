@@ -1,0 +1,50 @@
+package io.kumki.agent.features.pooler;
+
+import io.kumki.agent.config.PoolerSettings;
+import io.kumki.agent.time.Deadline;
+import io.kumki.ha.model.Durations;
+import java.io.IOException;
+import java.time.Duration;
+import java.util.Objects;
+import java.util.function.BooleanSupplier;
+
+/**
+ * Pauses PgBouncer between two server logins. A pause aborts a login, and afterwards that pool
+ * disconnects each client that sends a query before the next login has succeeded. Calls block.
+ */
+final class SafePause {
+
+    private static final String POOL_SIZE = "default_pool_size";
+
+    /** As long as {@code server_connect_timeout}. */
+    private static final Duration LOGIN_LIMIT = Duration.ofSeconds(3);
+
+    private static final Duration STEP = Duration.ofMillis(3);
+
+    private SafePause() {}
+
+    /**
+     * After a failure, a reload must restore the pools' size.
+     *
+     * @param urgent ends the wait for logins
+     */
+    static void begin(
+            PoolerProcess process,
+            AdminConsole admin,
+            PoolerSettings settings,
+            BooleanSupplier urgent)
+            throws IOException, InterruptedException {
+        String size = Objects.requireNonNull(settings.parameters().get(POOL_SIZE));
+        // a pool that grows begins each login as soon as the last one has ended
+        admin.set(POOL_SIZE, "1");
+        Deadline end =
+                Deadline.in(Durations.shorter(LOGIN_LIMIT, settings.drainTimeout().dividedBy(2)));
+        while (!end.passed() && !urgent.getAsBoolean() && admin.hasLoginUnderWay()) {
+            end.pause(STEP);
+        }
+        process.pause();
+        // PgBouncer handles the signal before the command after this one
+        admin.run("SHOW VERSION");
+        admin.set(POOL_SIZE, size);
+    }
+}

@@ -1,0 +1,34 @@
+package io.kumki.agent.features.roles;
+
+import io.vertx.core.Future;
+
+/**
+ * Lets a procedure hold the clients of this member's pooler while no server runs. Call it on the
+ * loop's context. Both methods are idempotent and cheap, so they may be called in every turn.
+ */
+public interface ClientHold {
+
+    /** For a member without a pooler. */
+    ClientHold NONE =
+            new ClientHold() {
+                @Override
+                public Future<Void> keepHeld(String id) {
+                    return Future.succeededFuture();
+                }
+
+                @Override
+                public void release(String id) {}
+            };
+
+    /**
+     * Begins the hold {@code id}, or renews it for {@code pgbouncer.hold_timeout}. It outlives the
+     * agent. Neither a change of the primary nor the release of another hold ends it.
+     *
+     * @return completes when all transactions have ended, or after {@code pgbouncer.drain_timeout}.
+     *     It never fails.
+     */
+    Future<Void> keepHeld(String id);
+
+    /** Ends the hold {@code id}, if there is one. The clients continue once a primary is known. */
+    void release(String id);
+}

@@ -1,5 +1,0 @@
-/** Whether this server must stop, because another one may be the primary. */
-@NullMarked
-package io.kumki.agent.ha.fencing;
-
-import org.jspecify.annotations.NullMarked;

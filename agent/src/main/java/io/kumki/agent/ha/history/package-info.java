@@ -1,5 +1,0 @@
-/** Whose data this is, where it comes from, and how new it is. */
-@NullMarked
-package io.kumki.agent.ha.history;
-
-import org.jspecify.annotations.NullMarked;

@@ -1,5 +1,0 @@
-/** What etcd's keys say about members, requests and votes, and whether they can be trusted. */
-@NullMarked
-package io.kumki.agent.ha.keys;
-
-import org.jspecify.annotations.NullMarked;

@@ -1,5 +1,0 @@
-/** How to get a running server, and how to end. */
-@NullMarked
-package io.kumki.agent.ha.lifecycle;
-
-import org.jspecify.annotations.NullMarked;

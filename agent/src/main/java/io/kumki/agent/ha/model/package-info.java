@@ -1,5 +1,0 @@
-/** What a member knows, and what it can do: the records that all rules share. */
-@NullMarked
-package io.kumki.agent.ha.model;
-
-import org.jspecify.annotations.NullMarked;

@@ -1,5 +1,0 @@
-/** What all cluster-wide operations in steps have in common (ADR 19). */
-@NullMarked
-package io.kumki.agent.ha.procedure;
-
-import org.jspecify.annotations.NullMarked;

@@ -1,5 +1,0 @@
-/** The steps of a rolling restart, and the order of the members. */
-@NullMarked
-package io.kumki.agent.ha.rolling;
-
-import org.jspecify.annotations.NullMarked;

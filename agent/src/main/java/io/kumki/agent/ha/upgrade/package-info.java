@@ -1,5 +1,0 @@
-/** The rules and steps of a major upgrade (ADR 21). */
-@NullMarked
-package io.kumki.agent.ha.upgrade;
-
-import org.jspecify.annotations.NullMarked;

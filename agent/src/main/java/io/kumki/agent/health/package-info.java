@@ -1,5 +1,0 @@
-/** Gathers the evidence for the verdict on health. It never affects a decision. */
-@NullMarked
-package io.kumki.agent.health;
-
-import org.jspecify.annotations.NullMarked;

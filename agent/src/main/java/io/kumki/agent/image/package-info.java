@@ -1,5 +1,0 @@
-/** The container image: the variables of other PostgreSQL images, and one server without etcd. */
-@NullMarked
-package io.kumki.agent.image;
-
-import org.jspecify.annotations.NullMarked;

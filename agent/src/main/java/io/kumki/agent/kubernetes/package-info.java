@@ -1,5 +1,0 @@
-/** Makes Kubernetes' Services follow the primary and the standbys. */
-@NullMarked
-package io.kumki.agent.kubernetes;
-
-import org.jspecify.annotations.NullMarked;

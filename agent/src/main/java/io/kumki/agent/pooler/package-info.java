@@ -1,5 +1,0 @@
-/** Runs a PgBouncer that follows the primary (ADR 20). */
-@NullMarked
-package io.kumki.agent.pooler;
-
-import org.jspecify.annotations.NullMarked;

@@ -1,5 +1,0 @@
-/** The restore of a running cluster to a point in time, and its undo (ADR 13). */
-@NullMarked
-package io.kumki.agent.restore;
-
-import org.jspecify.annotations.NullMarked;

@@ -1,5 +1,0 @@
-/** The jobs of a major upgrade, and the driver that runs them (ADR 21). */
-@NullMarked
-package io.kumki.agent.upgrade;
-
-import org.jspecify.annotations.NullMarked;

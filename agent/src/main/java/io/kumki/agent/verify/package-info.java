@@ -1,5 +1,0 @@
-/** Proves a backup by restoring it into a scratch directory. */
-@NullMarked
-package io.kumki.agent.verify;
-
-import org.jspecify.annotations.NullMarked;

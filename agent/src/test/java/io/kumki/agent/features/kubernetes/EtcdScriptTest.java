@@ -1,0 +1,76 @@
+package io.kumki.agent.features.kubernetes;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.junit.jupiter.api.Assumptions.assumeTrue;
+
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.nio.file.attribute.PosixFilePermissions;
+import java.util.Map;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+
+/** Gives the flags of the chart's {@code etcd.sh} to each version of etcd. No server starts. */
+@Tag("extra")
+class EtcdScriptTest {
+
+    private static final String FLAG = "peer-skip-client-san-verification";
+
+    @ParameterizedTest
+    @ValueSource(strings = {"/usr/bin/etcd", "/var/tmp/kumki-etcd-new/bin/etcd"})
+    void aRealEtcdKnowsAllFlags(String program, @TempDir Path home) throws Exception {
+        assumeTrue(Files.isExecutable(Path.of(program)), "NOT TESTED: run tools/deps/fetch-all");
+        // etcd checks all its flags before it prints the version
+        String etcd =
+                """
+                [ "$1" != --help ] || exec %1$s --help
+                echo "$*" && exec %1$s "$@" --version
+                """
+                        .formatted(program);
+
+        assertThat(start(home, etcd)).contains(FLAG, "etcd Version: ");
+    }
+
+    /** Debian has neither 3.6, whose help has both names, nor 3.7, which has only the new one. */
+    @ParameterizedTest
+    @ValueSource(strings = {"--experimental-" + FLAG + " --" + FLAG, "--" + FLAG})
+    void aNewerEtcdGetsNoExperimentalFlag(String known, @TempDir Path home) throws Exception {
+        String etcd =
+                """
+                [ "$1" != --help ] || exec printf "  %%s 'false'\\n" %s
+                echo "$*"
+                """
+                        .formatted(known);
+
+        assertThat(start(home, etcd)).contains(" --" + FLAG + " ").doesNotContain("experimental");
+    }
+
+    /** The volume has data, so the script contacts no other server. */
+    private static String start(Path home, String etcd) throws Exception {
+        Files.createDirectories(home.resolve("data/member/wal"));
+        Files.createFile(home.resolve("old-ports-closed"));
+        Files.setPosixFilePermissions(
+                Files.writeString(home.resolve("etcd"), "#!/bin/bash\n" + etcd),
+                PosixFilePermissions.fromString("rwx------"));
+        String script = Files.readString(Path.of(Helm.CHART, "files/etcd.sh"));
+        assertThat(script).contains("volume=/var/lib/etcd ");
+        ProcessBuilder call =
+                new ProcessBuilder("bash", "-c", script.replace("/var/lib/etcd", home.toString()))
+                        .redirectErrorStream(true);
+        call.environment().clear();
+        call.environment()
+                .putAll(
+                        Map.of(
+                                "PATH", home + ":/usr/bin:/bin",
+                                "POD", "shop-etcd-0",
+                                "NAMESPACE", "test",
+                                "CLOSE_OLD_PORTS", "false"));
+        Process bash = call.start();
+        String output = new String(bash.getInputStream().readAllBytes(), StandardCharsets.UTF_8);
+        assertThat(bash.waitFor()).as(output).isZero();
+        return output;
+    }
+}

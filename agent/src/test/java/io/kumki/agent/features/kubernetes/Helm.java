@@ -1,0 +1,71 @@
+package io.kumki.agent.features.kubernetes;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.junit.jupiter.api.Assumptions.assumeTrue;
+
+import com.fasterxml.jackson.databind.JsonNode;
+import com.fasterxml.jackson.databind.ObjectMapper;
+import java.io.IOException;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.Map;
+import org.yaml.snakeyaml.LoaderOptions;
+import org.yaml.snakeyaml.Yaml;
+import org.yaml.snakeyaml.constructor.SafeConstructor;
+
+/** Runs Helm on the chart, without any cluster. */
+final class Helm {
+
+    static final String CHART = "../chart";
+
+    private static final ObjectMapper JSON = new ObjectMapper();
+    private static final Path PROGRAM =
+            Path.of(
+                    System.getenv()
+                            .getOrDefault(
+                                    "KUMKI_KUBERNETES_PROGRAMS",
+                                    "/var/tmp/kumki-kubernetes-programs"),
+                    "helm/bin/helm");
+
+    record Result(int code, String output) {}
+
+    private Helm() {}
+
+    static Result run(String... arguments) throws IOException, InterruptedException {
+        assumeTrue(Files.isExecutable(PROGRAM), "NO HELM: run tools/deps/fetch-kubernetes helm");
+        ProcessBuilder call = new ProcessBuilder(PROGRAM.toString()).redirectErrorStream(true);
+        call.command().addAll(List.of(arguments));
+        call.environment().clear();
+        call.environment().putAll(Map.of("KUBECONFIG", "/dev/null", "HOME", "/nonexistent"));
+        Process helm = call.start();
+        String output = new String(helm.getInputStream().readAllBytes(), StandardCharsets.UTF_8);
+        return new Result(helm.waitFor(), output);
+    }
+
+    /** The objects of the release "shop", by kind and then by name without a checksum. */
+    static JsonNode render(String values, String files) throws IOException, InterruptedException {
+        Result result = run("template", "shop", CHART, "--set", values, "--set-file", files);
+        assertThat(result.code()).as(result.output()).isZero();
+        LoaderOptions strict = new LoaderOptions();
+        strict.setAllowDuplicateKeys(false);
+        var objects = JSON.createObjectNode();
+        for (Object document : new Yaml(new SafeConstructor(strict)).loadAll(result.output())) {
+            if (document != null) {
+                JsonNode object = JSON.valueToTree(document);
+                objects.withObjectProperty(object.required("kind").asText())
+                        .set(
+                                object.requiredAt("/metadata/name")
+                                        .asText()
+                                        .replaceFirst("-[0-9a-f]{8}$", ""),
+                                object);
+            }
+        }
+        return objects;
+    }
+
+    static JsonNode render(String values) throws IOException, InterruptedException {
+        return render(values, "");
+    }
+}

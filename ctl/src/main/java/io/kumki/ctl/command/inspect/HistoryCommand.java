@@ -1,0 +1,69 @@
+package io.kumki.ctl.command.inspect;
+
+import io.kumki.ctl.command.base.ClusterCommand;
+import io.kumki.ctl.explain.LeaderHistory;
+import io.kumki.ctl.output.Column;
+import io.kumki.ctl.output.OutputFormat;
+import io.kumki.ctl.output.OutputFormat.Missing;
+import io.kumki.ctl.output.Table;
+import io.kumki.ctl.session.ClusterAccess;
+import io.kumki.dcs.cluster.LeaderChanges;
+import io.kumki.dcs.cluster.TimelineHistory;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Option;
+import picocli.CommandLine.Parameters;
+
+/** Prints the finished timelines: every promotion the cluster remembers. */
+@Command(name = "history", description = "Show the history of promotions.")
+public final class HistoryCommand extends ClusterCommand {
+
+    private static final List<Column> COLUMNS =
+            List.of(
+                    Column.right("TL"),
+                    Column.right("LSN"),
+                    Column.left("Reason"),
+                    Column.left("Timestamp"),
+                    Column.left("New Leader"));
+
+    @Parameters(
+            arity = "0..1",
+            paramLabel = "CLUSTER_NAME",
+            description = "default: the configured cluster")
+    private @Nullable String name;
+
+    @Option(
+            names = {"-f", "--format"},
+            paramLabel = "FORMAT",
+            description = "${COMPLETION-CANDIDATES}")
+    private OutputFormat format = OutputFormat.pretty;
+
+    @Override
+    public Integer call() {
+        try (ClusterAccess cluster = open(clusterName(name), ownGroup())) {
+            LeaderHistory history =
+                    new LeaderHistory(
+                            cluster.read().history(),
+                            cluster.await(cluster.store().readLeaderChanges()),
+                            session().clock());
+            List<List<Object>> rows =
+                    history.timelines().entries().stream()
+                            .map(entry -> row(entry, history))
+                            .toList();
+            print(format.format("", new Table(COLUMNS, rows), Missing.KEEP));
+        }
+        return DONE;
+    }
+
+    private static List<Object> row(TimelineHistory.Entry entry, LeaderHistory history) {
+        return List.of(
+                entry.timeline(),
+                entry.switchLsn().bytes(),
+                history.recordOf(entry)
+                        .map(LeaderChanges.Entry::explanation)
+                        .orElse(entry.reason()),
+                entry.time().orElse(""),
+                entry.newLeader().orElse(""));
+    }
+}

@@ -1,0 +1,61 @@
+package io.kumki.ctl.command.machines;
+
+import io.kumki.ctl.command.base.CtlCommand;
+import java.io.IOException;
+import java.util.List;
+import java.util.function.UnaryOperator;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Option;
+
+/** The commands that write bundles with new certificates. They need no running cluster. */
+@Command(
+        name = "certificates",
+        description = "Renew the certificates that init made, or replace their CAs.",
+        subcommands = {CertificatesCommand.Renew.class, CertificatesCommand.ReplaceCa.class})
+public final class CertificatesCommand extends CtlCommand {
+    @Override
+    public Integer call() {
+        throw wrongUsage("Missing command: renew or replace-ca.");
+    }
+
+    @Command(
+            name = "renew",
+            description =
+                    "Write bundles with new certificates, also after the old ones have expired.")
+    static final class Renew extends SetupCommand.Change {
+        @Override
+        protected void run() throws IOException {
+            update(UnaryOperator.identity());
+            print(INSTALL);
+        }
+    }
+
+    @Command(
+            name = "replace-ca",
+            description = "Write the bundles for one of the three phases that replace both CAs.")
+    static final class ReplaceCa extends SetupCommand.Change {
+        private static final List<String> NEXT_STEPS =
+                List.of(
+                        "Then give clients/ca.crt to all applications, HAProxy and Prometheus, before phase 2.",
+                        "Then continue with phase 3.",
+                        "Then give the new clients/ca.crt to all clients, so that they drop the old CA too.");
+
+        @Option(
+                names = "--phase",
+                paramLabel = "N",
+                required = true,
+                description = "1 trusts new CAs too, 2 signs with them, 3 drops the old ones")
+        private int phase;
+
+        @Override
+        protected void run() throws IOException {
+            if (phase < 1 || phase > NEXT_STEPS.size()) {
+                throw wrongUsage("--phase must be 1, 2 or 3.");
+            }
+            update(cluster -> cluster.atCaStep(cluster.revision().stepOfPhase(phase)));
+            print(
+                    "Run kumkictl install with the new bundle on every machine, one after the other.");
+            print(NEXT_STEPS.get(phase - 1));
+        }
+    }
+}

@@ -1,0 +1,260 @@
+package io.kumki.ctl.command.machines;
+
+import io.kumki.ctl.console.CtlException;
+import io.kumki.ctl.setup.Adoption;
+import io.kumki.ctl.setup.Clients;
+import io.kumki.ctl.setup.ClusterDirectory;
+import io.kumki.ctl.setup.Credentials;
+import io.kumki.ctl.setup.Description;
+import io.kumki.ctl.setup.Disk;
+import io.kumki.ctl.setup.Edition;
+import io.kumki.ctl.setup.Layout;
+import io.kumki.ctl.setup.Machine;
+import io.kumki.ctl.setup.Revision;
+import io.kumki.ctl.setup.StorageOptions;
+import io.kumki.ctl.setup.Syntax;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.OptionalInt;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Option;
+import picocli.CommandLine.Parameters;
+
+/** Writes the operator's directory for a new cluster. It needs no network. */
+@Command(
+        name = "init",
+        sortOptions = false,
+        description = "Write the secrets of a new cluster, and a bundle for each machine.")
+public final class InitCommand extends SetupCommand {
+
+    /** A primary and a standby. */
+    private static final int PAIR = 2;
+
+    @Parameters(index = "0", paramLabel = "CLUSTER_NAME", description = "such as shop")
+    private String name = "";
+
+    @Parameters(
+            index = "1..*",
+            arity = "1..*",
+            paramLabel = "NAME=ADDRESS",
+            description =
+                    "the machines, such as pg-1=10.0.0.1. Three of them run etcd. With zones or data centres, write pg-1=10.0.0.1@SITE. For Citus, give each its group, such as pg-1=10.0.0.1,group=0 for the coordinator")
+    private List<String> machines = new ArrayList<>();
+
+    @Option(
+            names = "--witness",
+            paramLabel = "NAME=ADDRESS",
+            description = "a machine that runs only etcd, such as w=10.0.0.3 or w=10.0.0.3@SITE")
+    private @Nullable String witness;
+
+    @Option(
+            names = "--backups",
+            paramLabel = "PATH",
+            description = "a directory that all machines share, or a path in an object store")
+    private @Nullable String backups;
+
+    @Option(
+            names = "--backup-storage",
+            paramLabel = "FILE",
+            description = "pgBackRest's options for an object store, such as repo1-type=s3")
+    private @Nullable Path storage;
+
+    @Option(names = "--no-backups", description = "run without backups on purpose")
+    private boolean noBackups;
+
+    @Option(
+            names = "--clients",
+            paramLabel = "NETWORK",
+            split = ",",
+            description = "from where applications log in, besides the members' network")
+    private List<String> clients = new ArrayList<>();
+
+    @Option(
+            names = "--members-network",
+            paramLabel = "NETWORK",
+            split = ",",
+            description =
+                    "from where the cluster's own roles may log in (default: the /24 around each machine)")
+    private List<String> networks = new ArrayList<>();
+
+    @Option(
+            names = "--client-name",
+            paramLabel = "HOST",
+            split = ",",
+            description = "another name for the certificates, such as a load balancer's")
+    private List<String> clientNames = new ArrayList<>();
+
+    @Option(
+            names = "--database",
+            paramLabel = "NAME",
+            description = "the application's database (default: the cluster's name)")
+    private @Nullable String database;
+
+    @Option(
+            names = "--role",
+            paramLabel = "NAME",
+            description = "the application's role (default: app)")
+    private String role = "app";
+
+    @Option(
+            names = "--adopt",
+            paramLabel = "NAME:VERSION",
+            description =
+                    "begin with the data of Debian's running PostgreSQL on that machine, such as pg-1:17")
+    private @Nullable String adopt;
+
+    @Option(
+            names = "--rest-certificates",
+            description =
+                    "changes through the REST API also need a client certificate, which disables the dashboard's buttons")
+    private boolean restCertificates;
+
+    @Option(
+            names = "--fast-failover",
+            description =
+                    "replace a dead primary within seconds; see docs/options/fast-failover.md for the price")
+    private boolean fastFailover;
+
+    @Option(
+            names = "--etcd",
+            paramLabel = "URL",
+            split = ",",
+            description = "use this etcd, and run none on the machines")
+    private List<String> etcd = new ArrayList<>();
+
+    @Option(names = "--etcd-cacert", paramLabel = "FILE", description = "that etcd's CA")
+    private @Nullable String etcdCa;
+
+    @Option(
+            names = "--etcd-cert",
+            paramLabel = "FILE",
+            description = "the members' client certificate for it")
+    private @Nullable String etcdCertificate;
+
+    @Option(names = "--etcd-key", paramLabel = "FILE", description = "that certificate's key")
+    private @Nullable String etcdKey;
+
+    @Option(
+            names = "--directory",
+            paramLabel = "DIR",
+            description = "the directory to create (default: the cluster's name)")
+    private @Nullable Path path;
+
+    @Override
+    protected void run() throws IOException {
+        if (noBackups == (backups != null) || (noBackups && storage != null)) {
+            throw wrongUsage("Give either --backups PATH or --no-backups.");
+        }
+        Syntax.NAME.check("the cluster's name", name);
+        Layout layout =
+                Layout.founding(
+                        machines.stream().map(Machine::parse).toList(),
+                        Optional.ofNullable(witness).map(Machine::parse),
+                        networks,
+                        etcd);
+        if (fastFailover) {
+            requireSuitsFastFailover(layout);
+        }
+        Description cluster =
+                new Description(
+                        name,
+                        layout,
+                        new Clients(
+                                clients,
+                                clientNames,
+                                Objects.requireNonNullElse(database, name),
+                                role),
+                        new Description.Options(
+                                Optional.ofNullable(backups),
+                                restCertificates,
+                                fastFailover,
+                                Edition.SECOND,
+                                Optional.ofNullable(adopt)
+                                        .map(text -> Adoption.parse("--adopt", text))),
+                        Revision.first());
+        StorageOptions options =
+                storage == null
+                        ? StorageOptions.NONE
+                        : StorageOptions.parse(Disk.read(storage), storage.toString());
+        if (storage != null && options.values().isEmpty()) {
+            throw new CtlException(
+                    storage
+                            + " has no option. Write lines such as repo1-type=s3, or leave out --backup-storage");
+        }
+        ClusterDirectory directory =
+                new ClusterDirectory(Objects.requireNonNullElse(path, Path.of(name)));
+        printBundles(
+                directory,
+                directory.create(cluster, options, externalEtcd(), session().clock().instant()));
+        for (int group : groupsWithoutStandby(layout)) {
+            console()
+                    .printError(
+                            "Warning: group %d has only one machine, so no standby can take over from it."
+                                    .formatted(group));
+        }
+        print(
+                "Copy each bundle to its machine, and run this there as root: kumkictl install NAME.kumki");
+        cluster.options()
+                .adoption()
+                .ifPresent(adoption ->
+                        print(
+                                "Begin with kumkictl install --check on %1$s, then install the other machines, and %1$s last."
+                                        .formatted(adoption.machine())));
+        print(
+                "Applications may log in from %s. %s has their password and connection strings."
+                        .formatted(
+                                Stream.concat(
+                                                cluster.layout().networks().stream(),
+                                                clients.stream())
+                                        .distinct()
+                                        .collect(Collectors.joining(", ")),
+                                directory.path().resolve("clients")));
+        print(
+                "Keep a copy of %s in a safe place, away from these machines. It has the CAs' keys%s."
+                        .formatted(
+                                directory.path(),
+                                noBackups
+                                        ? ""
+                                        : " and the passphrase, without which no backup can be restored"));
+    }
+
+    private void requireSuitsFastFailover(Layout layout) {
+        if (layout.machines().size() < PAIR || layout.etcdMachines().size() == 1) {
+            throw wrongUsage(
+                    "--fast-failover needs at least three machines, or two and a --witness.");
+        }
+        List<Integer> small = groupsWithoutStandby(layout);
+        if (!small.isEmpty()) {
+            throw wrongUsage(
+                    "--fast-failover needs at least two machines in each group, but group "
+                            + small.getFirst()
+                            + " has fewer.");
+        }
+    }
+
+    private static List<Integer> groupsWithoutStandby(Layout layout) {
+        return layout.groups().stream()
+                .filter(group -> layout.machinesOf(OptionalInt.of(group)).size() < PAIR)
+                .toList();
+    }
+
+    private Optional<Credentials> externalEtcd() {
+        if (etcd.isEmpty() && etcdCa == null && etcdCertificate == null && etcdKey == null) {
+            return Optional.empty();
+        }
+        if (etcd.isEmpty() || etcdCa == null || etcdCertificate == null || etcdKey == null) {
+            throw wrongUsage("Give --etcd, --etcd-cacert, --etcd-cert and --etcd-key together.");
+        }
+        return Optional.of(
+                Credentials.read(
+                        new Credentials.Names(etcdCa, etcdCertificate, etcdKey),
+                        file -> Disk.read(Path.of(file))));
+    }
+}

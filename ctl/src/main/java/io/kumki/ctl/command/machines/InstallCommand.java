@@ -1,0 +1,149 @@
+package io.kumki.ctl.command.machines;
+
+import io.kumki.ctl.install.Installation;
+import io.kumki.ctl.install.machine.Consent;
+import io.kumki.ctl.install.machine.InstallRequest;
+import io.kumki.ctl.setup.BundleFile;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.EnumSet;
+import java.util.Optional;
+import java.util.Set;
+import org.jspecify.annotations.Nullable;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Option;
+import picocli.CommandLine.Parameters;
+
+/** Turns a bundle into a running member or witness. A later run replaces the certificates. */
+@Command(
+        name = "install",
+        sortOptions = false,
+        description = "Set up this machine from its bundle, or give it new certificates.")
+public final class InstallCommand extends SetupCommand {
+
+    @Parameters(
+            paramLabel = "BUNDLE",
+            description = "this machine's file from init, such as pg-1.kumki")
+    private Path file = Path.of("");
+
+    @Option(names = "--force", description = "don't ask for confirmation")
+    private boolean force;
+
+    @Option(names = "--check", description = "only run the checks, and say what would change")
+    private boolean check;
+
+    @Option(
+            names = "--recover",
+            description = "create the cluster from its backups, after the loss of all machines")
+    private boolean recover;
+
+    @Option(
+            names = "--new-etcd",
+            description =
+                    "found a new etcd with a surviving member, after the loss of two machines")
+    private boolean newEtcd;
+
+    @Option(
+            names = "--time",
+            paramLabel = "TIME",
+            description = "recover only up to this time, such as 2027-01-10T03:00:00+00:00")
+    private @Nullable String time;
+
+    @Option(
+            names = "--restore-point",
+            paramLabel = "TIME",
+            description = "with Citus, recover to this restore point, the same on all machines")
+    private @Nullable String restorePoint;
+
+    @Option(
+            names = "--data-dir",
+            paramLabel = "DIR",
+            description = "default: /var/lib/postgresql/VERSION/CLUSTER")
+    private @Nullable String dataDir;
+
+    @Option(
+            names = "--bin-dir",
+            paramLabel = "DIR",
+            description = "PostgreSQL's programs (default: the cluster's version, else the newest)")
+    private @Nullable String binDir;
+
+    @Option(
+            names = "--pooler",
+            negatable = true,
+            description = "default: on with PgBouncer 1.22 or newer, except on a Citus worker")
+    private @Nullable Boolean pooler;
+
+    @Option(
+            names = "--timeout",
+            paramLabel = "SECONDS",
+            description = "how long to wait for this member (default: 120)")
+    private int timeoutSeconds = 120;
+
+    @Option(
+            names = "--ignore-others",
+            description = "change the CAs even if other machines are down or not ready")
+    private boolean ignoreOthers;
+
+    @Option(
+            names = "--root",
+            paramLabel = "DIR",
+            description = "only write the files, below this directory")
+    private @Nullable Path root;
+
+    @Override
+    protected void run() throws IOException {
+        if (time != null && !recover) {
+            throw wrongUsage("--time needs --recover.");
+        }
+        if (restorePoint != null && !recover) {
+            throw wrongUsage("--restore-point needs --recover.");
+        }
+        if (timeoutSeconds < 0) {
+            throw wrongUsage("--timeout must be 0 or more.");
+        }
+        if (check && root != null) {
+            throw wrongUsage("Give only one of --check and --root.");
+        }
+        Installation installer =
+                Installation.of(
+                        session(),
+                        BundleFile.read(file),
+                        new InstallRequest(
+                                Optional.ofNullable(binDir),
+                                Optional.ofNullable(dataDir),
+                                Optional.ofNullable(pooler),
+                                occasion(),
+                                Optional.ofNullable(time),
+                                Optional.ofNullable(restorePoint)));
+        Duration limit = Duration.ofSeconds(timeoutSeconds);
+        if (root != null) {
+            installer.writeBelow(root);
+        } else if (check) {
+            installer.checkOnly();
+        } else {
+            installer.install(consents(), limit);
+        }
+    }
+
+    private InstallRequest.Occasion occasion() {
+        if (recover && newEtcd) {
+            throw wrongUsage("Give only one of --recover and --new-etcd.");
+        }
+        if (recover) {
+            return InstallRequest.Occasion.RECOVERY;
+        }
+        return newEtcd ? InstallRequest.Occasion.NEW_ETCD : InstallRequest.Occasion.USUAL;
+    }
+
+    private Set<Consent> consents() {
+        Set<Consent> consents = EnumSet.noneOf(Consent.class);
+        if (force) {
+            consents.add(Consent.PREPARATIONS);
+        }
+        if (ignoreOthers) {
+            consents.add(Consent.IGNORE_OTHERS);
+        }
+        return consents;
+    }
+}

@@ -1,0 +1,113 @@
+package io.kumki.ctl.command.machines;
+
+import io.kumki.ctl.command.base.CtlCommand;
+import io.kumki.ctl.console.CtlException;
+import io.kumki.ctl.setup.Bundle;
+import io.kumki.ctl.setup.ClusterDirectory;
+import io.kumki.ctl.setup.Description;
+import io.kumki.ctl.setup.Disk;
+import io.kumki.ctl.setup.Layout;
+import io.kumki.ctl.setup.Machine;
+import io.kumki.ctl.setup.SiteLayout;
+import java.io.IOException;
+import java.nio.file.FileSystemException;
+import java.nio.file.Path;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.function.UnaryOperator;
+import picocli.CommandLine.Option;
+
+/** A command that works on the files of {@code kumkictl init}. */
+abstract class SetupCommand extends CtlCommand {
+
+    abstract void run() throws IOException;
+
+    @Override
+    public final Integer call() {
+        try {
+            run();
+            return DONE;
+        } catch (IOException e) {
+            throw new CtlException(
+                    "can't use "
+                            + (e instanceof FileSystemException file ? file.getFile() : "a file")
+                            + ": "
+                            + Disk.reason(e),
+                    e);
+        }
+    }
+
+    void printBundles(ClusterDirectory directory, List<Bundle> bundles) {
+        Bundle first = bundles.getFirst();
+        print(
+                "Wrote revision %d of the cluster %s. Its certificates are valid until %s."
+                        .formatted(
+                                first.cluster().revision().number(),
+                                first.cluster().name(),
+                                first.validUntil()));
+        Layout layout = first.cluster().layout();
+        for (Machine machine : layout.all()) {
+            print("  " + directory.bundleFile(machine) + "  for " + purpose(machine, layout));
+        }
+        if (ClusterDirectory.limitedByCa(first)) {
+            console()
+                    .printError(
+                            "Warning: the CA ends then too. Replace it as in docs/tasks/replace-ca.md.");
+        }
+        if (layout.etcdMachines().size() == 1) {
+            console()
+                    .printError(
+                            "Warning: only one machine runs etcd, so its failure stops all writes. A production cluster needs three machines, one of which may be a --witness.");
+        }
+        SiteLayout.warnings(layout).forEach(warning -> console().printError("Warning: " + warning));
+    }
+
+    private static String purpose(Machine machine, Layout layout) {
+        String etcd = machine.etcd() ? ", with etcd" : "";
+        return machine.address()
+                + machine.site().map(site -> ", in the site " + site).orElse("")
+                + (machine.group().isPresent() ? ", in group " + machine.group().getAsInt() : "")
+                + (layout.isWitness(machine) ? ", a witness with only etcd" : etcd);
+    }
+
+    /** A command that writes the next revision of an existing directory. */
+    abstract static class Change extends SetupCommand {
+        @Option(
+                names = "--directory",
+                paramLabel = "DIR",
+                description =
+                        "the directory that init wrote (default: the current one, or the only one in it)")
+        private Path start = Path.of("");
+
+        static final String INSTALL =
+                "Copy each bundle to its machine, and run this there: kumkictl install NAME.kumki";
+
+        @FunctionalInterface
+        interface Writing {
+            List<Bundle> write(ClusterDirectory directory, Instant now) throws IOException;
+        }
+
+        Description update(UnaryOperator<Description> change) throws IOException {
+            return write((directory, now) -> directory.update(change, now)).cluster();
+        }
+
+        Relocation relocate(UnaryOperator<Layout> change) throws IOException {
+            List<Layout> before = new ArrayList<>();
+            Description after =
+                    update(cluster -> {
+                        before.add(cluster.layout());
+                        return cluster.with(change.apply(cluster.layout()));
+                    });
+            return new Relocation(before.getFirst(), after.layout());
+        }
+
+        /** Returns one of the new bundles. */
+        Bundle write(Writing writing) throws IOException {
+            ClusterDirectory directory = ClusterDirectory.find(start);
+            List<Bundle> bundles = writing.write(directory, session().clock().instant());
+            printBundles(directory, bundles);
+            return bundles.getFirst();
+        }
+    }
+}

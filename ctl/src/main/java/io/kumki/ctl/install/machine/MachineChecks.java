@@ -1,0 +1,197 @@
+package io.kumki.ctl.install.machine;
+
+import io.kumki.ctl.console.CtlException;
+import io.kumki.ctl.install.system.LocalProgram;
+import io.kumki.ctl.install.system.Ports;
+import io.kumki.ctl.install.system.Preparation;
+import io.kumki.ctl.install.system.SystemdUnit;
+import io.kumki.ctl.setup.Bundle;
+import io.kumki.ctl.setup.Credentials;
+import io.kumki.ctl.setup.Disk;
+import io.kumki.ctl.setup.Machine;
+import io.kumki.ctl.setup.MachineBundle;
+import java.io.IOException;
+import java.net.InetAddress;
+import java.net.NetworkInterface;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Instant;
+import java.time.temporal.ChronoUnit;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.Set;
+import java.util.stream.Stream;
+
+/** Checks that this machine can run a bundle. Nothing here changes it. */
+public final class MachineChecks {
+
+    private MachineChecks() {}
+
+    public static void requireAddress(Machine machine) throws IOException {
+        if (NetworkInterface.getByInetAddress(InetAddress.ofLiteral(machine.address())) == null) {
+            throw new CtlException(
+                    "this bundle is for %s, but this machine doesn't have the address %s. Use this machine's own bundle"
+                            .formatted(machine.name(), machine.address()));
+        }
+    }
+
+    public static void requireSystemd() {
+        if (!"root".equals(System.getProperty("user.name"))) {
+            throw new CtlException("the installation needs root. Run it with sudo");
+        }
+        if (!Files.isDirectory(Path.of("/run/systemd/system"))) {
+            throw new CtlException(
+                    "this machine doesn't run systemd. With --root DIR, the command only writes the files");
+        }
+    }
+
+    public static void requireValidCertificates(MachineBundle bundle, Instant now) {
+        for (Credentials credentials : bundle.certificates()) {
+            if (now.isBefore(credentials.validFrom()) || now.isAfter(credentials.validUntil())) {
+                throw new CtlException(
+                        "the bundle's certificate is valid from %s to %s, but this machine's time is %s. Correct the clock, or make new bundles with kumkictl certificates renew"
+                                .formatted(
+                                        credentials.validFrom(),
+                                        credentials.validUntil(),
+                                        now.truncatedTo(ChronoUnit.SECONDS)));
+            }
+        }
+    }
+
+    public static void requirePrograms(Bundle bundle, InstallRequest request) throws IOException {
+        if (!SystemdUnit.kumki.exists()) {
+            throw new CtlException(
+                    "systemd has no unit kumki. Install the package as in docs/reference/packages.md");
+        }
+        request.binDir()
+                .ifPresent(directory -> LocalProgram.require(directory + "/postgres", "--version"));
+        Map<String, Boolean> missing = new LinkedHashMap<>();
+        missing.put(
+                "postgresql",
+                request.binDir().isEmpty()
+                        && LocalSoftware.debianPrograms(Optional.empty()).isEmpty());
+        missing.put("etcd-server", bundle.machine().etcd() && !SystemdUnit.etcd.exists());
+        missing.put(
+                "etcd-client",
+                bundle.cluster().layout().externalEtcd().isEmpty()
+                        && LocalProgram.find("etcdctl").isEmpty());
+        missing.put(
+                "pgbackrest",
+                bundle.cluster().options().backups().isPresent()
+                        && LocalProgram.find("pgbackrest").isEmpty());
+        missing.put(
+                "pgbouncer",
+                request.pooler().orElse(false) && LocalProgram.find("pgbouncer").isEmpty());
+        refuse(missing);
+    }
+
+    static void requireEtcdPrograms() {
+        Map<String, Boolean> missing = new LinkedHashMap<>();
+        missing.put("etcd-server", !SystemdUnit.etcd.exists());
+        missing.put("etcd-client", LocalProgram.find("etcdctl").isEmpty());
+        refuse(missing);
+    }
+
+    private static void refuse(Map<String, Boolean> missing) {
+        missing.values().removeIf(absent -> !absent);
+        if (!missing.isEmpty()) {
+            throw new CtlException(
+                    "programs are missing. Run: apt-get install "
+                            + String.join(" ", missing.keySet()));
+        }
+    }
+
+    /** Checks all ports but those that a preparation will free, and that of an adopted server. */
+    public static void requirePorts(MachineFiles files, Set<Integer> freed) throws IOException {
+        Machine machine = files.bundle().machine();
+        for (int port :
+                List.of(
+                        Machine.POSTGRES_PORT,
+                        Machine.POOLER_PORT,
+                        Machine.REST_PORT,
+                        Machine.ETCD_PORT,
+                        Machine.ETCD_PEER_PORT)) {
+            boolean needed =
+                    switch (port) {
+                        case Machine.ETCD_PORT, Machine.ETCD_PEER_PORT -> machine.etcd();
+                        case Machine.POOLER_PORT -> files.software().pooler();
+                        case Machine.POSTGRES_PORT -> files.inherited().isEmpty();
+                        default -> true;
+                    };
+            if (needed) {
+                requirePort(machine, port, freed);
+            }
+        }
+    }
+
+    static void requirePort(Machine machine, int port, Set<Integer> freed) throws IOException {
+        // Debian's services listen only on loopback
+        if (!Ports.isFree(freed.contains(port) ? machine.address() : "0.0.0.0", port)) {
+            throw new CtlException(
+                    "port %d is in use. Stop the program that this shows: ss -ltnp sport = :%d"
+                            .formatted(port, port));
+        }
+    }
+
+    /** What it takes for {@code postgres} to create its data there. */
+    public static Optional<Preparation> dataAccess(Path dataDir) throws IOException {
+        if (Files.exists(dataDir)) {
+            return Files.getOwner(dataDir).getName().equals("postgres")
+                    ? Optional.empty()
+                    : Optional.of(handOver(dataDir));
+        }
+        Path existing = nearestExisting(dataDir);
+        if (!LocalProgram.asPostgres(Map.of(), "test", "-w", existing.toString()).succeeded()) {
+            throw new CtlException(
+                    "the user postgres can't create "
+                            + dataDir
+                            + ". Mount its volume, and run: install -d -o postgres "
+                            + dataDir.getParent());
+        }
+        return Optional.empty();
+    }
+
+    static Path nearestExisting(Path path) {
+        return Stream.iterate(path, Objects::nonNull, Path::getParent)
+                .filter(Files::exists)
+                .findFirst()
+                .orElseThrow();
+    }
+
+    /**
+     * Only an empty directory of root's is given away. Another owner may be {@code postgres} of
+     * another machine.
+     */
+    static Preparation handOver(Path directory) throws IOException {
+        if (!Files.getOwner(directory).getName().equals("root")
+                || !Disk.entries(directory).isEmpty()) {
+            throw new CtlException(
+                    "the user postgres (ID %s) can't write to %s, whose owner has the ID %s. If other machines use that directory, give postgres their ID. Otherwise make it the owner"
+                            .formatted(
+                                    postgresId(),
+                                    directory,
+                                    Files.getAttribute(directory, "unix:uid")));
+        }
+        return new Preparation(
+                "give the empty directory " + directory + " to the user postgres",
+                () -> takeFromRoot(directory, postgresId()));
+    }
+
+    /** Another machine may have taken the directory while the operator was asked. */
+    private static void takeFromRoot(Path directory, int postgres) {
+        LocalProgram.require("chown", "--from=root", "postgres:", directory.toString());
+        String owner = LocalProgram.require("stat", "-L", "--format=%u", directory.toString());
+        if (!owner.equals(String.valueOf(postgres))) {
+            throw new CtlException(
+                    "the user postgres has the ID %d here, but %s now belongs to the ID %s. Give postgres the same ID on all machines, as in \"Add a machine\" in docs/tasks/machines.md"
+                            .formatted(postgres, directory, owner));
+        }
+    }
+
+    static int postgresId() {
+        return Integer.parseInt(LocalProgram.require("id", "-u", "postgres"));
+    }
+}

@@ -1,0 +1,48 @@
+package io.kumki.ctl.install.system;
+
+import io.kumki.ctl.console.CtlException;
+import java.util.EnumMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+
+/** Follows the start of this machine's services, from the moment of its creation. */
+public final class ServiceWatch {
+
+    public static final String STARTING = " is starting";
+
+    /** A service that systemd has restarted this often during the wait won't start. */
+    private static final int TOO_MANY_RESTARTS = 3;
+
+    private final Map<SystemdUnit, Integer> restarts = new EnumMap<>(SystemdUnit.class);
+
+    public ServiceWatch(List<SystemdUnit> units) {
+        units.forEach(unit -> restarts.put(unit, unit.restarts()));
+    }
+
+    /** Says which service the operator has stopped. */
+    public Optional<String> stopped() {
+        return restarts.keySet().stream()
+                .filter(SystemdUnit::isStopped)
+                .findFirst()
+                .map(unit ->
+                        "The service %s is stopped. It takes the certificates when you run: systemctl start %s"
+                                .formatted(unit, unit));
+    }
+
+    /** Says which service isn't ready yet. Throws if one won't start. */
+    public Optional<String> starting() {
+        for (var service : restarts.entrySet()) {
+            SystemdUnit unit = service.getKey();
+            if (unit.isStopped() || unit.restarts() >= service.getValue() + TOO_MANY_RESTARTS) {
+                throw new CtlException(
+                        "the service %s doesn't start. The reason is in: journalctl -u %s"
+                                .formatted(unit, unit));
+            }
+            if (!unit.isReady()) {
+                return Optional.of("the service " + unit + STARTING);
+            }
+        }
+        return Optional.empty();
+    }
+}

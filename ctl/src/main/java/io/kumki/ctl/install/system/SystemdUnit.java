@@ -1,0 +1,48 @@
+package io.kumki.ctl.install.system;
+
+import io.kumki.ctl.setup.Machine;
+import java.util.List;
+import java.util.stream.Stream;
+
+/** A service of this machine. */
+public enum SystemdUnit {
+    etcd,
+    kumki,
+    pgbouncer;
+
+    /** The services that the cluster needs on a machine, in the order of their start. */
+    public static List<SystemdUnit> of(Machine machine) {
+        return machine.etcd() ? List.of(etcd, kumki) : List.of(kumki);
+    }
+
+    public boolean exists() {
+        return property("LoadState").equals("loaded");
+    }
+
+    public boolean isReady() {
+        return property("ActiveState").matches("active|reloading") && property("Job").isEmpty();
+    }
+
+    boolean isStopped() {
+        return property("ActiveState").matches("inactive|failed") && property("Job").isEmpty();
+    }
+
+    public boolean runsNowOrAtBoot() {
+        return !isStopped() || property("UnitFileState").equals("enabled");
+    }
+
+    int restarts() {
+        return Integer.parseInt(property("NRestarts"));
+    }
+
+    public void control(String... words) {
+        LocalProgram.require(
+                Stream.of(List.of("systemctl"), List.of(words), List.of(name()))
+                        .flatMap(List::stream)
+                        .toArray(String[]::new));
+    }
+
+    private String property(String key) {
+        return LocalProgram.require("systemctl", "show", "--value", "--property", key, name());
+    }
+}

@@ -1,0 +1,17 @@
+package io.kumki.ha.model;
+
+import java.time.Duration;
+
+/** What {@link Duration} lacks. */
+public final class Durations {
+
+    private Durations() {}
+
+    public static Duration shorter(Duration one, Duration other) {
+        return one.compareTo(other) <= 0 ? one : other;
+    }
+
+    public static Duration longer(Duration one, Duration other) {
+        return one.compareTo(other) >= 0 ? one : other;
+    }
+}

@@ -1,0 +1,124 @@
+package io.kumki.ha.model;
+
+import io.kumki.dcs.cluster.Lsn;
+import io.kumki.dcs.cluster.Tags;
+import io.soabase.recordbuilder.core.RecordBuilder;
+import java.util.Collections;
+import java.util.Optional;
+import java.util.SortedSet;
+import java.util.TreeSet;
+
+/** What a member answered when it was asked for its state. */
+public sealed interface PeerAnswer {
+
+    /**
+     * It answered with positions.
+     *
+     * @param primary it isn't in recovery
+     * @param position larger of received and replayed; zero for a primary
+     * @param timeline 0 if it didn't say
+     * @param watchdogFailed a watchdog that it requires isn't there
+     * @param readySlots logical slots of which its promotion would lose nothing
+     * @param complete its position is the end of its WAL; otherwise it may have more, which it
+     *     hasn't replayed since it was started
+     * @param impaired why another member should rather lead, all else being equal: no room, or its
+     *     server crashed again and again
+     * @param foreignTimeline why its WAL isn't the cluster's, see {@link Timelines}
+     * @param unable why other members shouldn't defer to it, even if it has more WAL
+     * @param confirmsCommits its vote isn't final; see {@code FinalVotes}
+     * @param silentLeader the leader's name, if this member finds its machine silent
+     * @param walWriter the leader that wrote its WAL on that timeline, if it has seen that
+     * @param replayedLsn up to here its WAL is known to be intact
+     */
+    @RecordBuilder
+    record Reached(
+            boolean primary,
+            String state,
+            Lsn position,
+            int timeline,
+            Tags tags,
+            boolean watchdogFailed,
+            SortedSet<String> readySlots,
+            boolean complete,
+            Optional<String> impaired,
+            Optional<String> foreignTimeline,
+            Optional<String> unable,
+            boolean confirmsCommits,
+            Optional<String> silentLeader,
+            Optional<String> walWriter,
+            Lsn replayedLsn)
+            implements PeerAnswer, PeerAnswerReachedBuilder.With {
+        public Reached {
+            readySlots = Collections.unmodifiableSortedSet(new TreeSet<>(readySlots));
+        }
+
+        /** On a timeline of the cluster. */
+        public Reached(
+                boolean primary,
+                String state,
+                Lsn position,
+                int timeline,
+                Tags tags,
+                boolean watchdogFailed,
+                SortedSet<String> readySlots,
+                boolean complete,
+                Optional<String> impaired) {
+            this(
+                    primary,
+                    state,
+                    position,
+                    timeline,
+                    tags,
+                    watchdogFailed,
+                    readySlots,
+                    complete,
+                    impaired,
+                    Optional.empty(),
+                    Optional.empty(),
+                    false,
+                    Optional.empty(),
+                    Optional.empty(),
+                    position);
+        }
+
+        /** Without logical slots, all of its WAL replayed, and not impaired. */
+        public Reached(
+                boolean primary,
+                String state,
+                Lsn position,
+                int timeline,
+                Tags tags,
+                boolean watchdogFailed) {
+            this(
+                    primary,
+                    state,
+                    position,
+                    timeline,
+                    tags,
+                    watchdogFailed,
+                    new TreeSet<>(),
+                    true,
+                    Optional.empty());
+        }
+
+        /** The same, impaired by this. */
+        public Reached impairedBy(String why) {
+            return withImpaired(Optional.of(why));
+        }
+
+        /** The same, which can't lead for this reason. */
+        public Reached unableTo(String why) {
+            return withUnable(Optional.of(why));
+        }
+
+        /** The same on a timeline that isn't the cluster's, for this reason. */
+        public Reached onForeignTimeline(String why) {
+            return withForeignTimeline(Optional.of(why));
+        }
+    }
+
+    /** It answered, but its server gave no position: it can't take over. */
+    record NoPosition(String state, String role) implements PeerAnswer {}
+
+    record Unreachable(String why) implements PeerAnswer {}
+}

@@ -1,0 +1,23 @@
+package io.kumki.ha.model;
+
+import io.kumki.dcs.cluster.Lsn;
+
+/**
+ * A standby that neither receives nor replays although its leader has more WAL. This excludes an
+ * idle leader, paused or delayed replay, and the tag {@code nostream}.
+ *
+ * @param received position when it last moved
+ * @param replayed position when it last moved
+ * @param sinceNanos when both stopped changing while the leader was ahead
+ * @param seenNanos when that was last seen: what wasn't looked at doesn't count
+ */
+public record Standstill(Lsn received, Lsn replayed, long sinceNanos, long seenNanos) {
+
+    public Standstill seen(long nanos) {
+        return new Standstill(received, replayed, sinceNanos, nanos);
+    }
+
+    public boolean matches(LocalServer.Answer.Standby standby) {
+        return standby.receivedLsn().equals(received) && standby.replayedLsn().equals(replayed);
+    }
+}

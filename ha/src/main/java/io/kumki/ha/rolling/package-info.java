@@ -1,0 +1,5 @@
+/** The steps of a rolling restart, and the order of the members. */
+@NullMarked
+package io.kumki.ha.rolling;
+
+import org.jspecify.annotations.NullMarked;

@@ -1,0 +1,222 @@
+package io.kumki.ha.standby;
+
+import io.kumki.dcs.cluster.FastFailover;
+import io.kumki.dcs.cluster.Leadership;
+import io.kumki.dcs.cluster.Member;
+import io.kumki.dcs.cluster.MemberName;
+import io.kumki.ha.fencing.FailsafeRules;
+import io.kumki.ha.keys.EtcdRollback;
+import io.kumki.ha.keys.OtherMembers;
+import io.kumki.ha.keys.Requests;
+import io.kumki.ha.keys.SyncKey;
+import io.kumki.ha.model.Action;
+import io.kumki.ha.model.Decision;
+import io.kumki.ha.model.FastFailoverMemory;
+import io.kumki.ha.model.FastFailoverMemory.Freed;
+import io.kumki.ha.model.FastFailoverMemory.Silence;
+import io.kumki.ha.model.LocalServer;
+import io.kumki.ha.model.PeerAnswer;
+import io.kumki.ha.model.Situation;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+
+/**
+ * {@code fast_failover}: the standbys agree that the leader's machine is silent, and free the
+ * leader key (ADR 23). A wrong suspicion costs a failover, but no synchronous commit.
+ */
+public final class FastFailoverRules {
+
+    private static final Duration AGAIN = Duration.ofMillis(50);
+
+    /**
+     * The other standbys notice a dead machine within this time. After it, they are asked less
+     * often.
+     */
+    private static final Duration NOTICED_WITHIN = Duration.ofSeconds(3);
+
+    private static final Duration LATER = Duration.ofSeconds(1);
+
+    /**
+     * How much longer a standby waits if no other can confirm the silence. A primary that lives and
+     * reaches etcd changes the sync key meanwhile, and that makes the freeing fail.
+     */
+    public static final Duration ALONE_AFTER = Duration.ofSeconds(1);
+
+    /** WAL from a silent machine shows that only new connections fail. */
+    private static final Duration QUIET_AFTER_WAL = Duration.ofSeconds(5);
+
+    private FastFailoverRules() {}
+
+    /** What this turn shows. */
+    public static FastFailoverMemory observe(Situation s) {
+        FastFailoverMemory known = s.memory().standby().fastFailover();
+        return new FastFailoverMemory(
+                silence(s, known.silence()),
+                known.freed(),
+                known.mayHaveVoted() || !s.otherLeads());
+    }
+
+    private static Optional<Silence> silence(Situation s, Optional<Silence> known) {
+        if (silentLeader(s).isEmpty()
+                || !(s.server().answer().orElse(null)
+                        instanceof LocalServer.Answer.Standby standby)) {
+            return Optional.empty();
+        }
+        Duration wait = known.isEmpty() ? AGAIN : QUIET_AFTER_WAL;
+        return known.filter(before -> before.received().equals(standby.receivedLsn()))
+                .or(() ->
+                        Optional.of(
+                                new Silence(standby.receivedLsn(), s.nowNanos() + wait.toNanos())));
+    }
+
+    /**
+     * The primary that this member would agree to replace. WAL that arrived during the silence
+     * rules that out.
+     */
+    public static Optional<MemberName> confirmedSilent(Situation s) {
+        boolean walArrived =
+                silence(s, s.memory().standby().fastFailover().silence())
+                        .filter(known -> known.quietAtNanos() - s.nowNanos() > AGAIN.toNanos())
+                        .isPresent();
+        return silentLeader(s).filter(_ -> !walArrived);
+    }
+
+    /** A promise in failsafe mode rules it out. */
+    private static Optional<MemberName> silentLeader(Situation s) {
+        return s.cluster()
+                .sync()
+                .leader()
+                .filter(leader ->
+                        s.settings().fastFailover()
+                                && s.machines().silent().contains(leader)
+                                && s.yieldIsOver()
+                                && !EtcdRollback.commitsInDoubt(s));
+    }
+
+    /**
+     * A delayed answer of etcd may show a leader whose key was freed since. A voter that followed
+     * it would confirm commits after its final vote. While it sees a leader, it gives no such vote,
+     * so the next read is newer than all its votes.
+     */
+    public static Optional<Decision> readsAgainAfterVote(Situation s) {
+        FastFailoverMemory known = s.memory().standby().fastFailover();
+        if (!FastFailover.keyMayBeFreed(s.cluster(), s.settings())
+                || !known.mayHaveVoted()
+                || !s.otherLeads()
+                || !SyncKey.votesCount(s)) {
+            return Optional.empty();
+        }
+        return Optional.of(
+                Decision.of(
+                                "follower.checks-leader-key",
+                                "this member may have voted, so it reads the leader key again before it confirms commits",
+                                s.memory()
+                                        .inStandby(it ->
+                                                it.withFastFailover(known.withMayHaveVoted(false))))
+                        .atOnce());
+    }
+
+    public static Optional<Decision> decide(Situation s) {
+        Optional<Silence> silence = s.memory().standby().fastFailover().silence();
+        if (silence.isEmpty()
+                || !(s.cluster().leadership() instanceof Leadership.Held held)
+                || !mayFree(s, held)) {
+            return Optional.empty();
+        }
+        Duration quiet = s.since(silence.get().quietAtNanos());
+        if (quiet.isNegative()) {
+            return Optional.of(waits(s, held, "its WAL may still arrive").after(quiet.negated()));
+        }
+        List<Member> standbys =
+                OtherMembers.toAsk(s, Optional.empty()).stream()
+                        .filter(member -> !member.name().equals(held.holder()))
+                        .toList();
+        if (s.peers().isEmpty() && !standbys.isEmpty()) {
+            return Optional.of(
+                    Decision.of(
+                            "follower.asks-about-leader",
+                            isSilent(held),
+                            s.memory(),
+                            new Action.AskMembers(standbys)));
+        }
+        Duration again = quiet.compareTo(NOTICED_WITHIN) < 0 ? AGAIN : LATER;
+        return Optional.of(
+                objection(s, held.holder(), quiet)
+                        .map(why -> waits(s, held, why).after(again))
+                        .orElseGet(() -> frees(s, held)));
+    }
+
+    private static boolean mayFree(Situation s, Leadership.Held held) {
+        return FastFailover.applies(s.cluster(), s.settings())
+                && !held.isByFailsafeCall()
+                && s.cluster().sync().leader().equals(Optional.of(held.holder()))
+                && s.cluster().sync().namesStandby(s.me())
+                && !s.self().tags().nofailover()
+                && s.self().unfit().isEmpty()
+                && Requests.dueRequest(s).isEmpty()
+                && !freedInVain(s);
+    }
+
+    /** A primary that took its key back is left alone for one ttl. */
+    private static boolean freedInVain(Situation s) {
+        return s.memory()
+                .standby()
+                .fastFailover()
+                .freed()
+                .filter(last ->
+                        last.timeline() == s.timeline()
+                                && s.since(last.nanos()).compareTo(s.settings().timing().ttl()) < 0)
+                .isPresent();
+    }
+
+    private static Optional<String> objection(Situation s, MemberName leader, Duration quiet) {
+        List<MemberName> witnesses = new ArrayList<>();
+        for (Map.Entry<MemberName, PeerAnswer> answer : OtherMembers.answers(s).entrySet()) {
+            if (answer.getValue() instanceof PeerAnswer.Reached other) {
+                if (!other.silentLeader().equals(Optional.of(leader.value()))) {
+                    return Optional.of(answer.getKey() + " doesn't confirm that");
+                }
+                witnesses.add(answer.getKey());
+            }
+        }
+        long voters = witnesses.stream().filter(s.cluster().sync()::namesStandby).count();
+        boolean alone = witnesses.isEmpty();
+        if (alone && !FastFailover.mayActAlone(s.cluster(), s.settings(), s.me())
+                || voters < s.cluster().sync().syncQuorum()) {
+            return Optional.of("too few other standbys answer");
+        }
+        return alone && quiet.compareTo(ALONE_AFTER) < 0
+                ? Optional.of("its agent may still reach etcd")
+                : FailsafeRules.barsLeadership(s).map(Decision::reason);
+    }
+
+    private static Decision waits(Situation s, Leadership.Held held, String why) {
+        return Decision.of("follower.leader-may-live", isSilent(held) + ", but " + why, s.memory());
+    }
+
+    private static Decision frees(Situation s, Leadership.Held held) {
+        Optional<Freed> freed = Optional.of(new Freed(s.timeline(), s.nowNanos()));
+        boolean confirmed =
+                OtherMembers.answers(s).values().stream()
+                        .anyMatch(PeerAnswer.Reached.class::isInstance);
+        return Decision.of(
+                        "follower.frees-leader-key",
+                        isSilent(held)
+                                + (confirmed
+                                        ? ", and the other standbys confirm that"
+                                        : ", and it hasn't changed the key \"sync\" since"),
+                        s.memory()
+                                .inStandby(it ->
+                                        it.withFastFailover(it.fastFailover().withFreed(freed))),
+                        new Action.FreeLeaderKey(held))
+                .atOnce()
+                .asWarning();
+    }
+
+    private static String isSilent(Leadership.Held held) {
+        return "the machine of " + held.holder() + " is silent";
+    }
+}

@@ -1,0 +1,55 @@
+package io.kumki.ha.standby;
+
+import io.kumki.dcs.cluster.Lsn;
+import io.kumki.ha.model.LocalServer;
+import io.kumki.ha.model.Situation;
+import io.kumki.ha.model.Standstill;
+import java.time.Duration;
+import java.util.Optional;
+
+/** Detects a {@link Standstill} of the local standby. */
+public final class StandstillCheck {
+
+    private StandstillCheck() {}
+
+    /** What a turn shows; empty if this member doesn't stand still. */
+    static Optional<Standstill> look(Situation s) {
+        return lacking(s)
+                .map(standby ->
+                        s.memory()
+                                .standby()
+                                .standstill()
+                                .filter(before -> before.matches(standby))
+                                .map(before -> before.seen(s.nowNanos()))
+                                .orElseGet(() ->
+                                        new Standstill(
+                                                standby.receivedLsn(),
+                                                standby.replayedLsn(),
+                                                s.nowNanos(),
+                                                s.nowNanos())));
+    }
+
+    /** Its duration; empty as soon as the server shows another position. */
+    public static Optional<Duration> lasting(Situation s) {
+        return lacking(s)
+                .flatMap(standby ->
+                        s.memory().standby().standstill().filter(still -> still.matches(standby)))
+                .map(still -> Duration.ofNanos(still.seenNanos() - still.sinceNanos()));
+    }
+
+    /** This member as a standby, if its leader has published a position beyond its own. */
+    private static Optional<LocalServer.Answer.Standby> lacking(Situation s) {
+        return s.server()
+                .answer()
+                .filter(LocalServer.Answer.Standby.class::isInstance)
+                .map(LocalServer.Answer.Standby.class::cast)
+                .filter(standby -> s.otherLeads() && !s.self().tags().nostream())
+                .filter(standby -> !standby.replayPaused() && !standby.delayed())
+                .filter(standby -> leaderPosition(s).compareTo(standby.position()) > 0);
+    }
+
+    /** As the leader has published it; zero if it hasn't. */
+    public static Lsn leaderPosition(Situation s) {
+        return s.cluster().status().leaderLsn().orElse(Lsn.ZERO);
+    }
+}

@@ -1,0 +1,36 @@
+package io.kumki.ha.sync;
+
+import io.kumki.dcs.cluster.Lsn;
+import io.kumki.ha.model.LocalServer.Answer;
+import io.kumki.ha.model.SyncProof;
+import java.util.Optional;
+
+/** Advances a {@link SyncProof} by one observation. */
+final class SyncProver {
+
+    private SyncProver() {}
+
+    static SyncProof look(Optional<SyncProof> before, SyncDemand demand, Answer.Primary primary) {
+        String inForce = primary.info().sync().inForce();
+        String server = primary.info().postmasterStartTime();
+        SyncProof last = before.orElse(null);
+        if (last == null || !last.inForce().equals(inForce) || !last.server().equals(server)) {
+            return new SyncProof(inForce, server, Optional.empty(), false);
+        }
+        if (last.settled()) {
+            return last;
+        }
+        Optional<Lsn> baseline = last.baseline();
+        boolean everywhere =
+                primary.info().sync().checkpointerIdle()
+                        && SyncStandbys.knownToSenders(demand, primary);
+        if (baseline.isEmpty() && everywhere) {
+            baseline = Optional.of(primary.flushedLsn());
+        }
+        boolean settled =
+                demand.count() > 0
+                        && baseline.isPresent()
+                        && SyncStandbys.having(demand, baseline.get(), primary) >= demand.count();
+        return new SyncProof(inForce, server, baseline, settled);
+    }
+}

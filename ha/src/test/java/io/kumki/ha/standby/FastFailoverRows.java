@@ -1,0 +1,158 @@
+package io.kumki.ha.standby;
+
+import static io.kumki.ha.RulesTest.row;
+import static io.kumki.ha.Situations.NOW;
+import static io.kumki.ha.Situations.peer;
+import static io.kumki.ha.Situations.standby;
+
+import io.kumki.dcs.cluster.Lsn;
+import io.kumki.dcs.cluster.Member;
+import io.kumki.dcs.cluster.Tags;
+import io.kumki.dcs.json.MemberJson;
+import io.kumki.ha.Situations;
+import io.kumki.ha.model.FastFailoverMemory;
+import io.kumki.ha.model.FastFailoverMemory.Freed;
+import io.kumki.ha.model.FastFailoverMemory.Silence;
+import io.kumki.ha.model.PeerAnswer;
+import java.util.Optional;
+import java.util.stream.Stream;
+import org.junit.jupiter.params.provider.Arguments;
+
+/** When a standby frees the leader key, and which votes count afterwards. */
+public final class FastFailoverRows {
+
+    private static final String FREES = "follower.frees-leader-key";
+    private static final String WAITS = "follower.leader-may-live";
+    private static final String STREAMS = "follower.streams";
+
+    private FastFailoverRows() {}
+
+    public static Stream<Arguments> all() {
+        return Stream.of(freeing(), alone(), votes()).flatMap(rows -> rows);
+    }
+
+    private static Stream<Arguments> freeing() {
+        return Stream.of(
+                row("a silent leader", suspects(Optional.empty()), "follower.asks-about-leader"),
+                row("a witness agrees", agreed(), FREES),
+                row("one broken link", agreed().heard("n3", peer(1000)), WAITS),
+                row("one of two witnesses objects", agreed().heard("n4", peer(1000)), WAITS),
+                row("no witness", agreed().heard("n3", new PeerAnswer.Unreachable("")), WAITS),
+                row("WAL arrives", agreed().answers(Situations.standbyAnswer(1001, true)), WAITS),
+                row("too few voters", agreed().sync(1, "n1", "n2", "n4"), WAITS),
+                row("the option is off", agreed().set("fast_failover", false), STREAMS),
+                row("asynchronous", agreed().set("synchronous_mode", false), STREAMS),
+                row("maintenance mode", agreed().paused(), STREAMS),
+                row("a switchover", agreed().request("n1", "n2", ""), STREAMS),
+                row("another synchronous standby", agreed().sync(0, "n1", "n3"), STREAMS),
+                row("an older leader", agreed().member("n1", "primary", Tags.NONE), STREAMS),
+                row(
+                        "a promise in failsafe mode",
+                        agreed().memory(m -> m.inElection(it -> it.leavingLeadUntil(NOW + 1))),
+                        STREAMS),
+                row(
+                        "the primary took its key back",
+                        suspects(Optional.of(new Freed(2, NOW))),
+                        STREAMS),
+                row(
+                        "its successor is silent too",
+                        suspects(Optional.of(new Freed(1, NOW))),
+                        "follower.asks-about-leader"));
+    }
+
+    private static Stream<Arguments> alone() {
+        return Stream.of(
+                row("two members, at first", quietFor(999).without("n3"), WAITS),
+                row("two members, a second later", quietFor(1000).without("n3"), FREES),
+                row(
+                        "two members in strict mode",
+                        quietFor(1000).without("n3").set("synchronous_mode_strict", true),
+                        STREAMS),
+                row("the other standby shares the leader's site", unanswered().sites("aba"), FREES),
+                row(
+                        "it shares that site and objects",
+                        unanswered().sites("aba").heard("n3", peer(1000)),
+                        WAITS),
+                row(
+                        "it shares that site, in strict mode",
+                        unanswered().sites("aba").set("synchronous_mode_strict", true),
+                        WAITS),
+                row(
+                        "two members, and the leader runs release 0.4",
+                        quietFor(1000).without("n3").change("n1", FastFailoverRows::ofOlderRelease),
+                        STREAMS),
+                row("it is in a third site", unanswered().sites("abc"), WAITS),
+                row("no member has a site", unanswered(), WAITS));
+    }
+
+    private static Member ofOlderRelease(Member member) {
+        String key = MemberJson.write(member).replace("fast_failover_alone", "unknown");
+        return MemberJson.read(member.name(), key, member.leaseId()).value();
+    }
+
+    private static Situations unanswered() {
+        return quietFor(1000).heard("n3", new PeerAnswer.Unreachable(""));
+    }
+
+    private static Situations quietFor(long millis) {
+        Silence silence = new Silence(new Lsn(1000), NOW - millis * 1_000_000);
+        return suspects(Optional.empty())
+                .memory(m ->
+                        m.inStandby(it ->
+                                it.withFastFailover(
+                                        it.fastFailover().withSilence(Optional.of(silence)))));
+    }
+
+    private static Stream<Arguments> votes() {
+        return Stream.of(
+                row(
+                        "a leader key after a vote",
+                        voter().voted().followsAnother(),
+                        "follower.checks-leader-key"),
+                row(
+                        "a stopped primary may restart under its lease",
+                        afterStop(),
+                        "election.stops-confirming"),
+                row(
+                        "the option was switched off after the key was freed",
+                        afterStop().set("fast_failover", false),
+                        "election.stops-confirming"),
+                row(
+                        "without the option it stays down",
+                        afterStop(
+                                standby()
+                                        .sync(1, "n1", "n2", "n3")
+                                        .set("synchronous_mode", "quorum")),
+                        "election.wins"));
+    }
+
+    private static Situations voter() {
+        return standby().fastFailover().sync(1, "n1", "n2", "n3").set("synchronous_mode", "quorum");
+    }
+
+    private static Situations afterStop() {
+        return afterStop(voter());
+    }
+
+    private static Situations afterStop(Situations voter) {
+        return voter.vacant()
+                .heard("n1", new PeerAnswer.NoPosition("stopped", "primary"))
+                .heard("n3", peer(1000).withConfirmsCommits(true));
+    }
+
+    private static Situations suspects(Optional<Freed> freed) {
+        FastFailoverMemory known =
+                new FastFailoverMemory(Optional.of(new Silence(new Lsn(1000), NOW)), freed, false);
+        return standby()
+                .fastFailover()
+                .sync(0, "n1", "n2")
+                .set("synchronous_mode", true)
+                .silentMachine("n1")
+                .memory(m -> m.inStandby(it -> it.withFastFailover(known)));
+    }
+
+    private static Situations agreed() {
+        return suspects(Optional.empty())
+                .heard("n3", peer(1000).withSilentLeader(Optional.of("n1")));
+    }
+}

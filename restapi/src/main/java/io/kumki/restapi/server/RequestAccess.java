@@ -1,0 +1,179 @@
+package io.kumki.restapi.server;
+
+import io.kumki.restapi.RestConfig;
+import io.kumki.restapi.http.Answer;
+import io.kumki.restapi.http.Refusal;
+import io.kumki.restapi.probes.Probes;
+import io.vertx.core.Future;
+import io.vertx.core.Vertx;
+import io.vertx.core.http.HttpServerRequest;
+import io.vertx.ext.auth.User;
+import java.net.InetAddress;
+import java.net.URI;
+import java.net.UnknownHostException;
+import java.nio.charset.StandardCharsets;
+import java.security.MessageDigest;
+import java.util.Base64;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.concurrent.Callable;
+import javax.net.ssl.SSLPeerUnverifiedException;
+import javax.net.ssl.SSLSession;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Checks unsafe requests in this order: origin, allowlist, client certificate, name and password.
+ *
+ * @param networks the allowlist's entries, resolved
+ */
+public record RequestAccess(RestConfig config, Networks networks) {
+
+    private static final Logger LOG = LoggerFactory.getLogger(RequestAccess.class);
+
+    private static final Answer DENIED = Answer.text(403, "Access is denied");
+
+    /** Whether members count as allowed. */
+    enum Members {
+        AS_CONFIGURED,
+        /** For {@code POST /failsafe}: etcd may be down, so the list of members isn't reliable. */
+        NEVER
+    }
+
+    /** Checks everything but the password, and returns the refusal, if any. */
+    Future<Optional<Answer>> check(
+            Vertx vertx, HttpServerRequest request, Members members, Probes probes) {
+        Optional<Answer> foreign = Origins.check(request, config);
+        if (foreign.isPresent()) {
+            return Future.succeededFuture(foreign);
+        }
+        boolean withMembers =
+                members == Members.AS_CONFIGURED && config.allowlist().includeMembers();
+        if (config.allowlist().entries().isEmpty() && !withMembers) {
+            return Future.succeededFuture(certificateRefusal(request));
+        }
+        InetAddress client =
+                InetAddress.ofLiteral(withoutZone(request.remoteAddress().hostAddress()));
+        if (networks.contains(client)) {
+            return Future.succeededFuture(certificateRefusal(request));
+        }
+        if (!withMembers) {
+            return Future.succeededFuture(Optional.of(DENIED));
+        }
+        List<String> hosts = memberHosts(probes);
+        return vertx.executeBlocking(anyResolvesTo(hosts, client))
+                .map(known ->
+                        Boolean.TRUE.equals(known)
+                                ? certificateRefusal(request)
+                                : Optional.of(DENIED));
+    }
+
+    private static Callable<Boolean> anyResolvesTo(List<String> hosts, InetAddress client) {
+        return () -> {
+            for (String host : hosts) {
+                try {
+                    if (new Networks(Networks.hosts(host)).contains(client)) {
+                        return true;
+                    }
+                } catch (UnknownHostException e) {
+                    LOG.atDebug()
+                            .addKeyValue("host", host)
+                            .addKeyValue("error", e.getMessage())
+                            .log(
+                                    "a member is left out of the allowlist because its host name"
+                                            + " can't be resolved");
+                }
+            }
+            return false;
+        };
+    }
+
+    private static List<String> memberHosts(Probes probes) {
+        return probes.allMembers()
+                .flatMap(member -> member.addresses().apiUrl().stream())
+                .flatMap(url -> host(url).stream())
+                .distinct()
+                .toList();
+    }
+
+    /** {@link URI#getHost} can't be used because it rejects host names with an underscore. */
+    public static Optional<String> host(String url) {
+        try {
+            return Optional.ofNullable(URI.create(url).getRawAuthority())
+                    .map(authority -> authority.substring(authority.indexOf('@') + 1))
+                    .map(Origins::withoutPort)
+                    .filter(host -> !host.isEmpty());
+        } catch (IllegalArgumentException e) {
+            return Optional.empty();
+        }
+    }
+
+    private static String withoutZone(String address) {
+        int zone = address.indexOf('%');
+        return zone < 0 ? address : address.substring(0, zone);
+    }
+
+    private Optional<Answer> certificateRefusal(HttpServerRequest request) {
+        boolean wantsCertificate =
+                config.tls()
+                        .filter(tls -> tls.verifyClient() != RestConfig.VerifyClient.NONE)
+                        .isPresent();
+        if (wantsCertificate && !showedCertificate(request.sslSession())) {
+            return Optional.of(Answer.text(403, "client certificate required"));
+        }
+        return Optional.empty();
+    }
+
+    /**
+     * Checks name and password. Vert.x Web's {@code BasicAuthHandler} isn't used because its
+     * answers to malformed headers differ from Patroni's, and it always opens the browser's login
+     * dialog.
+     */
+    Future<User> authenticate(HttpServerRequest request) {
+        Optional<RestConfig.Credentials> expected = config.authentication();
+        Optional<Answer> refusal = expected.flatMap(given -> passwordRefusal(given, request));
+        if (refusal.isPresent()) {
+            return Future.failedFuture(new Refusal(refusal.get()));
+        }
+        String name = expected.map(RestConfig.Credentials::username).orElse("");
+        return Future.succeededFuture(User.fromName(name));
+    }
+
+    private static boolean showedCertificate(@Nullable SSLSession session) {
+        try {
+            return session != null && session.getPeerCertificates().length > 0;
+        } catch (SSLPeerUnverifiedException e) {
+            return false;
+        }
+    }
+
+    /** Compares in constant time, so that the response time reveals nothing about the password. */
+    private static Optional<Answer> passwordRefusal(
+            RestConfig.Credentials expected, HttpServerRequest request) {
+        String header = request.getHeader("Authorization");
+        if (header == null) {
+            return Optional.of(unauthorized("no auth header received", request));
+        }
+        byte[] right =
+                Base64.getEncoder()
+                        .encode(
+                                (expected.username() + ":" + expected.password())
+                                        .getBytes(StandardCharsets.UTF_8));
+        boolean basic = header.startsWith("Basic ");
+        byte[] given = header.substring(basic ? 6 : 0).getBytes(StandardCharsets.UTF_8);
+        return MessageDigest.isEqual(right, given) && basic
+                ? Optional.empty()
+                : Optional.of(unauthorized("not authenticated", request));
+    }
+
+    /**
+     * The dashboard has its own login form. With the scheme Basic the browser would show a second
+     * one, and would remember the password for the next person.
+     */
+    private static Answer unauthorized(String text, HttpServerRequest request) {
+        String scheme = Origins.fromDashboard(request) ? "Kumki-Form" : "Basic";
+        return Answer.text(401, text, Map.of("WWW-Authenticate", scheme + " realm=\"Patroni\""));
+    }
+}
