@@ -5,9 +5,9 @@ import io.kumki.agent.config.PostgresConfig.Credentials;
 import io.kumki.agent.postgres.process.Heartbeat;
 import io.kumki.agent.postgres.sql.ConnInfo;
 import io.kumki.agent.postgres.sql.PgConnections;
-import io.kumki.agent.postgres.sql.RoleSql;
 import io.kumki.common.background.Background;
 import io.kumki.common.background.PeriodicWork;
+import io.kumki.common.sql.Sql;
 import io.kumki.dcs.cluster.ApplicationNames;
 import io.kumki.dcs.cluster.MemberName;
 import io.kumki.dcs.cluster.SlotNames;
@@ -131,7 +131,7 @@ final class NameAtRemote {
                 PgConnections.openReplication(
                         target(config, remote, host, config.replication()), STATEMENT_LIMIT)) {
             String awaited =
-                    PgConnections.rows(connection, "SHOW synchronous_standby_names")
+                    Sql.textRows(connection, "SHOW synchronous_standby_names")
                             .getFirst()
                             .getFirst()
                             .orElse("");
@@ -147,8 +147,7 @@ final class NameAtRemote {
             remote.slot().ifPresent(slots::remove);
             boolean readsSlots = connection.getMetaData().getDatabaseMajorVersion() >= READS_SLOTS;
             for (String slot : readsSlots ? slots : Set.<String>of()) {
-                if (PgConnections.rows(
-                                connection, "READ_REPLICATION_SLOT " + RoleSql.identifier(slot))
+                if (Sql.textRows(connection, "READ_REPLICATION_SLOT " + Sql.identifier(slot))
                         .getFirst()
                         .getFirst()
                         .isPresent()) {
@@ -179,9 +178,9 @@ final class NameAtRemote {
                 """
                         .formatted(
                                 String.join(",", slots),
-                                RoleSql.literal(ApplicationNames.of(config.memberName())));
+                                Sql.literal(ApplicationNames.of(config.memberName())));
         try (Connection connection = PgConnections.open(target, STATEMENT_LIMIT)) {
-            return !PgConnections.rows(connection, sql).isEmpty();
+            return Sql.exists(connection, sql);
         } catch (SQLException e) {
             if (Heartbeat.broken(e) && !"08004".equals(e.getSQLState())) {
                 throw e;

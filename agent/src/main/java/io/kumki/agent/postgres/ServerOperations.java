@@ -41,6 +41,7 @@ import io.kumki.agent.postgres.slots.SlotCopy;
 import io.kumki.agent.postgres.slots.SlotReconciler;
 import io.kumki.agent.postgres.sql.PgConnections;
 import io.kumki.agent.time.Deadline;
+import io.kumki.common.sql.Sql;
 import io.kumki.dcs.cluster.MemberName;
 import io.kumki.ha.model.ClonePurpose;
 import io.kumki.ha.model.Durations;
@@ -52,7 +53,6 @@ import java.io.IOException;
 import java.nio.file.Path;
 import java.sql.Connection;
 import java.sql.SQLException;
-import java.sql.Statement;
 import java.time.Duration;
 import java.time.InstantSource;
 import java.util.List;
@@ -489,11 +489,10 @@ final class ServerOperations {
 
     OperationResult resumeReplay() {
         try (Connection connection =
-                        PgConnections.open(
-                                PgConnections.Target.local(installation.config(), "replay"),
-                                STATEMENT_LIMIT);
-                Statement statement = connection.createStatement()) {
-            statement.execute("SELECT pg_catalog.pg_wal_replay_resume()");
+                PgConnections.open(
+                        PgConnections.Target.local(installation.config(), "replay"),
+                        STATEMENT_LIMIT)) {
+            Sql.execute(connection, "SELECT pg_catalog.pg_wal_replay_resume()");
             return new OperationResult.Done("replay resumed");
         } catch (SQLException e) {
             return new OperationResult.Failed("replay can't be resumed: " + e.getMessage());
@@ -502,11 +501,10 @@ final class ServerOperations {
 
     OperationResult checkpoint() {
         try (Connection connection =
-                        PgConnections.open(
-                                PgConnections.Target.local(installation.config(), "checkpoint"),
-                                Duration.ZERO);
-                Statement statement = connection.createStatement()) {
-            statement.execute("CHECKPOINT");
+                PgConnections.open(
+                        PgConnections.Target.local(installation.config(), "checkpoint"),
+                        Duration.ZERO)) {
+            Sql.execute(connection, "CHECKPOINT");
             return new OperationResult.Done("checkpoint complete");
         } catch (SQLException e) {
             return new OperationResult.Failed("CHECKPOINT failed: " + e.getMessage());

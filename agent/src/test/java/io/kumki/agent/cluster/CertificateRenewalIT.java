@@ -3,7 +3,7 @@ package io.kumki.agent.cluster;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.kumki.agent.postgres.TestKeys;
-import io.kumki.agent.postgres.sql.PgConnections;
+import io.kumki.common.sql.Sql;
 import io.kumki.common.tls.ServedChain;
 import io.kumki.dcs.FreePort;
 import java.io.IOException;
@@ -68,8 +68,8 @@ class CertificateRenewalIT {
                         .singleElement()
                         .asString()
                         .endsWith(" 0.0");
-                assertThat(PgConnections.rows(direct, "SHOW ssl"))
-                        .isEqualTo(PgConnections.rows(pooled, "SELECT 'on'"));
+                assertThat(Sql.textRows(direct, "SHOW ssl"))
+                        .isEqualTo(Sql.textRows(pooled, "SELECT 'on'"));
             }
             assertThat(node.logText()).doesNotContain("REST API reopened");
         }

@@ -3,8 +3,8 @@ package io.kumki.agent.cluster;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.kumki.agent.postgres.InstalledPostgres;
-import io.kumki.agent.postgres.sql.PgConnections;
 import io.kumki.common.sql.SessionSettings;
+import io.kumki.common.sql.Sql;
 import java.io.IOException;
 import java.io.InputStream;
 import java.net.URLEncoder;
@@ -125,7 +125,7 @@ final class LivedIn {
             throws SQLException {
         SortedMap<String, String> pairs = new TreeMap<>();
         try (Connection connection = connect(primary, database)) {
-            PgConnections.rows(connection, "SELECT * FROM public.fingerprint()")
+            Sql.textRows(connection, "SELECT * FROM public.fingerprint()")
                     .forEach(row -> pairs.put(row.get(0).orElseThrow(), row.get(1).orElse("")));
         }
         return pairs;

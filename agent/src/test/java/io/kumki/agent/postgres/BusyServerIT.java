@@ -7,6 +7,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.kumki.agent.config.PostgresConfig;
 import io.kumki.agent.postgres.sql.PgConnections;
+import io.kumki.common.sql.Sql;
 import io.kumki.ha.model.LocalServer;
 import io.kumki.ha.model.Stall;
 import java.io.IOException;
@@ -85,7 +86,7 @@ class BusyServerIT {
             String mapped =
                     "SELECT DISTINCT (regexp_matches(pg_read_file('/proc/self/maps'), '/dev/shm/PostgreSQL[.0-9]*', 'g'))[1]";
             try (Connection connection = pg.connect()) {
-                for (List<Optional<String>> file : PgConnections.rows(connection, mapped)) {
+                for (List<Optional<String>> file : Sql.textRows(connection, mapped)) {
                     Files.delete(Path.of(file.getFirst().orElseThrow()));
                 }
             }

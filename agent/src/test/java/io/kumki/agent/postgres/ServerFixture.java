@@ -9,6 +9,7 @@ import io.kumki.agent.postgres.programs.Cancellation;
 import io.kumki.agent.postgres.programs.OperationResult;
 import io.kumki.agent.postgres.sql.PgConnections;
 import io.kumki.agent.time.Deadline;
+import io.kumki.common.sql.Sql;
 import io.kumki.dcs.FreePort;
 import io.kumki.dcs.TimeLimit;
 import io.kumki.dcs.cluster.MemberName;
@@ -286,7 +287,7 @@ public final class ServerFixture implements AutoCloseable {
 
     public String query(String sql) {
         try (Connection connection = connect()) {
-            return PgConnections.rows(connection, sql).getFirst().getFirst().orElse("");
+            return Sql.textRows(connection, sql).getFirst().getFirst().orElse("");
         } catch (SQLException e) {
             throw new AssertionError(e);
         }

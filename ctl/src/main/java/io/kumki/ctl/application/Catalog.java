@@ -4,10 +4,8 @@ import io.kumki.common.sql.SessionSettings;
 import io.kumki.common.sql.Sql;
 import io.kumki.ctl.console.CtlException;
 import io.kumki.ctl.setup.Clients;
-import io.kumki.ctl.setup.Template;
 import java.sql.Connection;
 import java.sql.SQLException;
-import java.sql.Statement;
 import java.util.Optional;
 import org.postgresql.util.PasswordUtil;
 
@@ -53,17 +51,19 @@ record Catalog(Connection primary, Clients application, Home home) {
     /** Creates what is missing. */
     void create() throws SQLException {
         if (roleComment().isEmpty()) {
-            execute(
+            Sql.execute(
+                    primary,
                     "BEGIN; CREATE ROLE %1$s LOGIN; COMMENT ON ROLE %1$s IS %2$s; COMMIT"
-                            .formatted(quoted(application.role()), Template.quoted(COMMENT)));
+                            .formatted(Sql.identifier(application.role()), Sql.literal(COMMENT)));
         }
         if (owner().isEmpty()) {
-            String role = quoted(application.role());
-            execute(
+            String role = Sql.identifier(application.role());
+            Sql.execute(
+                    primary,
                     switch (home) {
                         case DATABASE ->
                                 "CREATE DATABASE %s OWNER %s"
-                                        .formatted(quoted(application.database()), role);
+                                        .formatted(Sql.identifier(application.database()), role);
                         case SCHEMA -> "CREATE SCHEMA %1$s AUTHORIZATION %1$s".formatted(role);
                     });
         }
@@ -79,13 +79,14 @@ record Catalog(Connection primary, Clients application, Home home) {
 
     /** The server gets only the hash. */
     void setPassword(String password) throws SQLException {
-        execute(SessionSettings.NO_LOGGING);
-        execute("SET citus.enable_alter_role_propagation = off");
-        execute(
+        Sql.execute(primary, SessionSettings.NO_LOGGING);
+        Sql.execute(primary, "SET citus.enable_alter_role_propagation = off");
+        Sql.execute(
+                primary,
                 "ALTER ROLE %s PASSWORD %s"
                         .formatted(
-                                quoted(application.role()),
-                                Template.quoted(
+                                Sql.identifier(application.role()),
+                                Sql.literal(
                                         PasswordUtil.encodeScramSha256(password.toCharArray()))));
     }
 
@@ -109,16 +110,5 @@ record Catalog(Connection primary, Clients application, Home home) {
                 primary,
                 "SELECT pg_get_userbyid(datdba) FROM pg_database WHERE datname = ?",
                 application.database());
-    }
-
-    /** For SQL and for {@code pg_hba.conf}. {@link Clients} allows no quote in a name. */
-    static String quoted(String name) {
-        return '"' + name + '"';
-    }
-
-    private void execute(String sql) throws SQLException {
-        try (Statement statement = primary.createStatement()) {
-            statement.execute(sql);
-        }
     }
 }

@@ -100,8 +100,8 @@ public record NewApplication(
                 .map(network ->
                         "hostssl %s %s %s scram-sha-256"
                                 .formatted(
-                                        Catalog.quoted(application.database()),
-                                        Catalog.quoted(application.role()),
+                                        Sql.identifier(application.database()),
+                                        Sql.identifier(application.role()),
                                         network))
                 .toList();
     }

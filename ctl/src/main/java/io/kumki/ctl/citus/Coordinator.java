@@ -8,7 +8,6 @@ import io.kumki.dcs.cluster.Member;
 import io.kumki.dcs.cluster.MemberName;
 import java.sql.Connection;
 import java.sql.SQLException;
-import java.sql.Statement;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
@@ -129,9 +128,8 @@ final class Coordinator implements AutoCloseable {
 
     /** For a statement without a result. */
     void execute(String sql) {
-        try (Statement statement = connection.createStatement()) {
-            statement.setEscapeProcessing(false);
-            statement.execute(sql);
+        try {
+            Sql.execute(connection, sql);
         } catch (SQLException e) {
             throw failed(e);
         }

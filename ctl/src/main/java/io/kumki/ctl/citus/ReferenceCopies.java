@@ -3,7 +3,6 @@ package io.kumki.ctl.citus;
 import io.kumki.common.sql.Sql;
 import java.sql.Connection;
 import java.sql.SQLException;
-import java.sql.Statement;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
@@ -41,8 +40,8 @@ record ReferenceCopies(Connection good, Connection stale, int staleGroup) {
 
     /** Returns the tables that differed. After a failure, the caller closes both connections. */
     List<String> repair() throws SQLException {
-        execute(good, SESSION);
-        execute(stale, SESSION);
+        Sql.execute(good, SESSION);
+        Sql.execute(stale, SESSION);
         List<String> copied = new ArrayList<>();
         for (Table table :
                 Sql.rows(
@@ -51,18 +50,18 @@ record ReferenceCopies(Connection good, Connection stale, int staleGroup) {
                         TABLES,
                         staleGroup)) {
             // Citus takes the first lock on all nodes. The second one waits for prepared writes
-            execute(
+            Sql.execute(
                     good,
                     "BEGIN; LOCK %s IN SHARE MODE; LOCK %s IN SHARE MODE"
                             .formatted(table.name(), table.shard()));
-            execute(stale, "BEGIN; LOCK " + table.shard() + " IN EXCLUSIVE MODE");
+            Sql.execute(stale, "BEGIN; LOCK " + table.shard() + " IN EXCLUSIVE MODE");
             if (!digest(good, table).equals(digest(stale, table))) {
-                execute(stale, "DELETE FROM ONLY " + table.shard());
+                Sql.execute(stale, "DELETE FROM ONLY " + table.shard());
                 copy(table);
                 copied.add(table.name());
             }
-            execute(stale, "COMMIT");
-            execute(good, "COMMIT");
+            Sql.execute(stale, "COMMIT");
+            Sql.execute(good, "COMMIT");
         }
         return copied;
     }
@@ -88,11 +87,5 @@ record ReferenceCopies(Connection good, Connection stale, int staleGroup) {
             to.writeToCopy(row, 0, row.length);
         }
         to.endCopy();
-    }
-
-    private static void execute(Connection node, String sql) throws SQLException {
-        try (Statement statement = node.createStatement()) {
-            statement.execute(sql);
-        }
     }
 }

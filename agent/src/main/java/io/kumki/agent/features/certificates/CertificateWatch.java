@@ -7,6 +7,7 @@ import io.kumki.agent.postgres.sql.PgConnections;
 import io.kumki.agent.time.Deadline;
 import io.kumki.common.background.Background;
 import io.kumki.common.background.PeriodicWork;
+import io.kumki.common.sql.Sql;
 import io.kumki.common.tls.CertificateReport;
 import io.kumki.common.tls.CertificateUse;
 import io.kumki.common.tls.ServedChain;
@@ -179,7 +180,7 @@ public final class CertificateWatch implements Companion {
                             PgConnections.Target.local(config, "certificates"),
                             CertificateSurvey.LIMIT)) {
                 parameters =
-                        PgConnections.rows(
+                        Sql.textRows(
                                         connection,
                                         "SELECT name, setting FROM pg_settings WHERE name LIKE 'ssl%'")
                                 .stream()

@@ -5,13 +5,13 @@ import io.kumki.agent.config.PostgresConfig.Credentials;
 import io.kumki.agent.postgres.sql.ConnInfo;
 import io.kumki.agent.postgres.sql.PgConnections;
 import io.kumki.agent.postgres.sql.RoleSql;
+import io.kumki.common.sql.Sql;
 import java.sql.Connection;
-import java.sql.ResultSet;
 import java.sql.SQLException;
-import java.sql.Statement;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.TreeMap;
 import java.util.function.Supplier;
 
@@ -82,29 +82,29 @@ final class CitusDatabase {
     /** Creates the database, the extension, and the superuser's credentials for other nodes. */
     void create(int group) throws SQLException {
         try (Connection connection =
-                        PgConnections.openPatiently(
-                                local().to(config.get().listen().database()), Duration.ZERO);
-                Statement statement = connection.createStatement()) {
-            statement.execute("CREATE DATABASE " + RoleSql.identifier(name));
+                PgConnections.openPatiently(
+                        local().to(config.get().listen().database()), Duration.ZERO)) {
+            Sql.execute(connection, "CREATE DATABASE " + Sql.identifier(name));
         } catch (SQLException e) {
             if (!DUPLICATE_DATABASE.equals(e.getSQLState())) {
                 throw e;
             }
         }
-        try (Connection connection = connect(Duration.ZERO);
-                Statement statement = connection.createStatement()) {
-            statement.execute("CREATE EXTENSION IF NOT EXISTS citus");
+        try (Connection connection = connect(Duration.ZERO)) {
+            Sql.execute(connection, "CREATE EXTENSION IF NOT EXISTS citus");
             String authinfo = authinfo(config.get().superuser());
             if (!authinfo.isEmpty()) {
                 RoleSql.silence(connection);
-                statement.execute(
+                Sql.execute(
+                        connection,
                         "INSERT INTO pg_dist_authinfo VALUES (0, current_user, "
-                                + RoleSql.literal(authinfo)
+                                + Sql.literal(authinfo)
                                 + ") ON CONFLICT DO NOTHING");
             }
             if (group == CitusNode.COORDINATOR) {
                 PostgresConfig.Listen listen = config.get().listen();
-                statement.execute(
+                Sql.execute(
+                        connection,
                         NodeTable.sql(
                                 new NodeChange.Add(
                                         group,
@@ -131,23 +131,25 @@ final class CitusDatabase {
 
     private static ServerReport ask(PgConnections.Target target) {
         try (Connection connection = PgConnections.open(target, REPORT_LIMIT)) {
-            var version =
-                    PgConnections.rows(
+            Optional<String> version =
+                    Sql.value(
                             connection,
                             "SELECT extversion FROM pg_extension WHERE extname = 'citus'");
             if (version.isEmpty()) {
                 return new ServerReport.NoExtension();
             }
-            try (Statement statement = connection.createStatement();
-                    ResultSet data = statement.executeQuery(DATA)) {
-                return data.next()
-                        ? new ServerReport.Citus(
-                                version.getFirst().getFirst().orElse(""),
-                                data.getInt(1),
-                                data.getLong(2),
-                                data.getBoolean(3))
-                        : new ServerReport.NoAnswer("pg_dist_local_group is empty");
-            }
+            return Sql.<ServerReport>rows(
+                            connection,
+                            row ->
+                                    new ServerReport.Citus(
+                                            version.get(),
+                                            row.getInt(1),
+                                            row.getLong(2),
+                                            row.getBoolean(3)),
+                            DATA)
+                    .stream()
+                    .findFirst()
+                    .orElse(new ServerReport.NoAnswer("pg_dist_local_group is empty"));
         } catch (SQLException e) {
             String state = String.valueOf(e.getSQLState());
             if (state.equals(UNKNOWN_DATABASE)) {

@@ -3,11 +3,9 @@ package io.kumki.agent.features.citus;
 import io.kumki.agent.config.CitusSettings;
 import io.kumki.agent.config.PostgresConfig;
 import io.kumki.agent.postgres.sql.PgConnections;
-import io.kumki.agent.postgres.sql.RoleSql;
 import io.kumki.common.sql.Sql;
 import java.sql.Connection;
 import java.sql.SQLException;
-import java.sql.Statement;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -81,9 +79,8 @@ public final class CitusProbes {
      * superuser.
      */
     public List<String> refusedRoles() throws SQLException {
-        try (Connection connection = connect();
-                Statement statement = connection.createStatement()) {
-            List<String> roles = Sql.rows(connection, row -> row.getString(1), ROLES, MOST_ROLES);
+        try (Connection connection = connect()) {
+            List<String> roles = Sql.column(connection, ROLES, MOST_ROLES);
             if (roles.isEmpty()
                     || Sql.value(connection, "SELECT to_regproc('citus_check_connection_to_node')")
                             .isEmpty()) {
@@ -91,9 +88,9 @@ public final class CitusProbes {
             }
             List<String> refused = new ArrayList<>();
             for (String role : roles) {
-                statement.execute("SET ROLE " + RoleSql.identifier(role));
+                Sql.execute(connection, "SET ROLE " + Sql.identifier(role));
                 List<Integer> groups = refusing(connection);
-                statement.execute("RESET ROLE");
+                Sql.execute(connection, "RESET ROLE");
                 if (!groups.isEmpty() && !refusing(connection).containsAll(groups)) {
                     refused.add(role);
                 }
@@ -108,8 +105,9 @@ public final class CitusProbes {
 
     private Connection connect() throws SQLException {
         Connection connection = PgConnections.open(database.local(), LIMIT);
-        try (Statement statement = connection.createStatement()) {
-            statement.execute(
+        try {
+            Sql.execute(
+                    connection,
                     "SET jit = off; SET citus.node_connection_timeout = '5s'; SET citus.max_cached_conns_per_worker = 0");
             return connection;
         } catch (SQLException e) {

@@ -1,7 +1,6 @@
 package io.kumki.agent.features.citus;
 
 import io.kumki.agent.postgres.sql.PgConnections;
-import io.kumki.agent.postgres.sql.RoleSql;
 import io.kumki.agent.time.Deadline;
 import io.kumki.common.sql.Sql;
 import java.sql.Connection;
@@ -116,24 +115,20 @@ final class NodeTable implements AutoCloseable {
     }
 
     static List<NodeRow> rows(Connection coordinator) throws SQLException {
-        List<NodeRow> rows = new ArrayList<>();
-        try (Statement statement = coordinator.createStatement();
-                ResultSet row = statement.executeQuery(ROWS)) {
-            while (row.next()) {
-                NodeRow.Metadata copy =
-                        row.getBoolean(7) ? NodeRow.Metadata.CURRENT : NodeRow.Metadata.BEHIND;
-                rows.add(
-                        new NodeRow(
-                                row.getInt(1),
-                                row.getInt(2),
-                                new NodeAddress(row.getString(3), row.getInt(4)),
-                                row.getBoolean(5) ? NodeRow.Role.PRIMARY : NodeRow.Role.SECONDARY,
-                                row.getBoolean(6) ? copy : NodeRow.Metadata.NONE,
-                                row.getLong(8),
-                                row.getBoolean(9)));
-            }
-        }
-        return rows;
+        return Sql.rows(coordinator, NodeTable::nodeRow, ROWS);
+    }
+
+    private static NodeRow nodeRow(ResultSet row) throws SQLException {
+        NodeRow.Metadata copy =
+                row.getBoolean(7) ? NodeRow.Metadata.CURRENT : NodeRow.Metadata.BEHIND;
+        return new NodeRow(
+                row.getInt(1),
+                row.getInt(2),
+                new NodeAddress(row.getString(3), row.getInt(4)),
+                row.getBoolean(5) ? NodeRow.Role.PRIMARY : NodeRow.Role.SECONDARY,
+                row.getBoolean(6) ? copy : NodeRow.Metadata.NONE,
+                row.getLong(8),
+                row.getBoolean(9));
     }
 
     /**
@@ -187,20 +182,18 @@ final class NodeTable implements AutoCloseable {
             throws SQLException {
         begin(idleLimit, firstLimit);
         List<String> tables =
-                PgConnections.rows(
-                                connection(), TABLES_OF_GROUP.replace("?", Integer.toString(group)))
-                        .stream()
-                        .flatMap(row -> row.getFirst().stream())
-                        .toList();
+                Sql.column(connection(), TABLES_OF_GROUP.replace("?", Integer.toString(group)));
         if (tables.isEmpty()) {
             return;
         }
         // a lock that Citus also took on the workers would fail the commit once one of them stops
-        execute("SET LOCAL citus.enable_ddl_propagation = off");
-        execute("LOCK " + tables.getFirst() + " IN ACCESS EXCLUSIVE MODE");
-        execute("SET LOCAL statement_timeout = " + BRIEF_WAIT.toMillis());
-        execute("LOCK " + String.join(", ", tables) + " IN ACCESS EXCLUSIVE MODE");
-        execute(
+        Sql.execute(connection(), "SET LOCAL citus.enable_ddl_propagation = off");
+        Sql.execute(connection(), "LOCK " + tables.getFirst() + " IN ACCESS EXCLUSIVE MODE");
+        Sql.execute(connection(), "SET LOCAL statement_timeout = " + BRIEF_WAIT.toMillis());
+        Sql.execute(
+                connection(), "LOCK " + String.join(", ", tables) + " IN ACCESS EXCLUSIVE MODE");
+        Sql.execute(
+                connection(),
                 "SET LOCAL statement_timeout = 0; SET LOCAL citus.enable_ddl_propagation = DEFAULT");
     }
 
@@ -214,7 +207,7 @@ final class NodeTable implements AutoCloseable {
                 Overdue.after(
                         cooldown, database, other -> Sessions.endBlockers(other, pid, ended))) {
             for (NodeChange move : moves) {
-                execute(sql(move));
+                Sql.execute(connection(), sql(move));
             }
         }
     }
@@ -222,17 +215,12 @@ final class NodeTable implements AutoCloseable {
     /** Continues the open transaction, if there is one. */
     private void begin(Duration idleLimit, Duration lockLimit) throws SQLException {
         connection().setAutoCommit(false);
-        execute(
+        Sql.execute(
+                connection(),
                 "SET LOCAL idle_in_transaction_session_timeout = "
                         + idleLimit.toMillis()
                         + "; SET LOCAL lock_timeout = "
                         + lockLimit.toMillis());
-    }
-
-    private void execute(String sql) throws SQLException {
-        try (Statement statement = connection().createStatement()) {
-            statement.execute(sql);
-        }
     }
 
     void commit() throws SQLException {
@@ -248,9 +236,9 @@ final class NodeTable implements AutoCloseable {
             connection().setAutoCommit(false);
             if (!(change instanceof NodeChange.Move)) {
                 // the workers commit this too, so a failover of the coordinator must not lose it
-                execute("SET LOCAL synchronous_commit = on");
+                Sql.execute(connection(), "SET LOCAL synchronous_commit = on");
             }
-            execute(sql(change));
+            Sql.execute(connection(), sql(change));
             commit();
         }
     }
@@ -273,10 +261,9 @@ final class NodeTable implements AutoCloseable {
      */
     List<Link> brokenLinks() throws SQLException {
         List<Link> broken = new ArrayList<>();
-        if (PgConnections.rows(
-                        connection(),
-                        "SELECT 1 FROM pg_proc WHERE proname = 'citus_check_cluster_node_health'")
-                .isEmpty()) {
+        if (!Sql.exists(
+                connection(),
+                "SELECT 1 FROM pg_proc WHERE proname = 'citus_check_cluster_node_health'")) {
             return broken;
         }
         try (var _ = routine(ROUTINE_LIMIT);
@@ -329,7 +316,7 @@ final class NodeTable implements AutoCloseable {
     }
 
     private static String sql(NodeAddress address) {
-        return RoleSql.literal(address.host()) + ", " + address.port();
+        return Sql.literal(address.host()) + ", " + address.port();
     }
 
     private Connection connection() throws SQLException {
@@ -338,9 +325,7 @@ final class NodeTable implements AutoCloseable {
 
             open = database.connect(Duration.ZERO);
             connection = open;
-            try (Statement statement = open.createStatement()) {
-                statement.execute(SESSION + "SET lock_timeout = " + ROUTINE_LOCK_LIMIT.toMillis());
-            }
+            Sql.execute(open, SESSION + "SET lock_timeout = " + ROUTINE_LOCK_LIMIT.toMillis());
         }
         return open;
     }

@@ -3,12 +3,10 @@ package io.kumki.agent.features.citus;
 import io.kumki.agent.config.CitusSettings;
 import io.kumki.agent.config.PostgresConfig;
 import io.kumki.agent.postgres.sql.PgConnections;
-import io.kumki.agent.postgres.sql.RoleSql;
 import io.kumki.common.sql.Sql;
 import java.io.IOException;
 import java.sql.Connection;
 import java.sql.SQLException;
-import java.sql.Statement;
 import java.time.Duration;
 import java.time.Instant;
 import java.time.InstantSource;
@@ -42,25 +40,26 @@ public record RestorePoints(CitusSettings settings, PostgresConfig postgres) {
     /** The row comes last, so that no point is listed that a group lacks. */
     public Instant create(InstantSource clock) throws SQLException {
         try (Connection own = connect(postgres.listen().database());
-                Statement list = own.createStatement();
-                Connection citus = connect(settings.database());
-                Statement all = citus.createStatement()) {
-            if (PgConnections.rows(own, EXISTS).isEmpty()) {
-                list.execute(
+                Connection citus = connect(settings.database())) {
+            if (!Sql.exists(own, EXISTS)) {
+                Sql.execute(
+                        own,
                         "SET citus.enable_ddl_propagation = off; CREATE SCHEMA kumki_backup; CREATE TABLE kumki_backup.restore_points (at timestamptz PRIMARY KEY, workers text NOT NULL)");
             }
             String workers = workers(citus);
             Instant point = clock.instant().truncatedTo(ChronoUnit.MILLIS);
             // commits across groups queue behind this lock
-            all.execute(
+            Sql.execute(
+                    citus,
                     "SET lock_timeout = '1s'; SELECT citus_create_restore_point('"
                             + name(point)
                             + "')");
-            list.execute(
+            Sql.execute(
+                    own,
                     "DELETE FROM kumki_backup.restore_points WHERE at < now() - interval '1 year'; INSERT INTO kumki_backup.restore_points VALUES ('"
                             + point
                             + "', "
-                            + RoleSql.literal(workers)
+                            + Sql.literal(workers)
                             + ")");
             return point;
         }
@@ -144,8 +143,8 @@ public record RestorePoints(CitusSettings settings, PostgresConfig postgres) {
             throws SQLException {
         SortedMap<Instant, String> points = new TreeMap<>();
         try (Connection own = PgConnections.openPatiently(server, LIMIT)) {
-            if (!PgConnections.rows(own, EXISTS).isEmpty()) {
-                PgConnections.rows(
+            if (Sql.exists(own, EXISTS)) {
+                Sql.textRows(
                                 own,
                                 "SELECT (extract(epoch FROM at) * 1000)::bigint, workers FROM kumki_backup.restore_points")
                         .forEach(row ->
@@ -159,7 +158,7 @@ public record RestorePoints(CitusSettings settings, PostgresConfig postgres) {
     }
 
     private static String workers(Connection citus) throws SQLException {
-        return PgConnections.rows(citus, GROUPS).getFirst().getFirst().orElse("{}");
+        return Sql.value(citus, GROUPS).orElse("{}");
     }
 
     private Connection connect(String database) throws SQLException {

@@ -3,9 +3,9 @@ package io.kumki.agent.features.citus;
 import io.kumki.agent.config.PostgresConfig;
 import io.kumki.agent.postgres.sql.PgConnections;
 import io.kumki.agent.postgres.sql.RoleSql;
+import io.kumki.common.sql.Sql;
 import java.sql.Connection;
 import java.sql.SQLException;
-import java.sql.Statement;
 import java.time.Duration;
 
 /**
@@ -25,18 +25,19 @@ public final class RestoredMetadata {
     public static void adapt(
             PgConnections.Target database, PostgresConfig.Credentials superuser, boolean clone)
             throws SQLException {
-        try (Connection connection = PgConnections.openPatiently(database, Duration.ofMinutes(1));
-                Statement statement = connection.createStatement()) {
+        try (Connection connection = PgConnections.openPatiently(database, Duration.ofMinutes(1))) {
             RoleSql.silence(connection);
             String authinfo = CitusDatabase.authinfo(superuser);
             if (!authinfo.isEmpty()) {
-                statement.execute(
+                Sql.execute(
+                        connection,
                         "DELETE FROM pg_dist_authinfo WHERE nodeid = 0 AND rolename = current_user; INSERT INTO pg_dist_authinfo VALUES (0, current_user, "
-                                + RoleSql.literal(authinfo)
+                                + Sql.literal(authinfo)
                                 + ")");
             }
             if (clone) {
-                statement.execute(
+                Sql.execute(
+                        connection,
                         "DELETE FROM pg_dist_poolinfo; DELETE FROM pg_dist_node WHERE noderole <> 'primary'; UPDATE pg_dist_node SET nodename = 'node-' || nodeid || '.invalid'");
             }
         }

@@ -66,9 +66,8 @@ final class Sessions {
      */
     static void endBlockers(Connection connection, int pid, Set<String> known) throws SQLException {
         List<String> ended =
-                Sql.rows(
+                Sql.column(
                         connection,
-                        row -> row.getString(1),
                         "SELECT pid, pg_terminate_backend(pid) FROM pg_stat_activity WHERE pid = ANY (pg_blocking_pids(?)) AND "
                                 + NOT_COMMITTING,
                         pid);

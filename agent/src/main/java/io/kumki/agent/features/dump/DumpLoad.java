@@ -4,7 +4,7 @@ import io.kumki.agent.postgres.files.KumkiFile;
 import io.kumki.agent.postgres.programs.Cancellation;
 import io.kumki.agent.postgres.programs.Programs;
 import io.kumki.agent.postgres.programs.RepeatedStep;
-import io.kumki.agent.postgres.sql.RoleSql;
+import io.kumki.common.sql.Sql;
 import io.kumki.ha.slots.LogicalSlots;
 import io.kumki.restapi.DumpControl;
 import java.io.IOException;
@@ -13,7 +13,6 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.sql.Connection;
 import java.sql.SQLException;
-import java.sql.Statement;
 import java.time.Instant;
 import java.time.ZoneOffset;
 import java.time.format.DateTimeFormatter;
@@ -179,8 +178,7 @@ record DumpLoad(
                 DumpServer.column(
                                 connection,
                                 "SELECT "
-                                        + RoleSql.literal(
-                                                REPLACED + TIME.format(now) + "_" + database)
+                                        + Sql.literal(REPLACED + TIME.format(now) + "_" + database)
                                         + "::name")
                         .getFirst();
         try (RepeatedStep _ =
@@ -212,11 +210,11 @@ record DumpLoad(
             throw new IOException("the load was cancelled");
         }
         try (Connection connection = primary.connect()) {
-            execute(
+            Sql.execute(
                     connection,
                     "RESET synchronous_commit"); // waits for standbys like a user's commit
             connection.setAutoCommit(false);
-            execute(connection, renames);
+            Sql.execute(connection, renames);
             try {
                 connection.commit();
             } catch (SQLException e) {
@@ -231,10 +229,7 @@ record DumpLoad(
     }
 
     private static String rename(String from, String to) {
-        return "ALTER DATABASE "
-                + RoleSql.identifier(from)
-                + " RENAME TO "
-                + RoleSql.identifier(to);
+        return "ALTER DATABASE " + Sql.identifier(from) + " RENAME TO " + Sql.identifier(to);
     }
 
     private void cleanUp(Connection connection) {
@@ -256,9 +251,9 @@ record DumpLoad(
                             connection,
                             "SELECT datistemplate FROM pg_database WHERE oid = " + oid.get())
                     .contains("t")) {
-                execute(connection, "ALTER DATABASE " + UNFINISHED + " IS_TEMPLATE false");
+                Sql.execute(connection, "ALTER DATABASE " + UNFINISHED + " IS_TEMPLATE false");
             }
-            execute(connection, "DROP DATABASE " + UNFINISHED);
+            Sql.execute(connection, "DROP DATABASE " + UNFINISHED);
         }
     }
 
@@ -271,10 +266,10 @@ record DumpLoad(
                 DumpServer.column(
                         connection, "SELECT subname FROM pg_subscription WHERE subdbid = " + oid)) {
             try (Connection inside = primary.in(UNFINISHED).connect()) {
-                String subscription = "SUBSCRIPTION " + RoleSql.identifier(name);
-                execute(inside, "ALTER " + subscription + " DISABLE");
-                execute(inside, "ALTER " + subscription + " SET (slot_name = NONE)");
-                execute(inside, "DROP " + subscription);
+                String subscription = "SUBSCRIPTION " + Sql.identifier(name);
+                Sql.execute(inside, "ALTER " + subscription + " DISABLE");
+                Sql.execute(inside, "ALTER " + subscription + " SET (slot_name = NONE)");
+                Sql.execute(inside, "DROP " + subscription);
             }
         }
     }
@@ -283,7 +278,7 @@ record DumpLoad(
      * Also those in the new database, such as an extension's workers, until it has its final name.
      */
     private static void endSessions(Connection connection, String oid) throws SQLException {
-        execute(
+        Sql.execute(
                 connection,
                 "SELECT pg_terminate_backend(pid) FROM pg_stat_activity WHERE datid = "
                         + oid
@@ -295,15 +290,9 @@ record DumpLoad(
     private static Optional<String> oid(Connection connection, String name) throws SQLException {
         return DumpServer.column(
                         connection,
-                        "SELECT oid FROM pg_database WHERE datname = " + RoleSql.literal(name))
+                        "SELECT oid FROM pg_database WHERE datname = " + Sql.literal(name))
                 .stream()
                 .findFirst();
-    }
-
-    private static void execute(Connection connection, String sql) throws SQLException {
-        try (Statement statement = connection.createStatement()) {
-            statement.execute(sql);
-        }
     }
 
     void run(String program, String in, String... arguments) throws IOException {

@@ -10,6 +10,7 @@ import io.kumki.agent.postgres.sql.ConnInfo;
 import io.kumki.agent.postgres.sql.PgConnections;
 import io.kumki.agent.postgres.sql.PgPass;
 import io.kumki.common.sql.SessionSettings;
+import io.kumki.common.sql.Sql;
 import io.kumki.dcs.cluster.Member;
 import io.kumki.dcs.cluster.UrlPlace;
 import java.io.IOException;
@@ -64,9 +65,7 @@ record DumpServer(PostgresConfig config, PgConnections.Target target) {
     }
 
     static List<String> column(Connection connection, String sql) throws SQLException {
-        return PgConnections.rows(connection, sql).stream()
-                .flatMap(row -> row.getFirst().stream())
-                .toList();
+        return Sql.column(connection, sql);
     }
 
     ProgramCall call(String program, String... arguments) {

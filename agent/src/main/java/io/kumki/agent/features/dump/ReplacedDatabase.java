@@ -1,6 +1,6 @@
 package io.kumki.agent.features.dump;
 
-import io.kumki.agent.postgres.sql.RoleSql;
+import io.kumki.common.sql.Sql;
 import java.io.IOException;
 import java.sql.Connection;
 import java.sql.SQLException;
@@ -20,13 +20,13 @@ record ReplacedDatabase(String name, String oid) {
         if (!DumpServer.column(connection, row + " AND NOT datallowconn").isEmpty()) {
             throw new IOException(
                     "%s accepts no connections, so its owner, grants and settings can't be copied. Run ALTER DATABASE %s ALLOW_CONNECTIONS true, with CONNECTION LIMIT 0 to keep clients out, and repeat the load. %s"
-                            .formatted(name, RoleSql.identifier(name), withoutIt(name)));
+                            .formatted(name, Sql.identifier(name), withoutIt(name)));
         }
         List<String> prepared =
                 DumpServer.column(
                         connection,
                         "SELECT quote_literal(gid) FROM pg_prepared_xacts WHERE database = "
-                                + RoleSql.literal(name));
+                                + Sql.literal(name));
         if (!prepared.isEmpty()) {
             throw new IOException(
                     name
@@ -39,7 +39,7 @@ record ReplacedDatabase(String name, String oid) {
     /** The remedy for any database that can't be read, such as a damaged one. */
     static String withoutIt(String name) {
         return "To take those of the dump instead, first run ALTER DATABASE %s RENAME TO another name"
-                .formatted(RoleSql.identifier(name));
+                .formatted(Sql.identifier(name));
     }
 
     /** A sentence for the load's result; empty without slots. */

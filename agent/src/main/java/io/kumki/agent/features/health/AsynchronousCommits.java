@@ -35,7 +35,7 @@ final class AsynchronousCommits {
 
     /** On a primary in a synchronous mode. */
     static List<Finding> of(Connection connection) throws SQLException {
-        List<String> places = Sql.rows(connection, row -> row.getString(1), PLACES);
+        List<String> places = Sql.column(connection, PLACES);
         if (places.isEmpty()) {
             return List.of();
         }

@@ -190,6 +190,6 @@ final class DatabaseSurvey {
     }
 
     private static List<String> column(Connection connection, String sql) throws SQLException {
-        return Sql.rows(connection, row -> row.getString(1), sql);
+        return Sql.column(connection, sql);
     }
 }

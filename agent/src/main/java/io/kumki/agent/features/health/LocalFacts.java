@@ -32,7 +32,6 @@ import io.kumki.restapi.WatchdogMetrics;
 import io.kumki.restapi.documents.CitusDocument;
 import java.sql.Connection;
 import java.sql.SQLException;
-import java.sql.Statement;
 import java.time.Duration;
 import java.time.Instant;
 import java.time.InstantSource;
@@ -212,9 +211,7 @@ public final class LocalFacts {
 
     private ServerFacts ask(Connection connection, NodeConfig config, Answers answers)
             throws SQLException, InterruptedException {
-        try (Statement statement = connection.createStatement()) {
-            statement.execute("RESET synchronous_commit"); // to the value that clients get
-        }
+        Sql.execute(connection, "RESET synchronous_commit"); // to the value that clients get
         ServerFacts server = ServerFacts.read(connection);
         boolean primary = isPrimary(connection);
         ServerQuestions questions = answers.questions;

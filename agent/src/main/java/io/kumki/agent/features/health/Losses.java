@@ -36,8 +36,7 @@ final class Losses {
 
     static List<Finding> ofUnloggedTables(Connection primary, PostgresConfig config)
             throws SQLException {
-        List<String> databases =
-                Sql.rows(primary, row -> row.getString(1), UnloggedTables.DATABASES);
+        List<String> databases = Sql.column(primary, UnloggedTables.DATABASES);
         if (databases.isEmpty()) {
             return List.of();
         }

@@ -1,6 +1,5 @@
 package io.kumki.agent.features.health;
 
-import io.kumki.agent.postgres.sql.PgConnections;
 import io.kumki.agent.time.Deadline;
 import io.kumki.common.sql.Sql;
 import io.kumki.health.Finding;
@@ -88,15 +87,14 @@ final class WriteChecks {
     /** A long statement also waits for a moment at its commit, so this looks twice. */
     private static boolean commitsHang(Connection connection)
             throws SQLException, InterruptedException {
-        List<String> waiting = Sql.rows(connection, row -> row.getString(1), WAITING);
+        List<String> waiting = Sql.column(connection, WAITING);
         if (waiting.isEmpty()) {
             return false;
         }
-        List<Optional<String>> before = PgConnections.rows(connection, CONFIRMED).getFirst();
+        List<Optional<String>> before = Sql.textRows(connection, CONFIRMED).getFirst();
         Deadline.in(SECOND_LOOK).pause(SECOND_LOOK);
-        List<Optional<String>> after = PgConnections.rows(connection, CONFIRMED).getFirst();
-        return !Collections.disjoint(
-                        waiting, Sql.rows(connection, row -> row.getString(1), WAITING))
+        List<Optional<String>> after = Sql.textRows(connection, CONFIRMED).getFirst();
+        return !Collections.disjoint(waiting, Sql.column(connection, WAITING))
                 && (before.getFirst().equals(after.getFirst())
                         || before.getLast().equals(after.getLast()));
     }

@@ -1,5 +1,6 @@
 package io.kumki.agent.features.image;
 
+import io.kumki.common.sql.Sql;
 import io.kumki.config.schema.AllowlistEntries;
 import java.util.ArrayList;
 import java.util.List;
@@ -155,7 +156,7 @@ final class ImageAccessRules {
         String rewind = draft.text(REWIND + ".username").orElse(Identity.superuser(draft));
         return Stream.of(Identity.replicator(draft), rewind)
                 .distinct()
-                .map(ImageAccessRules::quoted)
+                .map(Sql::identifier)
                 .collect(Collectors.joining(","));
     }
 
@@ -165,15 +166,11 @@ final class ImageAccessRules {
         if (draft.at("postgresql.pg_ident") instanceof List<?> own) {
             lines.addAll(own);
         }
-        String user = quoted(System.getProperty("user.name"));
-        lines.add("kumki " + user + " " + quoted(Identity.superuser(draft)));
+        String user = Sql.identifier(System.getProperty("user.name"));
+        lines.add("kumki " + user + " " + Sql.identifier(Identity.superuser(draft)));
         lines.add("kumki " + user + " all"); // a keyword since PostgreSQL 16
         lines.add("kumki /^(.*)$ \\1");
         draft.set("postgresql.pg_ident", lines, Draft.IMAGE);
         draft.setDefault("postgresql.use_unix_socket", true);
-    }
-
-    private static String quoted(String name) {
-        return "\"" + name.replace("\"", "\"\"") + "\"";
     }
 }

@@ -6,6 +6,7 @@ import io.kumki.agent.postgres.files.AtomicFiles;
 import io.kumki.agent.postgres.files.KumkiFile;
 import io.kumki.agent.postgres.sql.PgConnections;
 import io.kumki.agent.postgres.sql.RoleSql;
+import io.kumki.common.sql.Sql;
 import io.kumki.dcs.cluster.ProcedureRun;
 import io.kumki.ha.model.Upstream;
 import io.kumki.ha.procedure.JobResult;
@@ -13,7 +14,6 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.sql.Connection;
 import java.sql.SQLException;
-import java.sql.Statement;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -97,13 +97,11 @@ record RotationJobs(PostgresConfig config) {
 
     /** The verifiers that this primary's agent has written; none if it hasn't. */
     static List<String> readOffer(Connection primary) throws SQLException {
-        return PgConnections.rows(
+        return Sql.value(
                         primary,
                         "SELECT encode(pg_read_binary_file('"
                                 + FILE
                                 + "', 0, 65536, true), 'escape')")
-                .getFirst()
-                .getFirst()
                 .orElse("")
                 .lines()
                 .toList();
@@ -128,21 +126,18 @@ record RotationJobs(PostgresConfig config) {
     /** Opens a transaction that isn't logged, and that Citus doesn't pass on. */
     static void begin(Connection connection) throws SQLException {
         RoleSql.silence(connection);
-        try (Statement statement = connection.createStatement()) {
-            statement.execute("SET citus.enable_ddl_propagation = off");
-        }
+        Sql.execute(connection, "SET citus.enable_ddl_propagation = off");
         connection.setAutoCommit(false);
     }
 
     static void setNext(Connection connection, Credentials role) throws SQLException {
         if (!Verifiers.hasNext(connection, role)) {
-            try (Statement statement = connection.createStatement()) {
-                statement.execute(
-                        "ALTER ROLE "
-                                + RoleSql.identifier(Verifiers.name(role))
-                                + " PASSWORD "
-                                + RoleSql.literal(Verifiers.ofNext(role)));
-            }
+            Sql.execute(
+                    connection,
+                    "ALTER ROLE "
+                            + Sql.identifier(Verifiers.name(role))
+                            + " PASSWORD "
+                            + Sql.literal(Verifiers.ofNext(role)));
         }
     }
 

@@ -1,11 +1,9 @@
 package io.kumki.agent.features.pooler;
 
-import io.kumki.agent.postgres.sql.PgConnections;
 import io.kumki.agent.postgres.sql.RoleSql;
 import io.kumki.common.sql.Sql;
 import java.sql.Connection;
 import java.sql.SQLException;
-import java.sql.Statement;
 import java.util.Optional;
 
 /** The function that gives PgBouncer a role's password hash, in its two places. Calls block. */
@@ -62,7 +60,7 @@ public enum LoginFunction {
     public void ensure(Connection connection, String database) throws SQLException {
         String namespace =
                 "pg_namespace n JOIN pg_roles r ON r.oid = n.nspowner WHERE nspname = "
-                        + RoleSql.literal(schema);
+                        + Sql.literal(schema);
         boolean hasSchema = exists(connection, namespace);
         if (hasSchema && !exists(connection, namespace + " AND rolsuper")) {
             throw new SQLException(
@@ -89,8 +87,8 @@ public enum LoginFunction {
                                 .formatted(
                                         schema,
                                         signature,
-                                        RoleSql.literal(BODY),
-                                        RoleSql.identifier(database)));
+                                        Sql.literal(BODY),
+                                        Sql.identifier(database)));
     }
 
     /** Lets the pooler's role read the catalogs that it needs, if PUBLIC has lost that right. */
@@ -116,7 +114,7 @@ public enum LoginFunction {
                 AND has_function_privilege('kumki_pooler', p.oid, 'EXECUTE') AND NOT has_function_privilege('public', p.oid, 'EXECUTE')
                 AND d.datname = current_database() AND a.grantee = 'kumki_pooler'::regrole
                 """
-                        .formatted(RoleSql.literal(signature), RoleSql.literal(BODY)));
+                        .formatted(Sql.literal(signature), Sql.literal(BODY)));
     }
 
     /**
@@ -129,18 +127,14 @@ public enum LoginFunction {
     }
 
     private static boolean exists(Connection connection, String from) throws SQLException {
-        return !PgConnections.rows(connection, "SELECT 1 FROM " + from).isEmpty();
+        return Sql.exists(connection, "SELECT 1 FROM " + from);
     }
 
     /** In one transaction. Each Citus group makes these objects itself. */
     static void change(Connection connection, String statements) throws SQLException {
         RoleSql.silence(connection);
-        try (Statement statement = connection.createStatement()) {
-            statement.setEscapeProcessing(false);
-            statement.execute(
-                    "BEGIN; SET LOCAL citus.enable_ddl_propagation = off; "
-                            + statements
-                            + "; COMMIT");
-        }
+        Sql.execute(
+                connection,
+                "BEGIN; SET LOCAL citus.enable_ddl_propagation = off; " + statements + "; COMMIT");
     }
 }

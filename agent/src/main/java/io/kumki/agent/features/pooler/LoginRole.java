@@ -3,6 +3,7 @@ package io.kumki.agent.features.pooler;
 import io.kumki.agent.config.PostgresConfig;
 import io.kumki.agent.postgres.sql.PgConnections;
 import io.kumki.agent.postgres.sql.RoleSql;
+import io.kumki.common.sql.Sql;
 import java.nio.charset.StandardCharsets;
 import java.security.MessageDigest;
 import java.security.NoSuchAlgorithmException;
@@ -70,7 +71,7 @@ final class LoginRole {
         boolean everywhere = !program.hasAuthDatabase() || LoginFunction.isEverywhere(connection);
         List<String> failures = new ArrayList<>();
         List<List<Optional<String>>> databases =
-                PgConnections.rows(
+                Sql.textRows(
                         connection,
                         "SELECT oid, datname FROM pg_database WHERE datallowconn AND datconnlimit <> -2 AND datname <> 'template0'"
                                 + (everywhere ? "" : " AND datname = current_database()"));
@@ -118,7 +119,7 @@ final class LoginRole {
                                     Arrays.copyOf(digest("salt of " + NAME), 16)));
         }
         List<List<Optional<String>>> stored =
-                PgConnections.rows(
+                Sql.textRows(
                         connection,
                         "SELECT rolpassword FROM pg_authid WHERE rolname = 'kumki_pooler'");
         if (stored.equals(List.of(List.of(verifier)))) {
@@ -135,7 +136,7 @@ final class LoginRole {
                 """
                         .formatted(
                                 stored.isEmpty() ? "CREATE" : "ALTER",
-                                RoleSql.literal(verifier.get())));
+                                Sql.literal(verifier.get())));
     }
 
     private static byte[] digest(String text) {

@@ -1,6 +1,6 @@
 package io.kumki.agent.features.pooler;
 
-import io.kumki.agent.postgres.sql.RoleSql;
+import io.kumki.common.sql.Sql;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.List;
@@ -60,8 +60,8 @@ record OldTransactions(AdminConsole admin, PoolerProcess process) {
                         .distinct()
                         .toList()) {
             process.setTimer(0, timerEndNanos);
-            admin.run("KILL " + RoleSql.identifier(database));
-            admin.run("RESUME " + RoleSql.identifier(database));
+            admin.run("KILL " + Sql.identifier(database));
+            admin.run("RESUME " + Sql.identifier(database));
             process.setTimer(0, endNanos);
             LOG.atWarn()
                     .addKeyValue("database", database)

@@ -2,10 +2,10 @@ package io.kumki.agent.features.pooler;
 
 import io.kumki.agent.config.PoolerSettings;
 import io.kumki.agent.postgres.files.AtomicFiles;
-import io.kumki.agent.postgres.sql.RoleSql;
 import io.kumki.agent.time.Deadline;
 import io.kumki.agent.time.LoopClock;
 import io.kumki.common.background.Background;
+import io.kumki.common.sql.Sql;
 import io.kumki.config.HostPort;
 import io.kumki.restapi.PoolerStatus;
 import io.kumki.restapi.PoolerStatus.Counts;
@@ -411,7 +411,7 @@ final class PoolerDriver {
                                 + directory);
             }
             if ("1".equals(database.get("paused"))) {
-                admin.run("RESUME " + RoleSql.identifier(name));
+                admin.run("RESUME " + Sql.identifier(name));
             }
         }
     }

@@ -1,9 +1,9 @@
 package io.kumki.agent.features.pooler;
 
 import io.kumki.agent.features.pooler.PooledLogin.Client;
-import io.kumki.agent.postgres.sql.RoleSql;
 import io.kumki.agent.time.LoopClock;
 import io.kumki.common.background.Background;
+import io.kumki.common.sql.Sql;
 import io.kumki.config.HostPort;
 import io.vertx.core.AsyncResult;
 import io.vertx.core.Future;
@@ -141,7 +141,7 @@ final class PoolerLoginCheck {
         requireOpen(taken.listen());
         try (AdminConsole session =
                 new AdminConsole(socket(taken), LoginRole.NAME, taken.database())) {
-            String lookUp = taken.authQuery().replace("$1", RoleSql.literal(LoginRole.NAME));
+            String lookUp = taken.authQuery().replace("$1", Sql.literal(LoginRole.NAME));
             List<Map<String, String>> rows =
                     session.run("the look-up of a role", "SELECT 1 FROM (" + lookUp + ") found");
             if (rows.isEmpty()) {

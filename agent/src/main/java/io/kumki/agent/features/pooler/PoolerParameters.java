@@ -3,8 +3,8 @@ package io.kumki.agent.features.pooler;
 import io.kumki.agent.config.PostgresConfig;
 import io.kumki.agent.postgres.programs.PgPrograms;
 import io.kumki.agent.postgres.rejoin.ServerSettings;
-import io.kumki.agent.postgres.sql.PgConnections;
 import io.kumki.agent.time.Deadline;
+import io.kumki.common.sql.Sql;
 import io.kumki.dcs.cluster.LenientValues;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -41,7 +41,7 @@ final class PoolerParameters {
     }
 
     void query(Connection connection) throws SQLException {
-        PgConnections.rows(
+        Sql.textRows(
                         connection,
                         "SELECT name, setting FROM pg_settings WHERE name IN ('hba_file', 'server_version_num') OR name LIKE 'ssl%'")
                 .forEach(row -> server.put(row.get(0).orElseThrow(), row.get(1).orElse("")));

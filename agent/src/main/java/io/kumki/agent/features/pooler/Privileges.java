@@ -2,7 +2,7 @@ package io.kumki.agent.features.pooler;
 
 import io.kumki.agent.config.PostgresConfig;
 import io.kumki.agent.postgres.sql.PgConnections;
-import io.kumki.agent.postgres.sql.RoleSql;
+import io.kumki.common.sql.Sql;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.time.Duration;
@@ -50,33 +50,29 @@ record Privileges(Map<String, List<String>> members, boolean revoked) {
             for (String group : groups) {
                 members.put(
                         group,
-                        PgConnections.rows(
-                                        connection,
-                                        "SELECT r.rolname FROM pg_roles r, pg_roles g WHERE g.rolname = %s AND r.rolcanlogin AND NOT r.rolsuper AND pg_has_role(r.oid, g.oid, 'MEMBER') ORDER BY 1"
-                                                .formatted(RoleSql.literal(group)))
-                                .stream()
-                                .map(row -> row.getFirst().orElseThrow())
-                                .toList());
+                        Sql.column(
+                                connection,
+                                "SELECT r.rolname FROM pg_roles r, pg_roles g WHERE g.rolname = %s AND r.rolcanlogin AND NOT r.rolsuper AND pg_has_role(r.oid, g.oid, 'MEMBER') ORDER BY 1"
+                                        .formatted(Sql.literal(group))));
             }
             String values =
                     pools.stream()
                             .map(pool ->
                                     "(%s, %s)"
                                             .formatted(
-                                                    RoleSql.literal(pool.database()),
-                                                    RoleSql.literal(pool.role())))
+                                                    Sql.literal(pool.database()),
+                                                    Sql.literal(pool.role())))
                             .collect(Collectors.joining(", "));
             return new Privileges(
                     Map.copyOf(members),
                     !pools.isEmpty()
-                            && !PgConnections.rows(
-                                            connection,
-                                            """
-                                            SELECT 1 FROM (VALUES %s) pool (datname, rolname) JOIN pg_database d USING (datname) JOIN pg_roles r USING (rolname)
-                                            WHERE NOT (datallowconn AND has_database_privilege(r.oid, d.oid, 'CONNECT'))
-                                            """
-                                                    .formatted(values))
-                                    .isEmpty());
+                            && Sql.exists(
+                                    connection,
+                                    """
+                                    SELECT 1 FROM (VALUES %s) pool (datname, rolname) JOIN pg_database d USING (datname) JOIN pg_roles r USING (rolname)
+                                    WHERE NOT (datallowconn AND has_database_privilege(r.oid, d.oid, 'CONNECT'))
+                                    """
+                                            .formatted(values)));
         }
     }
 }

@@ -4,7 +4,7 @@ import io.kumki.agent.config.PostgresConfig;
 import io.kumki.agent.postgres.files.AtomicFiles;
 import io.kumki.agent.postgres.files.ForeignText;
 import io.kumki.agent.postgres.settings.HeldOffAccess;
-import io.kumki.agent.postgres.sql.PgConnections;
+import io.kumki.common.sql.Sql;
 import io.kumki.dcs.cluster.HbaLine;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -57,7 +57,7 @@ final class RulesInForce {
         }
         List<Optional<String>> state;
         try (Connection connection = SharedFiles.connect(postgres)) {
-            state = PgConnections.rows(connection, STATE).getFirst();
+            state = Sql.textRows(connection, STATE).getFirst();
         }
         if (state.get(1).isPresent()) {
             throw new IOException(

@@ -6,6 +6,7 @@ import io.kumki.agent.config.PostgresConfig;
 import io.kumki.agent.postgres.files.AtomicFiles;
 import io.kumki.agent.postgres.sql.PgConnections;
 import io.kumki.agent.time.Deadline;
+import io.kumki.common.sql.Sql;
 import io.kumki.common.tls.PemFile;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -273,7 +274,7 @@ final class SharedFiles {
 
     private static void checkConnections(PostgresConfig postgres) throws SQLException {
         try (Connection connection = connect(postgres)) {
-            if (!PgConnections.rows(connection, NEARLY_FULL).isEmpty()) {
+            if (Sql.exists(connection, NEARLY_FULL)) {
                 throw new SQLException(
                         "nearly all of max_connections are in use; raise it, or lower pgbouncer.default_pool_size");
             }

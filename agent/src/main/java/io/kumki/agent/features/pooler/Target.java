@@ -1,6 +1,6 @@
 package io.kumki.agent.features.pooler;
 
-import io.kumki.agent.postgres.sql.RoleSql;
+import io.kumki.common.sql.Sql;
 import io.kumki.config.HostPort;
 import io.kumki.dcs.cluster.Member;
 import io.kumki.dcs.cluster.MemberName;
@@ -39,7 +39,7 @@ record Target(MemberName member, HostPort address) {
                         .formatted(address.host(), address.port(), LoginRole.NAME);
         return heading()
                 + "[databases]\n"
-                + (forLogins.matches("\\w+") ? forLogins : RoleSql.identifier(forLogins))
+                + (forLogins.matches("\\w+") ? forLogins : Sql.identifier(forLogins))
                 + server
                 + "*"
                 + server;

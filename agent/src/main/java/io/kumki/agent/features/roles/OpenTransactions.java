@@ -5,17 +5,15 @@ import io.kumki.agent.postgres.health.MonitoringQuery;
 import io.kumki.agent.postgres.sql.PgConnections;
 import io.kumki.agent.time.Deadline;
 import io.kumki.common.background.Background;
+import io.kumki.common.sql.Sql;
 import io.kumki.ha.model.Durations;
 import io.kumki.ha.model.Moment;
 import io.kumki.restapi.Transactions;
 import io.vertx.core.Future;
 import java.sql.Connection;
-import java.sql.ResultSet;
 import java.sql.SQLException;
-import java.sql.Statement;
 import java.time.Duration;
 import java.util.ArrayDeque;
-import java.util.ArrayList;
 import java.util.Deque;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
@@ -122,20 +120,16 @@ public final class OpenTransactions implements Transactions {
     }
 
     private static List<Session> read(Connection connection) throws SQLException {
-        List<Session> sessions = new ArrayList<>();
-        try (Statement statement = connection.createStatement();
-                ResultSet row = statement.executeQuery(OLDEST)) {
-            while (row.next()) {
-                sessions.add(
+        return Sql.rows(
+                connection,
+                row ->
                         new Session(
                                 row.getInt(1),
                                 row.getString(2),
                                 row.getString(3),
                                 row.getString(4),
                                 row.getString(5),
-                                row.getLong(6)));
-            }
-        }
-        return sessions;
+                                row.getLong(6)),
+                OLDEST);
     }
 }

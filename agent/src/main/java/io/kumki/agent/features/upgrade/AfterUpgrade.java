@@ -1,9 +1,8 @@
 package io.kumki.agent.features.upgrade;
 
-import io.kumki.agent.postgres.sql.RoleSql;
+import io.kumki.common.sql.Sql;
 import java.sql.Connection;
 import java.sql.SQLException;
-import java.sql.Statement;
 import java.util.ArrayList;
 import java.util.List;
 
@@ -34,7 +33,7 @@ public final class AfterUpgrade {
                 attempt(
                         database,
                         "SET lock_timeout = '5s'",
-                        "ALTER EXTENSION " + RoleSql.identifier(name) + " UPDATE",
+                        "ALTER EXTENSION " + Sql.identifier(name) + " UPDATE",
                         left);
             }
             for (String rebuild : indexes.rebuilds(database)) {
@@ -48,10 +47,9 @@ public final class AfterUpgrade {
 
     /** Each is sent alone, so that ANALYZE locks one table at a time. */
     private static void attempt(Queries database, String setting, String sql, List<String> left) {
-        try (Connection connection = database.connect();
-                Statement statement = connection.createStatement()) {
-            statement.execute(setting);
-            statement.execute(sql);
+        try (Connection connection = database.connect()) {
+            Sql.execute(connection, setting);
+            Sql.execute(connection, sql);
         } catch (SQLException e) {
             left.add(
                     "Repeat "

@@ -1,9 +1,8 @@
 package io.kumki.agent.features.upgrade;
 
 import io.kumki.agent.postgres.programs.Cancellation;
-import io.kumki.agent.postgres.sql.PgConnections;
-import io.kumki.agent.postgres.sql.RoleSql;
 import io.kumki.agent.time.Deadline;
+import io.kumki.common.sql.Sql;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.sql.Connection;
@@ -75,7 +74,7 @@ record CarriedSlots(int major, List<Slot> slots) {
         String until =
                 major < CARRIES_LOGICAL
                         ? END
-                        : RoleSql.literal(
+                        : Sql.literal(
                                 server.column("SELECT pg_current_wal_flush_lsn()").getFirst());
         while (true) {
             CarriedSlots now = read(server, major);
@@ -112,29 +111,28 @@ record CarriedSlots(int major, List<Slot> slots) {
     private static boolean hasChanges(Queries server, Slot slot, String until) throws SQLException {
         try (Connection connection = server.in(slot.database).connect()) {
             // each decoding would log six lines
-            PgConnections.rows(connection, "SELECT set_config('log_min_messages', 'fatal', false)");
+            Sql.execute(connection, "SELECT set_config('log_min_messages', 'fatal', false)");
             // the operator's list may lack this plugin
-            PgConnections.rows(
+            Sql.execute(
                     connection,
                     "SELECT set_config(name, 'test_decoding', false) FROM pg_settings WHERE name = 'output_plugin_libraries'");
-            PgConnections.rows(
+            Sql.execute(
                     connection,
                     "SELECT pg_copy_logical_replication_slot("
-                            + RoleSql.literal(slot.name)
+                            + Sql.literal(slot.name)
                             + ", 'kumki_upgrade', true, 'test_decoding')");
-            PgConnections.rows(
+            Sql.execute(
                     connection,
                     "SELECT pg_replication_slot_advance(slot_name, greatest(confirmed_flush_lsn, "
-                            + RoleSql.literal(slot.confirmed)
+                            + Sql.literal(slot.confirmed)
                             + ")) FROM pg_replication_slots WHERE slot_name = 'kumki_upgrade'");
             boolean found =
-                    !PgConnections.rows(
-                                    connection,
-                                    "SELECT 1 FROM pg_logical_slot_peek_binary_changes('kumki_upgrade', "
-                                            + until
-                                            + ", 1, 'skip-empty-xacts', 'on') LIMIT 1")
-                            .isEmpty();
-            PgConnections.rows(connection, "SELECT pg_drop_replication_slot('kumki_upgrade')");
+                    Sql.exists(
+                            connection,
+                            "SELECT 1 FROM pg_logical_slot_peek_binary_changes('kumki_upgrade', "
+                                    + until
+                                    + ", 1, 'skip-empty-xacts', 'on') LIMIT 1");
+            Sql.execute(connection, "SELECT pg_drop_replication_slot('kumki_upgrade')");
             return found;
         }
     }
@@ -164,7 +162,7 @@ record CarriedSlots(int major, List<Slot> slots) {
                 List.of("-b"),
                 server -> {
                     for (Slot slot : slots) {
-                        String name = RoleSql.literal(slot.name);
+                        String name = Sql.literal(slot.name);
                         if (!slot.logical()) {
                             server.execute(
                                     "SELECT pg_create_physical_replication_slot("
@@ -176,7 +174,7 @@ record CarriedSlots(int major, List<Slot> slots) {
                                             "SELECT pg_create_logical_replication_slot("
                                                     + name
                                                     + ", "
-                                                    + RoleSql.literal(slot.plugin)
+                                                    + Sql.literal(slot.plugin)
                                                     + ", false, "
                                                     + slot.twoPhase
                                                     + ")");

@@ -1,7 +1,7 @@
 package io.kumki.agent.features.upgrade;
 
 import io.kumki.agent.features.pooler.LoginFunction;
-import io.kumki.agent.postgres.sql.PgConnections;
+import io.kumki.common.sql.Sql;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.sql.Connection;
@@ -61,7 +61,7 @@ final class PoolerLogins {
 
     private static void restoreIn(Queries server, String database) throws SQLException {
         try (Connection connection = server.in(database).connect()) {
-            if (!PgConnections.rows(connection, FIRING_TRIGGERS).isEmpty()) {
+            if (Sql.exists(connection, FIRING_TRIGGERS)) {
                 throw new SQLException("creating its login function would fire an event trigger");
             }
             LoginFunction.UNDUMPED.ensure(connection, database);

@@ -2,9 +2,9 @@ package io.kumki.agent.features.upgrade;
 
 import io.kumki.agent.postgres.sql.PgConnections;
 import io.kumki.agent.postgres.sql.PgConnections.Target;
+import io.kumki.common.sql.Sql;
 import java.sql.Connection;
 import java.sql.SQLException;
-import java.sql.Statement;
 import java.time.Duration;
 import java.util.List;
 
@@ -24,7 +24,7 @@ public record Queries(Target server) {
     /** A null becomes the empty text. */
     List<List<String>> rows(String sql) throws SQLException {
         try (Connection connection = connect()) {
-            return PgConnections.rows(connection, sql).stream()
+            return Sql.textRows(connection, sql).stream()
                     .map(row -> row.stream().map(value -> value.orElse("")).toList())
                     .toList();
         }
@@ -35,9 +35,8 @@ public record Queries(Target server) {
     }
 
     void execute(String sql) throws SQLException {
-        try (Connection connection = connect();
-                Statement statement = connection.createStatement()) {
-            statement.execute(sql);
+        try (Connection connection = connect()) {
+            Sql.execute(connection, sql);
         }
     }
 

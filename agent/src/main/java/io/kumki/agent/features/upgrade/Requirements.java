@@ -1,9 +1,8 @@
 package io.kumki.agent.features.upgrade;
 
-import io.kumki.agent.postgres.sql.RoleSql;
+import io.kumki.common.sql.Sql;
 import java.sql.Connection;
 import java.sql.SQLException;
-import java.sql.Statement;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
@@ -91,7 +90,7 @@ record Requirements(
                                         + ". Install it, or drop it from the databases"));
         for (String library : libraries) {
             try {
-                server.execute("LOAD " + RoleSql.literal(library));
+                server.execute("LOAD " + Sql.literal(library));
             } catch (SQLException e) {
                 unmet.add("PostgreSQL " + major + " can't load " + library + ": " + e.getMessage());
             }
@@ -131,13 +130,13 @@ record Requirements(
 
     /** pg_upgrade keeps an extension's old version, whose C functions the new library may lack. */
     private Optional<String> missingFunction(Queries server, int major) throws SQLException {
-        try (Connection connection = server.connect();
-                Statement statement = connection.createStatement()) {
+        try (Connection connection = server.connect()) {
             // nothing is committed, because the cluster must stay empty
             connection.setAutoCommit(false);
             for (String function : functions) {
                 try {
-                    statement.execute(
+                    Sql.execute(
+                            connection,
                             "CREATE OR REPLACE FUNCTION pg_temp.trial() RETURNS void LANGUAGE c AS "
                                     + function);
                 } catch (SQLException e) {

@@ -1,6 +1,6 @@
 package io.kumki.agent.features.upgrade;
 
-import io.kumki.agent.postgres.sql.RoleSql;
+import io.kumki.common.sql.Sql;
 import io.kumki.dcs.cluster.ApplicationNames;
 import io.kumki.dcs.cluster.MemberName;
 import io.kumki.dcs.cluster.SlotNames;
@@ -24,7 +24,7 @@ record ReserveCheck(Queries primary, MemberName reserve) {
                 WHERE names <> '' AND coalesce(substring(lower(names) FROM '^ *(?:first|any)? *([0-9]+) *[(]')::int, 1)
                     > (SELECT count(*) FROM pg_stat_replication WHERE sync_priority > 0 AND application_name <> %s)
                 """
-                        .formatted(RoleSql.literal(ApplicationNames.of(reserve.value())));
+                        .formatted(Sql.literal(ApplicationNames.of(reserve.value())));
         return primary.column(tooFewOthers).stream()
                 .findFirst()
                 .map(names ->

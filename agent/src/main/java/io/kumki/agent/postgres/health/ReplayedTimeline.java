@@ -3,6 +3,7 @@ package io.kumki.agent.postgres.health;
 import io.kumki.agent.postgres.files.ProcessIdentity;
 import io.kumki.agent.postgres.settings.ServerSetup;
 import io.kumki.agent.postgres.sql.PgConnections;
+import io.kumki.common.sql.Sql;
 import io.kumki.dcs.cluster.Lsn;
 import io.kumki.ha.model.LocalServer.Answer;
 import io.kumki.ha.model.LocalServer.Receiver;
@@ -59,7 +60,7 @@ final class ReplayedTimeline {
         PgConnections.Target target =
                 PgConnections.Target.localReplication(installation.config(), "timeline");
         try (Connection connection = PgConnections.openReplication(target, LIMIT)) {
-            return PgConnections.rows(connection, "IDENTIFY_SYSTEM")
+            return Sql.textRows(connection, "IDENTIFY_SYSTEM")
                     .getFirst()
                     .get(1)
                     .map(Integer::parseInt)

@@ -3,11 +3,10 @@ package io.kumki.agent.postgres.health;
 import io.kumki.agent.postgres.files.ProcessIdentity;
 import io.kumki.agent.postgres.process.Heartbeat;
 import io.kumki.agent.postgres.process.ServerProcess;
+import io.kumki.common.sql.Sql;
 import io.kumki.dcs.cluster.Lsn;
 import java.sql.Connection;
-import java.sql.ResultSet;
 import java.sql.SQLException;
-import java.sql.Statement;
 import java.time.Duration;
 import java.util.Optional;
 import java.util.concurrent.Executor;
@@ -79,10 +78,6 @@ public final class WalPosition {
     }
 
     private static Optional<Lsn> query(Connection open) throws SQLException {
-        try (Statement statement = open.createStatement();
-                ResultSet row = statement.executeQuery(SQL)) {
-            String text = row.next() ? row.getString(1) : null;
-            return Optional.ofNullable(text).map(Lsn::parse);
-        }
+        return Sql.value(open, SQL).map(Lsn::parse);
     }
 }

@@ -1,5 +1,6 @@
 package io.kumki.agent.postgres.parameters;
 
+import io.kumki.agent.postgres.files.GeneratedConf;
 import io.kumki.agent.postgres.parameters.ParameterRules.Adapted;
 import io.kumki.agent.postgres.programs.PgPrograms;
 import io.kumki.agent.postgres.programs.ProgramCall;
@@ -10,9 +11,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Map;
 import java.util.SortedMap;
-import java.util.stream.Collectors;
 
 /**
  * Asks the installed {@code postgres} itself which parameters it takes: names, types, units, ranges
@@ -77,7 +76,7 @@ public final class ParameterCheck {
         // created readable by its owner alone: values may hold secrets
         Path file = Files.createTempFile("kumki-parameters-", ".conf");
         try {
-            Files.writeString(file, lines(parameters));
+            Files.writeString(file, GeneratedConf.lines(parameters));
             ProgramCall call =
                     programs.call(
                                     "postgres",
@@ -99,18 +98,5 @@ public final class ParameterCheck {
         } finally {
             Files.deleteIfExists(file);
         }
-    }
-
-    private static String lines(Map<String, String> parameters) {
-        return parameters.entrySet().stream()
-                .map(entry ->
-                        entry.getKey()
-                                + " = '"
-                                + entry.getValue()
-                                        .replace("\\", "\\\\")
-                                        .replace("'", "''")
-                                        .replaceAll("[\\r\\n]+", " ")
-                                + "'\n")
-                .collect(Collectors.joining());
     }
 }

@@ -1,8 +1,8 @@
 package io.kumki.agent.postgres.process;
 
 import io.kumki.agent.postgres.files.ProcessIdentity;
-import io.kumki.agent.postgres.sql.PgConnections;
 import io.kumki.agent.time.Deadline;
+import io.kumki.common.sql.Sql;
 import io.kumki.dcs.cluster.ApplicationNames;
 import io.kumki.dcs.cluster.MemberName;
 import java.sql.SQLException;
@@ -80,7 +80,7 @@ final class Consumers {
                     heartbeat.ask(
                             server,
                             Duration.ofSeconds(1),
-                            connection -> PgConnections.rows(connection, SENDERS))) {
+                            connection -> Sql.textRows(connection, SENDERS))) {
                 String name = row.get(1).orElse("");
                 Kind physical =
                         members.stream().anyMatch(member -> ApplicationNames.same(member, name))

@@ -1,7 +1,7 @@
 package io.kumki.agent.postgres.process;
 
 import io.kumki.agent.postgres.files.ProcessIdentity;
-import io.kumki.agent.postgres.sql.PgConnections;
+import io.kumki.common.sql.Sql;
 import java.sql.SQLException;
 import java.time.Duration;
 import java.util.List;
@@ -65,7 +65,7 @@ public record ReplayBlockers(Heartbeat heartbeat) {
                                 boolean waits =
                                         connection.getMetaData().getDatabaseMajorVersion() < 13
                                                 && titleShowsWait(server);
-                                return PgConnections.rows(connection, statement(spared, waits));
+                                return Sql.textRows(connection, statement(spared, waits));
                             })) {
                 LOG.atWarn()
                         .addKeyValue("pid", row.get(0).orElse(""))

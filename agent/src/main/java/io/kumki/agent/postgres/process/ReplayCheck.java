@@ -7,8 +7,8 @@ import io.kumki.agent.postgres.programs.Cancellation;
 import io.kumki.agent.postgres.programs.OperationResult;
 import io.kumki.agent.postgres.rejoin.HistoryFile;
 import io.kumki.agent.postgres.settings.ServerSetup;
-import io.kumki.agent.postgres.sql.PgConnections;
 import io.kumki.agent.time.Deadline;
+import io.kumki.common.sql.Sql;
 import io.kumki.dcs.cluster.Lsn;
 import io.kumki.ha.model.DamagedWal;
 import io.kumki.ha.model.LocalServer;
@@ -183,7 +183,7 @@ public final class ReplayCheck {
                                 .ask(
                                         server,
                                         Duration.ofSeconds(2),
-                                        connection -> PgConnections.rows(connection, POSITIONS))
+                                        connection -> Sql.textRows(connection, POSITIONS))
                                 .getFirst()
                                 .stream()
                                 .map(text -> text.map(Lsn::parse).orElse(Lsn.ZERO))

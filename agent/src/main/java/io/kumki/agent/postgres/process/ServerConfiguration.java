@@ -15,15 +15,13 @@ import io.kumki.agent.postgres.settings.ConfigFiles.Role;
 import io.kumki.agent.postgres.settings.OverriddenParameters;
 import io.kumki.agent.postgres.settings.PendingRestart;
 import io.kumki.agent.postgres.settings.ServerSetup;
-import io.kumki.agent.postgres.sql.PgConnections;
 import io.kumki.agent.time.Deadline;
+import io.kumki.common.sql.Sql;
 import io.kumki.dcs.cluster.ParameterChange;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.sql.Connection;
-import java.sql.ResultSet;
 import java.sql.SQLException;
-import java.sql.Statement;
 import java.time.Duration;
 import java.util.Collections;
 import java.util.List;
@@ -179,7 +177,7 @@ public final class ServerConfiguration {
                     server,
                     WAIT,
                     connection ->
-                            PgConnections.rows(
+                            Sql.textRows(
                                     connection,
                                     "SELECT txid_current() WHERE EXISTS (SELECT FROM pg_stat_get_activity(NULL) WHERE wait_event = 'SyncRep')"));
         } catch (SQLException e) {
@@ -241,10 +239,7 @@ public final class ServerConfiguration {
     }
 
     private static String syncNames(Connection connection) throws SQLException {
-        try (Statement statement = connection.createStatement();
-                ResultSet row = statement.executeQuery("SHOW " + ConfigFiles.SYNC_NAMES)) {
-            return row.next() ? String.valueOf(row.getString(1)) : "";
-        }
+        return Sql.value(connection, "SHOW " + ConfigFiles.SYNC_NAMES).orElse("");
     }
 
     /** Applies changes that arrived during a bootstrap. */
@@ -314,8 +309,7 @@ public final class ServerConfiguration {
                     heartbeat.ask(
                             server,
                             WAIT,
-                            connection ->
-                                    accessProblems(PgConnections.rows(connection, WRONG_RULES))));
+                            connection -> accessProblems(Sql.textRows(connection, WRONG_RULES))));
         } catch (SQLException e) {
             LOG.atDebug()
                     .addKeyValue("error", e.getMessage())
@@ -344,11 +338,7 @@ public final class ServerConfiguration {
                     server,
                     WAIT,
                     connection ->
-                            PgConnections.rows(
-                                            connection,
-                                            "SELECT pg_catalog.pg_conf_load_time()::text")
-                                    .getFirst()
-                                    .getFirst()
+                            Sql.value(connection, "SELECT pg_catalog.pg_conf_load_time()::text")
                                     .orElse(""));
         } catch (SQLException e) {
             // the server is starting, stopping or slow, so there is nothing to compare

@@ -14,14 +14,14 @@ import io.kumki.agent.postgres.programs.ShellWords;
 import io.kumki.agent.postgres.settings.LimitedFetch;
 import io.kumki.agent.postgres.settings.ServerSetup;
 import io.kumki.agent.time.Deadline;
+import io.kumki.common.sql.Sql;
+import io.kumki.dcs.cluster.Lsn;
 import io.kumki.ha.model.LocalServer.ClusterState;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.sql.Connection;
-import java.sql.ResultSet;
 import java.sql.SQLException;
-import java.sql.Statement;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
@@ -278,12 +278,10 @@ public final class ServerPromoter {
     }
 
     private static long replayPosition(Connection connection) throws SQLException {
-        try (Statement statement = connection.createStatement();
-                ResultSet row =
-                        statement.executeQuery(
-                                "SELECT pg_wal_lsn_diff(pg_last_wal_replay_lsn(), '0/0')")) {
-            return row.next() ? row.getLong(1) : 0;
-        }
+        return Sql.value(connection, "SELECT pg_last_wal_replay_lsn()")
+                .map(Lsn::parse)
+                .orElse(Lsn.ZERO)
+                .bytes();
     }
 
     private boolean inProduction() {
@@ -307,9 +305,6 @@ public final class ServerPromoter {
     }
 
     private static boolean outOfRecovery(Connection connection) throws SQLException {
-        try (Statement statement = connection.createStatement();
-                ResultSet row = statement.executeQuery("SELECT NOT pg_is_in_recovery()")) {
-            return row.next() && row.getBoolean(1);
-        }
+        return Sql.exists(connection, "SELECT WHERE NOT pg_is_in_recovery()");
     }
 }

@@ -12,6 +12,7 @@ import io.kumki.agent.postgres.programs.ShellWords;
 import io.kumki.agent.postgres.settings.ServerSetup;
 import io.kumki.agent.postgres.sql.PgConnections;
 import io.kumki.agent.time.Deadline;
+import io.kumki.common.sql.Sql;
 import io.kumki.dcs.cluster.MemberName;
 import io.kumki.ha.model.CleanShutdown;
 import io.kumki.ha.model.Durations;
@@ -19,7 +20,6 @@ import io.kumki.ha.model.LocalServer.ClusterState;
 import java.io.IOException;
 import java.sql.Connection;
 import java.sql.SQLException;
-import java.sql.Statement;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
@@ -332,12 +332,10 @@ public final class ServerStopper {
     /** A failure only makes the shutdown longer. */
     private void checkpoint(Duration limit) {
         try (Connection connection =
-                        PgConnections.open(
-                                PgConnections.Target.local(installation.config(), "checkpoint"),
-                                limit);
-                Statement statement = connection.createStatement()) {
+                PgConnections.open(
+                        PgConnections.Target.local(installation.config(), "checkpoint"), limit)) {
             Deadline quick = Deadline.in(QUICK_CHECKPOINT);
-            statement.execute("CHECKPOINT");
+            Sql.execute(connection, "CHECKPOINT");
             // clients would wait while the shutdown writes what they have changed meanwhile
             if (quick.passed()
                     && (limit.isZero() || quick.elapsed().compareTo(limit.dividedBy(2)) < 0)) {
@@ -346,7 +344,7 @@ public final class ServerStopper {
                     connection.setNetworkTimeout(
                             Runnable::run, Math.clamp(leftMillis, 1, Integer.MAX_VALUE));
                 }
-                statement.execute("CHECKPOINT");
+                Sql.execute(connection, "CHECKPOINT");
             }
         } catch (SQLException e) {
             LOG.atWarn()

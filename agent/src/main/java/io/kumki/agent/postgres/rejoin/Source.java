@@ -6,8 +6,8 @@ import io.kumki.agent.postgres.sql.ConnInfo;
 import io.kumki.agent.postgres.sql.PgConnections;
 import io.kumki.agent.postgres.sql.PgConnections.Target;
 import io.kumki.agent.postgres.sql.PgPass;
-import io.kumki.agent.postgres.sql.RoleSql;
 import io.kumki.common.sql.SessionSettings;
+import io.kumki.common.sql.Sql;
 import io.kumki.dcs.cluster.Lsn;
 import io.kumki.dcs.cluster.TimelineHistory.Entry;
 import io.kumki.ha.model.Upstream;
@@ -15,7 +15,6 @@ import java.io.IOException;
 import java.nio.file.Path;
 import java.sql.Connection;
 import java.sql.SQLException;
-import java.sql.Statement;
 import java.time.Duration;
 import java.util.Collections;
 import java.util.List;
@@ -52,8 +51,6 @@ public final class Source {
 
     /** SQLSTATE {@code duplicate_object}. */
     private static final String DUPLICATE = "42710";
-
-    private static final String IN_RECOVERY = " is in recovery";
 
     private final PostgresConfig config;
     private final Upstream upstream;
@@ -98,15 +95,8 @@ public final class Source {
      * @return what is wrong; empty if it is a primary
      */
     public Optional<String> notPrimary() {
-        try (Connection connection =
-                PgConnections.open(target(rewindRole(), "rewind"), STATEMENT_LIMIT)) {
-            Optional<String> recovery =
-                    PgConnections.rows(connection, "SELECT pg_catalog.pg_is_in_recovery()")
-                            .getFirst()
-                            .getFirst();
-            return recovery.filter("f"::equals).isPresent()
-                    ? Optional.empty()
-                    : Optional.of(upstream + IN_RECOVERY);
+        try {
+            return recovers() ? Optional.of(upstream + " is in recovery") : Optional.empty();
         } catch (SQLException e) {
             // a member's key said that it is one; the remote's hosts can only be asked
             return refused(e) && upstream.member().isPresent()
@@ -117,7 +107,18 @@ public final class Source {
 
     /** Whether a standby answers there; false if the rewind role can't ask. */
     public boolean inRecovery() {
-        return notPrimary().filter(why -> why.endsWith(IN_RECOVERY)).isPresent();
+        try {
+            return recovers();
+        } catch (SQLException e) {
+            LOG.atDebug().addKeyValue("error", e.getMessage()).log("can't read the source's role");
+            return false;
+        }
+    }
+
+    private boolean recovers() throws SQLException {
+        try (Connection connection = connect()) {
+            return Sql.exists(connection, "SELECT WHERE pg_is_in_recovery()");
+        }
     }
 
     /** Whether a server answered that the role may not do that, or isn't let in. */
@@ -152,14 +153,14 @@ public final class Source {
     }
 
     private static Identity identify(Connection connection, int ownTimeline) throws SQLException {
-        List<Optional<String>> row = PgConnections.rows(connection, "IDENTIFY_SYSTEM").getFirst();
+        List<Optional<String>> row = Sql.textRows(connection, "IDENTIFY_SYSTEM").getFirst();
         String system = row.get(0).orElseThrow(() -> new SQLException("no system identifier"));
         int timeline = Integer.parseInt(row.get(1).orElse("0"));
         if (timeline < ownTimeline || timeline == 1) {
             return new Identity(system, timeline, List.of());
         }
         String content =
-                PgConnections.rows(connection, "TIMELINE_HISTORY " + timeline)
+                Sql.textRows(connection, "TIMELINE_HISTORY " + timeline)
                         .getFirst()
                         .get(1)
                         .orElse("");
@@ -186,10 +187,8 @@ public final class Source {
             }
             if (rewindRole().equals(config.superuser())) {
                 try (Connection connection =
-                                PgConnections.open(
-                                        target(rewindRole(), "rewind"), CHECKPOINT_LIMIT);
-                        Statement statement = connection.createStatement()) {
-                    statement.execute("CHECKPOINT");
+                        PgConnections.open(target(rewindRole(), "rewind"), CHECKPOINT_LIMIT)) {
+                    Sql.execute(connection, "CHECKPOINT");
                 }
             }
             return timeline == checkpointedTimeline()
@@ -214,9 +213,8 @@ public final class Source {
      * source would keep the standby waiting.
      */
     public void writeRecord() {
-        try (Connection connection =
-                PgConnections.open(target(rewindRole(), "rewind"), STATEMENT_LIMIT)) {
-            PgConnections.rows(connection, "SELECT pg_catalog.txid_current()");
+        try (Connection connection = connect()) {
+            Sql.execute(connection, "SELECT pg_catalog.txid_current()");
         } catch (SQLException e) {
             LOG.atInfo()
                     .addKeyValue("error", e.getMessage())
@@ -225,13 +223,10 @@ public final class Source {
     }
 
     private int checkpointedTimeline() throws SQLException {
-        try (Connection connection =
-                PgConnections.open(target(rewindRole(), "rewind"), STATEMENT_LIMIT)) {
-            return PgConnections.rows(
+        try (Connection connection = connect()) {
+            return Sql.value(
                             connection,
                             "SELECT timeline_id FROM pg_catalog.pg_control_checkpoint()")
-                    .getFirst()
-                    .getFirst()
                     .map(Integer::parseInt)
                     .orElse(0);
         }
@@ -243,19 +238,13 @@ public final class Source {
      * @return as hexadecimal digits; empty if the file isn't there any more
      */
     public Optional<String> wal(String segment, long offset, int length) throws SQLException {
-        try (Connection connection =
-                PgConnections.open(target(rewindRole(), "rewind"), STATEMENT_LIMIT)) {
-            return PgConnections.rows(
-                            connection,
-                            "SELECT pg_catalog.encode(pg_catalog.pg_read_binary_file('pg_wal/"
-                                    + segment
-                                    + "', "
-                                    + offset
-                                    + ", "
-                                    + length
-                                    + ", true), 'hex')")
-                    .getFirst()
-                    .getFirst();
+        try (Connection connection = connect()) {
+            return Sql.value(
+                    connection,
+                    "SELECT encode(pg_read_binary_file(?, ?, ?, true), 'hex')",
+                    "pg_wal/" + segment,
+                    offset,
+                    length);
         }
     }
 
@@ -263,13 +252,7 @@ public final class Source {
     public boolean mayHave(Path file) {
         try (Connection connection =
                 PgConnections.openPatiently(target(rewindRole(), "rewind"), SIZES_LIMIT)) {
-            return PgConnections.rows(
-                            connection,
-                            "SELECT (pg_catalog.pg_stat_file("
-                                    + RoleSql.literal(file.toString())
-                                    + ", true)).size")
-                    .getFirst()
-                    .getFirst()
+            return Sql.value(connection, "SELECT (pg_stat_file(?, true)).size", file.toString())
                     .isPresent();
         } catch (SQLException e) {
             LOG.atWarn()
@@ -289,10 +272,9 @@ public final class Source {
     /** By functions that the rewind role may call. */
     public WalThere walThere(List<String> segments) throws SQLException {
         String names = String.join("', '", segments);
-        try (Connection connection =
-                PgConnections.open(target(rewindRole(), "rewind"), STATEMENT_LIMIT)) {
+        try (Connection connection = connect()) {
             List<Optional<String>> row =
-                    PgConnections.rows(
+                    Sql.textRows(
                                     connection,
                                     "SELECT pg_catalog.pg_current_wal_flush_lsn(), (SELECT name"
                                             + " FROM pg_catalog.unnest(ARRAY['"
@@ -317,10 +299,9 @@ public final class Source {
     public record Archiving(boolean archives, Optional<String> last) {}
 
     public Archiving archiving() throws SQLException {
-        try (Connection connection =
-                PgConnections.open(target(rewindRole(), "rewind"), STATEMENT_LIMIT)) {
+        try (Connection connection = connect()) {
             List<Optional<String>> row =
-                    PgConnections.rows(
+                    Sql.textRows(
                                     connection,
                                     "SELECT pg_catalog.current_setting('archive_mode'),"
                                             + " last_archived_wal FROM pg_catalog.pg_stat_archiver")
@@ -333,12 +314,8 @@ public final class Source {
     public List<String> tablespaces() throws SQLException {
         try (Connection connection =
                 PgConnections.open(target(rewindRole(), "clone"), STATEMENT_LIMIT)) {
-            return PgConnections.rows(
-                            connection,
-                            "SELECT pg_catalog.pg_tablespace_location(oid) FROM"
-                                    + " pg_catalog.pg_tablespace")
+            return Sql.column(connection, "SELECT pg_tablespace_location(oid) FROM pg_tablespace")
                     .stream()
-                    .flatMap(row -> row.getFirst().stream())
                     .filter(location -> location.startsWith("/"))
                     .toList();
         }
@@ -371,7 +348,7 @@ public final class Source {
         for (Credentials role : List.of(config.superuser(), rewindRole())) {
             try (Connection connection = PgConnections.open(target(role, "clone"), SIZES_LIMIT)) {
                 SortedMap<String, Long> bytes = new TreeMap<>();
-                for (List<Optional<String>> row : PgConnections.rows(connection, SIZES)) {
+                for (List<Optional<String>> row : Sql.textRows(connection, SIZES)) {
                     String location = row.get(0).filter(text -> text.startsWith("/")).orElse("");
                     long size = row.get(1).map(Long::parseLong).orElse(0L);
                     bytes.merge(location, size, Long::sum);
@@ -400,16 +377,15 @@ public final class Source {
                         target(config.replication(), "clone"), STATEMENT_LIMIT)) {
             // the leader has usually made it, and would log an error; PostgreSQL 14 can't be asked
             if (connection.getMetaData().getDatabaseMajorVersion() >= 15
-                    && PgConnections.rows(connection, "READ_REPLICATION_SLOT \"" + name + "\"")
+                    && Sql.textRows(connection, "READ_REPLICATION_SLOT " + Sql.identifier(name))
                             .getFirst()
                             .getFirst()
                             .isPresent()) {
                 return;
             }
-            PgConnections.rows(
+            Sql.textRows(
                     connection,
-                    // in quotes, as the name of a member such as 10.0.0.1 begins with a digit
-                    "CREATE_REPLICATION_SLOT \"" + name + "\" PHYSICAL RESERVE_WAL");
+                    "CREATE_REPLICATION_SLOT " + Sql.identifier(name) + " PHYSICAL RESERVE_WAL");
         } catch (SQLException e) {
             if (!DUPLICATE.equals(e.getSQLState())) {
                 throw e;
@@ -432,6 +408,10 @@ public final class Source {
         try (Connection connection = PgConnections.openReplication(replication, STATEMENT_LIMIT)) {
             return identify(connection, ownTimeline);
         }
+    }
+
+    private Connection connect() throws SQLException {
+        return PgConnections.open(target(rewindRole(), "rewind"), STATEMENT_LIMIT);
     }
 
     private Target target(Credentials role, String purpose) {

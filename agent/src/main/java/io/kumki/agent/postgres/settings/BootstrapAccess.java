@@ -4,7 +4,7 @@ import io.kumki.agent.config.PostgresConfig;
 import io.kumki.agent.postgres.files.AtomicFiles;
 import io.kumki.agent.postgres.files.ForeignText;
 import io.kumki.agent.postgres.files.KumkiFile;
-import io.kumki.agent.postgres.sql.RoleSql;
+import io.kumki.common.sql.Sql;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -79,8 +79,8 @@ public final class BootstrapAccess {
         }
         PostgresConfig config = installation.config();
         List<String> lines = new ArrayList<>();
-        String superuser = config.superuser().username().map(RoleSql::identifier).orElse("all");
-        String replication = config.replication().username().map(RoleSql::identifier).orElse("all");
+        String superuser = config.superuser().username().map(Sql::identifier).orElse("all");
+        String replication = config.replication().username().map(Sql::identifier).orElse("all");
         for (String from :
                 List.of(
                         "host %s %s 127.0.0.1/32",

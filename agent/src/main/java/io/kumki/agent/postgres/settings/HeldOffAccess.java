@@ -1,5 +1,6 @@
 package io.kumki.agent.postgres.settings;
 
+import io.kumki.common.sql.Sql;
 import io.kumki.dcs.cluster.HbaLine;
 import java.util.ArrayList;
 import java.util.List;
@@ -47,7 +48,7 @@ public final class HeldOffAccess {
             List<String> roles =
                     ours.stream()
                             .filter(role -> line.roles().stream().anyMatch(t -> names(t, role)))
-                            .map(HeldOffAccess::quoted)
+                            .map(Sql::identifier)
                             .toList();
             if (!databases.isEmpty() && !roles.isEmpty()) {
                 left.add(written(line, databases, roles));
@@ -62,7 +63,7 @@ public final class HeldOffAccess {
     }
 
     private static boolean names(String token, String role) {
-        return token.equals("all") || token.equals(role) || token.equals(quoted(role));
+        return token.equals("all") || token.equals(role) || token.equals(Sql.identifier(role));
     }
 
     private static String written(HbaLine line, List<String> databases, List<String> roles) {
@@ -80,10 +81,5 @@ public final class HeldOffAccess {
 
     private static List<String> words(String rest) {
         return List.of(rest.split("\\s+"));
-    }
-
-    /** In quotes a word like {@code all} is a name. */
-    private static String quoted(String role) {
-        return "\"" + role.replace("\"", "\"\"") + "\"";
     }
 }

@@ -1,6 +1,6 @@
 package io.kumki.agent.postgres.settings;
 
-import io.kumki.agent.postgres.sql.PgConnections;
+import io.kumki.common.sql.Sql;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.util.ArrayList;
@@ -66,7 +66,7 @@ public final class OverriddenParameters {
             wanted.putIfAbsent("archive_library", "");
         }
         List<Overridden> found = new ArrayList<>();
-        for (List<Optional<String>> row : PgConnections.rows(connection, ALTERED)) {
+        for (List<Optional<String>> row : Sql.textRows(connection, ALTERED)) {
             List<String> columns = row.stream().map(column -> column.orElse("")).toList();
             String name = columns.get(0);
             String value = columns.get(1);

@@ -1,7 +1,7 @@
 package io.kumki.agent.postgres.settings;
 
 import io.kumki.agent.postgres.parameters.ParameterRules;
-import io.kumki.agent.postgres.sql.PgConnections;
+import io.kumki.common.sql.Sql;
 import io.kumki.dcs.cluster.ParameterChange;
 import java.sql.Connection;
 import java.sql.ResultSet;
@@ -93,10 +93,7 @@ public final class PendingRestart {
         if (shared.isEmpty()) {
             return UNKNOWN;
         }
-        long segment =
-                PgConnections.rows(connection, SEGMENT).getFirst().getFirst().stream()
-                        .mapToLong(Long::parseLong)
-                        .sum();
+        long segment = Sql.value(connection, SEGMENT).stream().mapToLong(Long::parseLong).sum();
         long pages = Math.clamp(Long.parseLong(shared.get()) / 32, 8, segment / PAGE);
         return Long.toString(pages);
     }

@@ -4,6 +4,7 @@ import io.kumki.agent.postgres.files.ControlFile;
 import io.kumki.agent.postgres.programs.OperationResult;
 import io.kumki.agent.postgres.settings.ServerSetup;
 import io.kumki.agent.postgres.sql.PgConnections;
+import io.kumki.common.sql.Sql;
 import io.kumki.ha.model.PermanentSlot;
 import io.kumki.ha.model.Upstream;
 import java.io.IOException;
@@ -114,13 +115,7 @@ public final class SlotCopy {
                 PgConnections.open(
                         PgConnections.Target.local(installation.config(), "slots"),
                         STATEMENT_LIMIT)) {
-            int running =
-                    number(
-                            PgConnections.rows(connection, "SHOW max_replication_slots")
-                                    .getFirst()
-                                    .getFirst()
-                                    .orElse(""),
-                            0);
+            int running = number(Sql.value(connection, "SHOW max_replication_slots").orElse(""), 0);
             return Math.min(
                     running,
                     number(

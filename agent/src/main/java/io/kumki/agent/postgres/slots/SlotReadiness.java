@@ -3,11 +3,10 @@ package io.kumki.agent.postgres.slots;
 import io.kumki.agent.postgres.files.ProcessIdentity;
 import io.kumki.agent.postgres.settings.ServerSetup;
 import io.kumki.agent.postgres.sql.PgConnections;
+import io.kumki.common.sql.Sql;
 import io.kumki.ha.model.SlotChange;
 import io.kumki.ha.model.Upstream;
 import java.sql.Connection;
-import java.sql.PreparedStatement;
-import java.sql.ResultSet;
 import java.sql.SQLException;
 import java.time.Duration;
 import java.util.Collection;
@@ -148,11 +147,7 @@ public final class SlotReadiness {
     }
 
     private static void blameFeedback(Connection local) throws SQLException {
-        boolean feedback =
-                PgConnections.rows(local, "SHOW hot_standby_feedback")
-                        .getFirst()
-                        .getFirst()
-                        .equals(Optional.of("on"));
+        boolean feedback = Sql.value(local, "SHOW hot_standby_feedback").equals(Optional.of("on"));
         if (!feedback) {
             LOG.atError()
                     .log(
@@ -161,12 +156,7 @@ public final class SlotReadiness {
     }
 
     private static boolean begins(Connection local, String name) throws SQLException {
-        try (PreparedStatement statement = local.prepareStatement(BEGINS)) {
-            statement.setString(1, name);
-            try (ResultSet row = statement.executeQuery()) {
-                return row.next() && row.getBoolean(1);
-            }
-        }
+        return Sql.rows(local, row -> row.getBoolean(1), BEGINS, name).contains(true);
     }
 
     /** Transaction IDs wrap around at 2^32. */
@@ -175,14 +165,8 @@ public final class SlotReadiness {
     }
 
     private static OptionalInt ask(Connection connection, String name) throws SQLException {
-        try (PreparedStatement statement = connection.prepareStatement(ASK)) {
-            statement.setString(1, name);
-            try (ResultSet row = statement.executeQuery()) {
-                String xid = row.next() ? row.getString(1) : null;
-                return xid == null
-                        ? OptionalInt.empty()
-                        : OptionalInt.of(Integer.parseUnsignedInt(xid));
-            }
-        }
+        return Sql.value(connection, ASK, name).stream()
+                .mapToInt(Integer::parseUnsignedInt)
+                .findFirst();
     }
 }

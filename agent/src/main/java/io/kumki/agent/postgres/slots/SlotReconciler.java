@@ -6,10 +6,9 @@ import io.kumki.agent.postgres.process.ServerProcess;
 import io.kumki.agent.postgres.settings.ServerSetup;
 import io.kumki.agent.postgres.sql.PgConnections;
 import io.kumki.common.background.Background;
+import io.kumki.common.sql.Sql;
 import io.kumki.ha.model.SlotChange;
 import java.sql.Connection;
-import java.sql.PreparedStatement;
-import java.sql.ResultSet;
 import java.sql.SQLException;
 import java.time.Duration;
 import java.util.List;
@@ -142,14 +141,15 @@ public final class SlotReconciler {
                 PgConnections.open(
                         SlotCopier.target(installation, slots.getFirst().primary()),
                         PRIMARY_LIMIT)) {
-            var synchronised = PgConnections.rows(primary, WITH_FAILOVER);
+            List<String> synchronised = Sql.column(primary, WITH_FAILOVER);
             for (SlotChange.DropIfBlocking slot : slots) {
-                if (synchronised.contains(List.of(Optional.of(slot.name())))) {
+                if (synchronised.contains(slot.name())) {
                     LOG.atInfo()
                             .addKeyValue("slot", slot.name())
                             .log(
                                     "dropping this standby's slot, so that PostgreSQL can synchronise the primary's failover slot of that name");
-                    connection.ask(server, STATEMENT_LIMIT, jdbc -> run(jdbc, DROP, slot.name()));
+                    connection.ask(
+                            server, STATEMENT_LIMIT, jdbc -> Sql.exists(jdbc, DROP, slot.name()));
                 }
             }
             blockingUnknown = false;
@@ -216,10 +216,10 @@ public final class SlotReconciler {
 
     private boolean apply(Connection jdbc, SlotChange change) throws SQLException {
         return switch (change) {
-            case SlotChange.Create(String name) -> run(jdbc, CREATE, name, name);
+            case SlotChange.Create(String name) -> Sql.exists(jdbc, CREATE, name, name);
             case SlotChange.Drop(String name) -> drop(jdbc, name);
             case SlotChange.Advance(String name, var to) ->
-                    run(jdbc, ADVANCE, to.toString(), name, to.toString());
+                    Sql.exists(jdbc, ADVANCE, to.toString(), name, to.toString());
             case SlotChange.CreateLogical logical -> createLogical(logical);
             case SlotChange.AdvanceLogical _ -> true; // runs beside
             case SlotChange.Verify _, SlotChange.DropIfBlocking _ ->
@@ -260,13 +260,8 @@ public final class SlotReconciler {
 
     /** Logs the reason, for an operator who misses the slot. */
     private static boolean drop(Connection jdbc, String name) throws SQLException {
-        try (PreparedStatement statement = jdbc.prepareStatement(DROP)) {
-            statement.setString(1, name);
-            try (ResultSet row = statement.executeQuery()) {
-                if (!row.next()) {
-                    return false;
-                }
-            }
+        if (!Sql.exists(jdbc, DROP, name)) {
+            return false;
         }
         LOG.atWarn()
                 .addKeyValue("slot", name)
@@ -286,7 +281,7 @@ public final class SlotReconciler {
                         PgConnections.Target.local(installation.config(), "slots")
                                 .to(slot.database()),
                         STATEMENT_LIMIT)) {
-            return run(jdbc, CREATE_LOGICAL, slot.name(), slot.plugin(), slot.name());
+            return Sql.exists(jdbc, CREATE_LOGICAL, slot.name(), slot.plugin(), slot.name());
         }
     }
 
@@ -314,7 +309,12 @@ public final class SlotReconciler {
                                 .to(slot.database()),
                         Duration.ZERO)) {
             try {
-                run(jdbc, ADVANCE_LOGICAL, slot.to().toString(), slot.name(), slot.to().toString());
+                Sql.exists(
+                        jdbc,
+                        ADVANCE_LOGICAL,
+                        slot.to().toString(),
+                        slot.name(),
+                        slot.to().toString());
             } catch (SQLException e) {
                 if (!USELESS.contains(String.valueOf(e.getSQLState()))) {
                     throw e;
@@ -323,22 +323,13 @@ public final class SlotReconciler {
                         .addKeyValue("slot", slot.name())
                         .addKeyValue("error", e.getMessage())
                         .log("logical slot can't be advanced here; it is dropped and copied again");
-                run(jdbc, DROP, slot.name());
+                Sql.exists(jdbc, DROP, slot.name());
             }
         } catch (SQLException e) {
             LOG.atWarn()
                     .addKeyValue("slot", slot.name())
                     .addKeyValue("error", e.getMessage())
                     .log("logical slot can't be advanced; trying again in the next loop iteration");
-        }
-    }
-
-    private static boolean run(Connection jdbc, String sql, String... values) throws SQLException {
-        try (PreparedStatement statement = jdbc.prepareStatement(sql)) {
-            for (int i = 0; i < values.length; i++) {
-                statement.setString(i + 1, values[i]);
-            }
-            return statement.execute();
         }
     }
 }

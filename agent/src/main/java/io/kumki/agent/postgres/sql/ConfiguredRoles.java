@@ -4,6 +4,7 @@ import io.kumki.agent.config.PasswordPair;
 import io.kumki.agent.config.PostgresConfig;
 import io.kumki.agent.config.PostgresConfig.Credentials;
 import io.kumki.agent.postgres.files.DataDirectories;
+import io.kumki.common.sql.Sql;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.time.Duration;
@@ -106,10 +107,9 @@ public final class ConfiguredRoles {
 
     public static boolean superuserHasPassword(PostgresConfig config) throws SQLException {
         try (Connection connection = open(config)) {
-            return !PgConnections.rows(
-                            connection,
-                            "SELECT 1 FROM pg_authid WHERE rolname = current_user AND rolpassword IS NOT NULL")
-                    .isEmpty();
+            return Sql.exists(
+                    connection,
+                    "SELECT 1 FROM pg_authid WHERE rolname = current_user AND rolpassword IS NOT NULL");
         }
     }
 

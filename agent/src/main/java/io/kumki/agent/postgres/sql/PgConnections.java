@@ -6,6 +6,7 @@ import io.kumki.agent.config.PostgresConfig.Credentials;
 import io.kumki.agent.postgres.files.DataDirectories;
 import io.kumki.agent.postgres.socket.UnixSocketFactory;
 import io.kumki.common.sql.SessionSettings;
+import io.kumki.common.sql.Sql;
 import io.kumki.common.tls.LibpqTls;
 import java.net.URLEncoder;
 import java.nio.charset.StandardCharsets;
@@ -13,11 +14,8 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.sql.Connection;
 import java.sql.DriverManager;
-import java.sql.ResultSet;
 import java.sql.SQLException;
-import java.sql.Statement;
 import java.time.Duration;
-import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Optional;
@@ -163,7 +161,7 @@ public final class PgConnections {
             connection.setNetworkTimeout(Runnable::run, (int) socketLimit(limit).toMillis());
             int major = connection.getMetaData().getDatabaseMajorVersion();
             // This isn't set at the login, so that the agent can still read the users' value.
-            rows(connection, SessionSettings.afterLogin(major) + WAIT_FOR_NO_STANDBY);
+            Sql.execute(connection, SessionSettings.afterLogin(major) + WAIT_FOR_NO_STANDBY);
             return connection;
         } catch (SQLException e) {
             closeQuietly(connection);
@@ -332,27 +330,6 @@ public final class PgConnections {
                         e.getCause());
             }
             throw e;
-        }
-    }
-
-    /**
-     * Runs one statement of the replication protocol (or any other) and returns its rows as text,
-     * nulls as empty.
-     */
-    public static List<List<Optional<String>>> rows(Connection connection, String sql)
-            throws SQLException {
-        try (Statement statement = connection.createStatement();
-                ResultSet result = statement.executeQuery(sql)) {
-            int columns = result.getMetaData().getColumnCount();
-            List<List<Optional<String>>> rows = new ArrayList<>();
-            while (result.next()) {
-                List<Optional<String>> row = new ArrayList<>();
-                for (int i = 1; i <= columns; i++) {
-                    row.add(Optional.ofNullable(result.getString(i)));
-                }
-                rows.add(List.copyOf(row));
-            }
-            return List.copyOf(rows);
         }
     }
 

@@ -4,10 +4,7 @@ import io.kumki.agent.config.PostgresConfig.Credentials;
 import io.kumki.common.sql.SessionSettings;
 import io.kumki.common.sql.Sql;
 import java.sql.Connection;
-import java.sql.PreparedStatement;
-import java.sql.ResultSet;
 import java.sql.SQLException;
-import java.sql.Statement;
 import java.util.List;
 import java.util.Optional;
 
@@ -28,7 +25,7 @@ public final class RoleSql {
     private RoleSql() {}
 
     public static void silence(Connection connection) throws SQLException {
-        execute(connection, SessionSettings.NO_LOGGING);
+        Sql.execute(connection, SessionSettings.NO_LOGGING);
     }
 
     /**
@@ -54,13 +51,13 @@ public final class RoleSql {
             return;
         }
         String name = role.username().get();
-        String password = role.password().map(text -> " PASSWORD " + literal(text)).orElse("");
-        boolean exists = exists(connection, name);
+        String password = role.password().map(text -> " PASSWORD " + Sql.literal(text)).orElse("");
+        boolean exists = Sql.exists(connection, "SELECT FROM pg_roles WHERE rolname = ?", name);
         String verb = exists ? "ALTER" : "CREATE";
         String login = unlock || !exists ? "LOGIN " : "";
-        execute(
+        Sql.execute(
                 connection,
-                verb + " ROLE " + identifier(name) + " WITH " + login + options + password);
+                verb + " ROLE " + Sql.identifier(name) + " WITH " + login + options + password);
     }
 
     /**
@@ -68,20 +65,23 @@ public final class RoleSql {
      */
     public static void grantRewind(Connection connection, String role) throws SQLException {
         String database =
-                PgConnections.rows(connection, "SELECT pg_catalog.current_database()")
-                        .getFirst()
-                        .getFirst()
-                        .orElseThrow();
+                Sql.value(connection, "SELECT pg_catalog.current_database()").orElseThrow();
         // each Citus group has roles of its own
-        execute(connection, "SET citus.enable_ddl_propagation = off");
-        execute(
+        Sql.execute(connection, "SET citus.enable_ddl_propagation = off");
+        Sql.execute(
                 connection,
-                "GRANT CONNECT ON DATABASE " + identifier(database) + " TO " + identifier(role));
-        execute(connection, "RESET citus.enable_ddl_propagation");
+                "GRANT CONNECT ON DATABASE "
+                        + Sql.identifier(database)
+                        + " TO "
+                        + Sql.identifier(role));
+        Sql.execute(connection, "RESET citus.enable_ddl_propagation");
         for (String function : REWIND_FUNCTIONS) {
-            execute(
+            Sql.execute(
                     connection,
-                    "GRANT EXECUTE ON FUNCTION pg_catalog." + function + " TO " + identifier(role));
+                    "GRANT EXECUTE ON FUNCTION pg_catalog."
+                            + function
+                            + " TO "
+                            + Sql.identifier(role));
         }
     }
 
@@ -95,8 +95,8 @@ public final class RoleSql {
         for (String function : REWIND_FUNCTIONS) {
             String query =
                     "SELECT 1 WHERE pg_catalog.has_function_privilege(%s, 'pg_catalog.%s', 'EXECUTE')"
-                            .formatted(literal(role), function);
-            if (PgConnections.rows(connection, query).isEmpty()) {
+                            .formatted(Sql.literal(role), function);
+            if (!Sql.exists(connection, query)) {
                 return false;
             }
         }
@@ -122,49 +122,22 @@ public final class RoleSql {
                         """,
                         role);
         if (database.isPresent()) {
-            execute(
+            Sql.execute(
                     connection,
                     "BEGIN; SET LOCAL citus.enable_ddl_propagation = off; ALTER ROLE %s IN DATABASE %s SET event_triggers = off; COMMIT"
-                            .formatted(identifier(role), identifier(database.get())));
+                            .formatted(Sql.identifier(role), Sql.identifier(database.get())));
         }
     }
 
     /** Its own grant of CONNECT outlasts a REVOKE from PUBLIC. */
     static boolean mayRewind(Connection connection, String role) throws SQLException {
         return mayCallRewindFunctions(connection, role)
-                && !PgConnections.rows(
-                                connection,
-                                """
-                                SELECT 1 FROM pg_database d, aclexplode(d.datacl) a JOIN pg_roles r ON r.oid = a.grantee
-                                WHERE d.datname = current_database() AND a.privilege_type = 'CONNECT' AND r.rolname = %s
-                                """
-                                        .formatted(literal(role)))
-                        .isEmpty();
-    }
-
-    private static boolean exists(Connection connection, String name) throws SQLException {
-        try (PreparedStatement statement =
-                connection.prepareStatement("SELECT FROM pg_roles WHERE rolname = ?")) {
-            statement.setString(1, name);
-            try (ResultSet row = statement.executeQuery()) {
-                return row.next();
-            }
-        }
-    }
-
-    private static void execute(Connection connection, String sql) throws SQLException {
-        try (Statement statement = connection.createStatement()) {
-            statement.setEscapeProcessing(false);
-            statement.execute(sql);
-        }
-    }
-
-    public static String identifier(String name) {
-        return '"' + name.replace("\"", "\"\"") + '"';
-    }
-
-    public static String literal(String text) {
-        String quoted = "'" + text.replace("'", "''").replace("\\", "\\\\") + "'";
-        return text.contains("\\") ? " E" + quoted : quoted;
+                && Sql.exists(
+                        connection,
+                        """
+                        SELECT 1 FROM pg_database d, aclexplode(d.datacl) a JOIN pg_roles r ON r.oid = a.grantee
+                        WHERE d.datname = current_database() AND a.privilege_type = 'CONNECT' AND r.rolname = %s
+                        """
+                                .formatted(Sql.literal(role)));
     }
 }

@@ -7,6 +7,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.kumki.agent.postgres.ServerFixture;
 import io.kumki.agent.postgres.sql.PgConnections;
+import io.kumki.common.sql.Sql;
 import io.kumki.dcs.cluster.ClusterView;
 import io.kumki.dcs.cluster.MemberName;
 import java.sql.Connection;
@@ -84,7 +85,7 @@ class RegistrarIT extends StandInCluster {
         givenRegistered();
         try (Connection reader = database.connect(Duration.ZERO)) {
             reader.setAutoCommit(false);
-            PgConnections.rows(reader, "SELECT 1 FROM public.orders");
+            Sql.textRows(reader, "SELECT 1 FROM public.orders");
 
             registrar.take(event(BEFORE_DEMOTE, a, LONG), cluster("primary", a, b));
 

@@ -1,7 +1,7 @@
 package io.kumki.agent.features.citus;
 
 import io.kumki.agent.postgres.ServerFixture;
-import io.kumki.agent.postgres.sql.RoleSql;
+import io.kumki.common.sql.Sql;
 import java.io.IOException;
 import java.io.InputStream;
 import java.nio.charset.StandardCharsets;
@@ -32,7 +32,7 @@ public final class StandIn {
     static void storeSuperuser(ServerFixture server) {
         server.sql(
                 "INSERT INTO pg_dist_authinfo VALUES (0, current_user, "
-                        + RoleSql.literal(CitusDatabase.authinfo(server.config.superuser()))
+                        + Sql.literal(CitusDatabase.authinfo(server.config.superuser()))
                         + ")");
     }
 }

@@ -10,7 +10,7 @@ import io.kumki.agent.config.PostgresConfig.Credentials;
 import io.kumki.agent.features.citus.CitusProbes;
 import io.kumki.agent.features.citus.StandIn;
 import io.kumki.agent.postgres.ServerFixture;
-import io.kumki.agent.postgres.sql.PgConnections;
+import io.kumki.common.sql.Sql;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.sql.Connection;
@@ -59,7 +59,7 @@ class SharedSuperuserIT {
                 try (Connection connection = new RotationJobs(config).openLocal()) {
                     assertThat(Verifiers.hasNext(connection, config.superuser())).isTrue();
                     assertThat(
-                                    PgConnections.rows(
+                                    Sql.textRows(
                                                     connection,
                                                     "SELECT authinfo FROM pg_dist_authinfo")
                                             .toString())

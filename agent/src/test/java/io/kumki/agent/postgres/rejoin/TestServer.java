@@ -13,6 +13,7 @@ import io.kumki.agent.postgres.rejoin.copy.Clone;
 import io.kumki.agent.postgres.rejoin.rewind.Rewind;
 import io.kumki.agent.postgres.sql.PgConnections;
 import io.kumki.agent.postgres.sql.PgConnections.Target;
+import io.kumki.common.sql.Sql;
 import io.kumki.dcs.FreePort;
 import io.kumki.ha.model.LocalServer.Postmaster;
 import io.kumki.ha.model.Upstream;
@@ -318,7 +319,7 @@ public final class TestServer implements AutoCloseable {
 
     public String ask(String query) throws SQLException {
         try (Connection connection = connect()) {
-            var rows = PgConnections.rows(connection, query);
+            var rows = Sql.textRows(connection, query);
             return rows.isEmpty() ? "" : rows.getFirst().getFirst().orElse("");
         }
     }

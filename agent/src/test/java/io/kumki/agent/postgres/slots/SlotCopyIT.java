@@ -11,6 +11,7 @@ import io.kumki.agent.postgres.process.ShutdownListener;
 import io.kumki.agent.postgres.process.StopMode;
 import io.kumki.agent.postgres.programs.Cancellation;
 import io.kumki.agent.postgres.sql.PgConnections;
+import io.kumki.common.sql.Sql;
 import io.kumki.ha.model.LocalServer;
 import io.kumki.ha.model.PermanentSlot;
 import io.kumki.ha.model.SlotChange;
@@ -59,7 +60,7 @@ class SlotCopyIT {
             primary.sql("CREATE TABLE public.rows (id int)");
             primary.sql("SELECT pg_create_logical_replication_slot('feed', 'test_decoding')");
             open.setAutoCommit(false);
-            PgConnections.rows(open, "SELECT pg_current_xact_id()");
+            Sql.textRows(open, "SELECT pg_current_xact_id()");
             String begun = primary.query("SELECT pg_current_wal_insert_lsn()");
             await().atMost(Duration.ofSeconds(60))
                     .untilAsserted(() -> {

@@ -15,6 +15,7 @@ import io.kumki.agent.postgres.TestKeys;
 import io.kumki.agent.postgres.programs.Cancellation;
 import io.kumki.agent.postgres.programs.OperationResult;
 import io.kumki.agent.postgres.sql.PgConnections.Target;
+import io.kumki.common.sql.Sql;
 import io.kumki.dcs.FreePort;
 import io.kumki.dcs.cluster.ParameterChange;
 import io.kumki.ha.model.LocalServer;
@@ -77,10 +78,10 @@ class ConnectionsIT {
                     Connection replication =
                             PgConnections.openReplication(
                                     Target.localReplication(bySocket, "test"), LIMIT)) {
-                assertThat(PgConnections.rows(own, "SELECT pg_catalog.inet_server_addr()"))
+                assertThat(Sql.textRows(own, "SELECT pg_catalog.inet_server_addr()"))
                         .containsExactly(List.of(Optional.empty()));
                 assertThat(
-                                PgConnections.rows(
+                                Sql.textRows(
                                         own,
                                         "SELECT pg_catalog.current_setting('search_path'),"
                                                 + " pg_catalog.current_setting('synchronous_commit'),"
@@ -92,11 +93,11 @@ class ConnectionsIT {
                                 Stream.of("pg_catalog", "local", "read committed", "off", "none")
                                         .map(Optional::of)
                                         .toList());
-                assertThat(PgConnections.rows(own, "SELECT pg_catalog.repeat('x', 300000)"))
+                assertThat(Sql.textRows(own, "SELECT pg_catalog.repeat('x', 300000)"))
                         .first()
                         .satisfies(row -> assertThat(row.getFirst().orElseThrow()).hasSize(300000));
-                assertThat(PgConnections.rows(replication, "IDENTIFY_SYSTEM")).hasSize(1);
-                assertThatThrownBy(() -> PgConnections.rows(own, "SELECT pg_catalog.pg_sleep(20)"))
+                assertThat(Sql.textRows(replication, "IDENTIFY_SYSTEM")).hasSize(1);
+                assertThatThrownBy(() -> Sql.textRows(own, "SELECT pg_catalog.pg_sleep(20)"))
                         .hasMessageContaining("statement timeout");
             }
         }
@@ -180,7 +181,7 @@ class ConnectionsIT {
                             Map.of("channel_binding", "require", "gssencmode", "disable"))) {
                 try (Connection connection = open(pg, options)) {
                     assertThat(
-                                    PgConnections.rows(
+                                    Sql.textRows(
                                             connection,
                                             "SELECT ssl FROM pg_catalog.pg_stat_ssl"
                                                     + " WHERE pid = pg_catalog.pg_backend_pid()"))

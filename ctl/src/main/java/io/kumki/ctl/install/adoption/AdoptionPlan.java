@@ -1,6 +1,7 @@
 package io.kumki.ctl.install.adoption;
 
 import io.kumki.common.sql.SessionSettings;
+import io.kumki.common.sql.Sql;
 import io.kumki.ctl.console.CtlException;
 import io.kumki.ctl.install.machine.Inheritance;
 import io.kumki.ctl.install.machine.InstalledFiles;
@@ -10,7 +11,6 @@ import io.kumki.ctl.setup.Bundle;
 import io.kumki.ctl.setup.Clients;
 import io.kumki.ctl.setup.Passwords;
 import io.kumki.ctl.setup.Syntax;
-import io.kumki.ctl.setup.Template;
 import io.kumki.health.UnloggedTables;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -156,8 +156,10 @@ public record AdoptionPlan(Bundle bundle, DebianServer debian, ExistingServer se
         sql.append("COMMIT;\n");
         if (!hasDatabase()) {
             sql.append(
-                    "CREATE DATABASE \"%s\" OWNER \"%s\" TEMPLATE template0;\n"
-                            .formatted(clients.database(), clients.role()));
+                    "CREATE DATABASE %s OWNER %s TEMPLATE template0;\n"
+                            .formatted(
+                                    Sql.identifier(clients.database()),
+                                    Sql.identifier(clients.role())));
         }
         return sql.toString();
     }
@@ -169,12 +171,13 @@ public record AdoptionPlan(Bundle bundle, DebianServer debian, ExistingServer se
     private String role(String name, String rights, Passwords.Use use) {
         return server.hasRole(name)
                 ? ""
-                : "CREATE ROLE \"%s\" %s PASSWORD %s;\n".formatted(name, rights, verifier(use));
+                : "CREATE ROLE %s %s PASSWORD %s;\n"
+                        .formatted(Sql.identifier(name), rights, verifier(use));
     }
 
     /** Neither a log nor {@code pg_stat_statements} sees the password. */
     private String verifier(Passwords.Use use) {
-        return Template.quoted(
+        return Sql.literal(
                 PasswordUtil.encodeScramSha256(bundle.passwords().of(use).toCharArray()));
     }
 }

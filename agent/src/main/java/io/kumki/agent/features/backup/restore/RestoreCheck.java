@@ -10,6 +10,7 @@ import io.kumki.agent.postgres.programs.PgPrograms;
 import io.kumki.agent.postgres.rejoin.HistoryFile;
 import io.kumki.agent.postgres.sql.PgConnections;
 import io.kumki.agent.time.Deadline;
+import io.kumki.common.sql.Sql;
 import io.kumki.dcs.cluster.RestoreState.Request;
 import io.kumki.ha.model.Situation;
 import io.kumki.ha.restore.RestoreSteps;
@@ -175,7 +176,7 @@ record RestoreCheck(Situation s, PostgresConfig postgres, DataShelf shelf, PgBac
     }
 
     private static String value(Connection connection, String sql) throws SQLException {
-        return PgConnections.rows(connection, sql).getFirst().getFirst().orElseThrow();
+        return Sql.value(connection, sql).orElseThrow();
     }
 
     private void mustHaveRoom(long bytes) throws IOException {

@@ -1,11 +1,10 @@
 package io.kumki.agent.features.backup.restore;
 
 import io.kumki.agent.postgres.sql.PgConnections;
-import io.kumki.agent.postgres.sql.RoleSql;
+import io.kumki.common.sql.Sql;
 import java.io.IOException;
 import java.sql.Connection;
 import java.sql.SQLException;
-import java.sql.Statement;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -64,10 +63,9 @@ public final class RestoredCatalog {
                 rows(restored, SUBSCRIPTIONS + condition + " ORDER BY 1")) {
             String name = row.getFirst().orElseThrow();
             try (Connection connection =
-                            PgConnections.openPatiently(
-                                    restored.to(row.getLast().orElseThrow()), LIMIT);
-                    Statement statement = connection.createStatement()) {
-                statement.execute("ALTER SUBSCRIPTION " + RoleSql.identifier(name) + " " + change);
+                    PgConnections.openPatiently(restored.to(row.getLast().orElseThrow()), LIMIT)) {
+                Sql.execute(
+                        connection, "ALTER SUBSCRIPTION " + Sql.identifier(name) + " " + change);
             }
             names.add(name);
         }
@@ -109,7 +107,7 @@ public final class RestoredCatalog {
     private static List<List<Optional<String>>> rows(PgConnections.Target server, String sql)
             throws SQLException {
         try (Connection connection = PgConnections.openPatiently(server, LIMIT)) {
-            return PgConnections.rows(connection, sql);
+            return Sql.textRows(connection, sql);
         }
     }
 }

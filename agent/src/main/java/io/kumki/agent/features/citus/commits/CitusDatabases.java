@@ -55,7 +55,7 @@ final class CitusDatabases implements AutoCloseable {
             throw e;
         }
         byName.put(database.database(), connection);
-        List<String> others = Sql.rows(connection, row -> row.getString(1), OTHERS);
+        List<String> others = Sql.column(connection, OTHERS);
         if (Sql.value(connection, "SELECT to_regclass('pg_dist_transaction')").isEmpty()) {
             PgConnections.closeQuietly(byName.remove(database.database()));
         }

@@ -6,7 +6,6 @@ import io.kumki.agent.postgres.process.StopPermit;
 import io.kumki.common.sql.Sql;
 import java.sql.Connection;
 import java.sql.SQLException;
-import java.sql.Statement;
 import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
@@ -78,11 +77,9 @@ public final class CommitBarrier {
             if (Sql.value(connection, "SHOW synchronous_standby_names").orElse("").isEmpty()) {
                 return;
             }
-            try (Statement statement = connection.createStatement()) {
-                statement.execute(LOCK);
-                if (!tooLate.getAsBoolean()) {
-                    statement.execute(END_OTHERS);
-                }
+            Sql.execute(connection, LOCK);
+            if (!tooLate.getAsBoolean()) {
+                Sql.execute(connection, END_OTHERS);
             }
         }
     }

@@ -1,10 +1,8 @@
 package io.kumki.agent.features.citus.commits;
 
-import io.kumki.agent.postgres.sql.RoleSql;
 import io.kumki.common.sql.Sql;
 import java.sql.Array;
 import java.sql.Connection;
-import java.sql.PreparedStatement;
 import java.sql.ResultSet;
 import java.sql.SQLException;
 import java.sql.Statement;
@@ -66,7 +64,8 @@ final class SqlCommitLog implements CommitLog {
      */
     SqlCommitLog(Connection connection) throws SQLException {
         this.connection = connection;
-        execute(
+        Sql.execute(
+                connection,
                 "SET jit = off; SET lock_timeout = '1s'; SET citus.node_connection_timeout = '5s'; SET statement_timeout = "
                         + STEP_LIMIT.toMillis());
         this.group =
@@ -93,12 +92,12 @@ final class SqlCommitLog implements CommitLog {
     @Override
     public Records recordsOf(Participant participant) throws SQLException {
         String table = "pg_dist_transaction WHERE groupid = " + participant.group();
-        execute("BEGIN ISOLATION LEVEL REPEATABLE READ");
+        Sql.execute(connection, "BEGIN ISOLATION LEVEL REPEATABLE READ");
         boolean empty;
         try {
             empty = Sql.value(connection, "SELECT 1 FROM " + table + " LIMIT 1").isEmpty();
         } catch (SQLException e) {
-            execute("ROLLBACK");
+            Sql.execute(connection, "ROLLBACK");
             throw e;
         }
         return new Records() {
@@ -110,19 +109,15 @@ final class SqlCommitLog implements CommitLog {
             @Override
             public void deleteAllBut(Set<String> parts) throws SQLException {
                 // records pile up while a group is down
-                execute("SET LOCAL statement_timeout = 0");
-                try (PreparedStatement delete =
-                        connection.prepareStatement(
-                                "DELETE FROM " + table + " AND gid <> ALL (?)")) {
-                    delete.setArray(1, array(parts));
-                    delete.execute();
-                }
+                Sql.execute(connection, "SET LOCAL statement_timeout = 0");
+                Sql.execute(
+                        connection, "DELETE FROM " + table + " AND gid <> ALL (?)", array(parts));
             }
 
             @Override
             public void close() throws SQLException {
                 // after an error, this rolls back
-                execute("END");
+                Sql.execute(connection, "END");
             }
         };
     }
@@ -189,7 +184,7 @@ final class SqlCommitLog implements CommitLog {
     private Set<String> among(Set<String> parts, String sql) throws SQLException {
         return parts.isEmpty()
                 ? new TreeSet<>()
-                : new TreeSet<>(Sql.rows(connection, row -> row.getString(1), sql, array(parts)));
+                : new TreeSet<>(Sql.column(connection, sql, array(parts)));
     }
 
     @Override
@@ -205,7 +200,7 @@ final class SqlCommitLog implements CommitLog {
 
     @Override
     public void finish(Participant participant, String part, boolean commit) throws SQLException {
-        run(participant, (commit ? "COMMIT" : "ROLLBACK") + " PREPARED " + RoleSql.literal(part));
+        run(participant, (commit ? "COMMIT" : "ROLLBACK") + " PREPARED " + Sql.literal(part));
     }
 
     private String run(Participant participant, String command) throws SQLException {
@@ -227,11 +222,5 @@ final class SqlCommitLog implements CommitLog {
 
     private Array array(Set<String> parts) throws SQLException {
         return connection.createArrayOf("text", parts.toArray());
-    }
-
-    private void execute(String sql) throws SQLException {
-        try (Statement statement = connection.createStatement()) {
-            statement.execute(sql);
-        }
     }
 }

@@ -8,6 +8,7 @@ import io.kumki.agent.postgres.rejoin.Source;
 import io.kumki.agent.postgres.rejoin.archive.LastSegment;
 import io.kumki.agent.postgres.sql.PgConnections;
 import io.kumki.agent.postgres.sql.PgConnections.Target;
+import io.kumki.common.sql.Sql;
 import io.kumki.dcs.cluster.Lsn;
 import io.kumki.dcs.cluster.TimelineHistory.Entry;
 import io.kumki.ha.model.Divergence;
@@ -302,7 +303,7 @@ public final class DivergenceCheck {
 
     private static End end(Connection connection) throws SQLException {
         var row =
-                PgConnections.rows(
+                Sql.textRows(
                                 connection,
                                 "SELECT pg_catalog.pg_is_in_recovery(), CASE WHEN"
                                         + " pg_catalog.pg_is_in_recovery() THEN"

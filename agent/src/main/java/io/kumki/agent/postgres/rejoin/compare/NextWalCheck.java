@@ -11,6 +11,7 @@ import io.kumki.agent.postgres.rejoin.WalCommand;
 import io.kumki.agent.postgres.rejoin.archive.LastSegment;
 import io.kumki.agent.postgres.sql.PgConnections;
 import io.kumki.agent.postgres.sql.PgConnections.Target;
+import io.kumki.common.sql.Sql;
 import io.kumki.dcs.cluster.Lsn;
 import io.kumki.dcs.cluster.TimelineHistory.Entry;
 import io.kumki.ha.model.Divergence;
@@ -249,7 +250,7 @@ final class NextWalCheck {
     private Optional<String> ask(String sql) throws SQLException {
         try (Connection connection =
                 PgConnections.open(Target.local(config, "rewind"), STATEMENT_LIMIT)) {
-            return PgConnections.rows(connection, sql).stream().findFirst().flatMap(List::getFirst);
+            return Sql.value(connection, sql);
         }
     }
 

@@ -15,7 +15,7 @@ import io.kumki.agent.postgres.process.StopPermit;
 import io.kumki.agent.postgres.programs.Cancellation;
 import io.kumki.agent.postgres.rejoin.Await;
 import io.kumki.agent.postgres.sql.PgConnections;
-import io.kumki.agent.postgres.sql.RoleSql;
+import io.kumki.common.sql.Sql;
 import io.kumki.ha.model.StandbyTarget;
 import java.io.IOException;
 import java.io.InputStream;
@@ -59,7 +59,7 @@ class DistributedCommitsIT {
         coordinator.sql(
                 "INSERT INTO pg_dist_node VALUES (1, '127.0.0.1', " + worker.port + ")",
                 "INSERT INTO public.password VALUES ("
-                        + RoleSql.literal(worker.config.superuser().password().orElseThrow())
+                        + Sql.literal(worker.config.superuser().password().orElseThrow())
                         + ")");
     }
 
@@ -136,7 +136,7 @@ class DistributedCommitsIT {
         try (Connection session = connect(coordinator)) {
             session.setAutoCommit(false);
             String part =
-                    PgConnections.rows(
+                    Sql.textRows(
                                     session,
                                     "INSERT INTO pg_dist_transaction VALUES (1, 'citus_0_' || pg_backend_pid() || '_1_0') RETURNING gid")
                             .getFirst()
@@ -162,7 +162,7 @@ class DistributedCommitsIT {
         try (Connection outer = connect(coordinator)) {
             outer.setAutoCommit(false);
             String id =
-                    PgConnections.rows(outer, "SELECT txid_current()")
+                    Sql.textRows(outer, "SELECT txid_current()")
                             .getFirst()
                             .getFirst()
                             .orElseThrow();
