@@ -1,8 +1,10 @@
 package io.kumki.health;
 
-import java.net.InetAddress;
+import io.kumki.common.sql.Sql;
+import io.kumki.dcs.cluster.HbaLine;
+import io.kumki.dcs.cluster.HbaRules;
 import java.util.List;
-import java.util.Optional;
+import java.util.stream.Collectors;
 
 /**
  * A line of {@code pg_hba.conf} as PostgreSQL has parsed it, without its options. Those may have
@@ -24,60 +26,25 @@ public record AccessRule(
         roles = List.copyOf(roles);
     }
 
-    /**
-     * Whether these rules surely refuse a client. If a rule's meaning depends on more, such as a
-     * group or a host name, it counts in the client's favour.
-     *
-     * @param from an IP address; empty for a unix socket
-     */
-    public static boolean refuse(
-            List<AccessRule> rules, String database, String role, Optional<String> from) {
-        for (AccessRule rule : rules) {
-            boolean doubt = !rule.rejects();
-            if (rule.hasOrigin(from, doubt)
-                    && names(rule.databases, database, doubt)
-                    && names(rule.roles, role, doubt)) {
-                return rule.rejects();
-            }
-        }
-        return true;
+    public static HbaRules evaluator(List<AccessRule> rules) {
+        return new HbaRules(rules.stream().map(AccessRule::line).toList());
     }
 
-    private static boolean names(List<String> entries, String name, boolean doubt) {
-        return entries.contains("all")
-                || entries.contains(name)
-                || (doubt
-                        && entries.stream()
-                                .anyMatch(entry -> entry.matches("[+/].*|same(user|role|group)")));
+    private HbaLine line() {
+        return HbaLine.of(
+                String.join(" ", type, quoted(databases), quoted(roles), address, netmask, method));
     }
 
-    private boolean hasOrigin(Optional<String> from, boolean doubt) {
-        if (from.isEmpty() || type.equals("local")) {
-            return from.isEmpty() && type.equals("local");
-        }
-        if (!type.equals("host") && !doubt) {
-            return false; // it also depends on the encryption
-        }
-        return netmask.isEmpty() ? doubt || address.equals("all") : covers(from.get());
-    }
-
-    private boolean covers(String client) {
-        byte[] own = bytes(client);
-        byte[] network = bytes(address);
-        byte[] mask = bytes(netmask);
-        if (own.length != network.length || own.length != mask.length) {
-            return false;
-        }
-        for (int i = 0; i < own.length; i++) {
-            if (((own[i] ^ network[i]) & mask[i]) != 0) {
-                return false;
-            }
-        }
-        return true;
-    }
-
-    private static byte[] bytes(String literal) {
-        return InetAddress.ofLiteral(literal.replaceFirst("%.*", "")).getAddress();
+    /** PostgreSQL's view drops the quotes, so whatever looks like a keyword counts as one. */
+    private static String quoted(List<String> names) {
+        return names.stream()
+                .map(name ->
+                        name.startsWith("+")
+                                ? "+" + Sql.identifier(name.substring(1))
+                                : name.matches("all|same(user|role|group)")
+                                        ? name
+                                        : Sql.identifier(name))
+                .collect(Collectors.joining(","));
     }
 
     boolean rejects() {

@@ -215,7 +215,9 @@ class ProofsTest {
         AccessRule rule =
                 new AccessRule(type, List.of(database), List.of(role), address, mask, "md5");
 
-        assertThat(AccessRule.refuse(List.of(rule), "shop", "app", Optional.of("10.0.0.7")))
+        assertThat(
+                        AccessRule.evaluator(List.of(rule))
+                                .locksOutClient("shop", "app", Optional.of("10.0.0.7")))
                 .isEqualTo(refused);
     }
 
@@ -228,7 +230,9 @@ class ProofsTest {
                         new AccessRule(type, all, List.of(role), "all", "", "reject"),
                         new AccessRule("host", all, all, "all", "", "md5"));
 
-        assertThat(AccessRule.refuse(rules, "shop", "app", Optional.of("10.0.0.7")))
+        assertThat(
+                        AccessRule.evaluator(rules)
+                                .locksOutClient("shop", "app", Optional.of("10.0.0.7")))
                 .isEqualTo(refused);
     }
 

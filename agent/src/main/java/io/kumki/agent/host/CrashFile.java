@@ -1,6 +1,6 @@
 package io.kumki.agent.host;
 
-import io.kumki.agent.postgres.files.AtomicFiles;
+import io.kumki.common.files.AtomicFiles;
 import io.kumki.ha.model.Crashes;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
@@ -81,10 +81,8 @@ public final class CrashFile {
         if (text.equals(written)) {
             return;
         }
-        Path fresh = file.resolveSibling(NAME + ".new");
         try {
-            Files.writeString(fresh, text);
-            AtomicFiles.renameWithoutFlush(fresh, file);
+            AtomicFiles.replaceWithoutFlush(file, text);
             written = text;
             warned = false;
         } catch (IOException e) {

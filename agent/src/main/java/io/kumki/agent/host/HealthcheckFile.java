@@ -1,7 +1,7 @@
 package io.kumki.agent.host;
 
 import io.kumki.agent.config.NodeConfig;
-import io.kumki.agent.postgres.files.AtomicFiles;
+import io.kumki.common.files.AtomicFiles;
 import io.kumki.restapi.RestConfig;
 import java.io.IOException;
 import java.nio.file.Path;

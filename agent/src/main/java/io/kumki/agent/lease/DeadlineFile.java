@@ -1,7 +1,7 @@
 package io.kumki.agent.lease;
 
-import io.kumki.agent.postgres.files.AtomicFiles;
 import io.kumki.agent.time.LoopClock;
+import io.kumki.common.files.AtomicFiles;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.channels.FileChannel;

@@ -1,6 +1,6 @@
 package io.kumki.agent.lease;
 
-import io.kumki.agent.postgres.files.AtomicFiles;
+import io.kumki.common.files.AtomicFiles;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
@@ -66,10 +66,8 @@ public final class LeaseFile implements LeaseNotes {
     public void write(List<Long> leases) {
         List<String> lines = new ArrayList<>(List.of(boot));
         leases.forEach(lease -> lines.add(Long.toString(lease)));
-        Path fresh = file.resolveSibling(NAME + ".new");
         try {
-            Files.write(fresh, lines, StandardCharsets.US_ASCII);
-            AtomicFiles.renameWithoutFlush(fresh, file);
+            AtomicFiles.replaceWithoutFlush(file, String.join("\n", lines) + "\n");
             warned = false;
         } catch (IOException e) {
             if (!warned) {

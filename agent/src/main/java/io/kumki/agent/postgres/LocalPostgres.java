@@ -33,6 +33,7 @@ import java.util.Optional;
 import java.util.SortedMap;
 import java.util.concurrent.Callable;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
 import java.util.concurrent.Executor;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
@@ -92,40 +93,18 @@ public final class LocalPostgres implements PostgresServer {
     }
 
     private <T> Future<T> call(Callable<T> work) {
-        return onContext(submit(work));
+        return onContext(new Background(threads).call(work).toCompletionStage());
     }
 
-    private <T> CompletableFuture<T> submit(Callable<T> work) {
-        CompletableFuture<T> result = new CompletableFuture<>();
-        threads.execute(() -> {
-            try {
-                result.complete(work.call());
-            } catch (Throwable e) {
-                result.completeExceptionally(e);
-            }
-        });
-        return result;
-    }
-
-    private static <T> Future<T> onContext(CompletableFuture<T> result) {
+    private static <T> Future<T> onContext(CompletionStage<T> result) {
         Context context = Vertx.currentContext();
         return context == null
                 ? Future.fromCompletionStage(result)
                 : Future.fromCompletionStage(result, context);
     }
 
-    private Future<Void> run(Action action) {
-        return call(
-                        () -> {
-                            action.run();
-                            return true;
-                        })
-                .mapEmpty();
-    }
-
-    @FunctionalInterface
-    private interface Action {
-        void run() throws Exception;
+    private Future<Void> run(Background.Work work) {
+        return onContext(new Background(threads).run(work).toCompletionStage());
     }
 
     @Override

@@ -1,5 +1,6 @@
 package io.kumki.config.schema;
 
+import io.kumki.dcs.cluster.IpNetwork;
 import io.kumki.dcs.cluster.Site;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
@@ -35,10 +36,7 @@ final class SpecialForms {
                     value ->
                             Form.TEXTS.usable().test(value)
                                     && value instanceof List<?> list
-                                    && list.stream()
-                                            .allMatch(entry ->
-                                                    AllowlistEntries.network(
-                                                            String.valueOf(entry))),
+                                    && list.stream().allMatch(SpecialForms::isHostOrNetwork),
                     Form.TEXTS.strict());
 
     static final Form GUARD_MODE =
@@ -69,5 +67,10 @@ final class SpecialForms {
 
     private static boolean isSite(@Nullable Object value) {
         return value instanceof String text && Site.parse(text).isPresent();
+    }
+
+    private static boolean isHostOrNetwork(@Nullable Object entry) {
+        String text = String.valueOf(entry);
+        return text.matches("[^\\s\\[\\]/@,]+") || IpNetwork.parse(text).isPresent();
     }
 }

@@ -11,6 +11,7 @@ import io.kumki.ctl.rest.ApiAnswer;
 import io.kumki.ctl.rest.ApiUnreachableException;
 import io.kumki.ctl.rest.MemberApi;
 import io.kumki.ctl.session.Session;
+import io.kumki.ctl.session.Waiting;
 import io.kumki.dcs.cluster.Amounts;
 import io.kumki.dcs.cluster.ClusterView;
 import io.kumki.dcs.cluster.Member;
@@ -41,9 +42,6 @@ public record ClusterBackups(Session session, ClusterView view) {
 
     private static final Duration INTERVAL = Duration.ofSeconds(1);
 
-    /** A backup keeps its member busy, so a few questions in a row may fail. */
-    private static final int MAX_UNANSWERED = 10;
-
     /** Without a terminal, progress is printed in steps of this many percent. */
     private static final int PRINTED_STEP = 10;
 
@@ -72,7 +70,9 @@ public record ClusterBackups(Session session, ClusterView view) {
         try (Progress progress = session.console().progress("Starting the backup")) {
             int printed = 0;
             while (true) {
-                JsonNode overview = patientOverview(member);
+                JsonNode overview =
+                        Waiting.forAnswer(
+                                session, () -> overview(member), ClusterBackups::unknownResult);
                 JsonNode request = overview.path("request");
                 if (!request.path("id").asText().equals(id)) {
                     throw unknownResult(member.name() + " restarted, or accepted another request");
@@ -113,19 +113,6 @@ public record ClusterBackups(Session session, ClusterView view) {
     public Instant createRestorePoint() {
         return Instant.parse(
                 ask(leader(), "POST", "restorepoints", null, REPOSITORY_LIMIT).path(0).asText());
-    }
-
-    private JsonNode patientOverview(Member member) {
-        for (int attempt = 1; ; attempt++) {
-            try {
-                return overview(member);
-            } catch (CtlException e) {
-                if (attempt == MAX_UNANSWERED) {
-                    throw unknownResult(String.valueOf(e.getMessage()));
-                }
-                session.sleep(INTERVAL);
-            }
-        }
     }
 
     private static CtlException unknownResult(String reason) {

@@ -3,6 +3,7 @@ package io.kumki.ctl.backup;
 import com.fasterxml.jackson.databind.JsonNode;
 import io.kumki.ctl.console.CtlException;
 import io.kumki.ctl.rest.MemberApi;
+import io.kumki.ctl.session.Waiting;
 import io.kumki.dcs.cluster.Member;
 import java.time.Duration;
 import java.time.Instant;
@@ -18,9 +19,6 @@ public record ClusterVerification(ClusterBackups backups) {
 
     private static final String ROUTE = "verifybackup";
     private static final Duration INTERVAL = Duration.ofSeconds(1);
-
-    /** A restore keeps its member busy, so a few questions in a row may fail. */
-    private static final int MAX_UNANSWERED = 10;
 
     /** The member with that name, or else the one that the leader names. */
     public Member member(Optional<String> name) {
@@ -45,7 +43,11 @@ public record ClusterVerification(ClusterBackups backups) {
     public boolean await(Member member, String id) {
         String printed = "";
         while (true) {
-            JsonNode report = patientReport(member);
+            JsonNode report =
+                    Waiting.forAnswer(
+                            backups.session(),
+                            () -> ask(member, "GET"),
+                            ClusterVerification::unknownResult);
             if (!report.path("id").asText().equals(id)) {
                 throw unknownResult(member.name() + " restarted, or began another verification");
             }
@@ -143,19 +145,6 @@ public record ClusterVerification(ClusterBackups backups) {
             }
         }
         return answers;
-    }
-
-    private JsonNode patientReport(Member member) {
-        for (int attempt = 1; ; attempt++) {
-            try {
-                return ask(member, "GET");
-            } catch (CtlException e) {
-                if (attempt == MAX_UNANSWERED) {
-                    throw unknownResult(String.valueOf(e.getMessage()));
-                }
-                backups.session().sleep(INTERVAL);
-            }
-        }
     }
 
     private static CtlException unknownResult(String reason) {

@@ -13,6 +13,7 @@ import io.kumki.ctl.rest.ApiAnswer;
 import io.kumki.ctl.rest.ApiUnreachableException;
 import io.kumki.ctl.rest.MemberApi;
 import io.kumki.ctl.session.Session;
+import io.kumki.ctl.session.Waiting;
 import io.kumki.dcs.cluster.Amounts;
 import io.kumki.dcs.cluster.ClusterView;
 import io.kumki.dcs.cluster.Member;
@@ -31,9 +32,6 @@ import org.jspecify.annotations.Nullable;
 /** The dumps of all members. Failures are a {@link CtlException}. */
 public final class ClusterDumps {
     private static final Duration INTERVAL = Duration.ofMillis(500);
-
-    /** A dump keeps its member busy, so a few questions in a row may fail. */
-    private static final int MAX_UNANSWERED = 10;
 
     private final Session session;
     private final ClusterView view;
@@ -193,31 +191,26 @@ public final class ClusterDumps {
         session.console()
                 .printError("Started on " + member.name() + ". It continues if this command ends.");
         try (Progress _ = session.console().progress("Waiting for " + member.name())) {
-            while (true) {
-                JsonNode request = lastRequest(member);
-                if (!request.path("id").equals(id)) {
-                    throw unknownResult(member.name() + " restarted, or accepted another request");
-                }
-                if (request.has("error")) {
-                    throw new CtlException(member.name() + ": " + request.path("error").asText());
-                }
-                if (request.has("result")) {
-                    return request.path("result").asText();
-                }
+            JsonNode request =
+                    Waiting.poll(
+                            session,
+                            INTERVAL,
+                            () ->
+                                    Waiting.forAnswer(
+                                            session,
+                                            () -> ask(member, "GET", "dump", null),
+                                            ClusterDumps::unknownResult),
+                            now ->
+                                    !now.path("id").equals(id)
+                                            || now.has("error")
+                                            || now.has("result"));
+            if (!request.path("id").equals(id)) {
+                throw unknownResult(member.name() + " restarted, or accepted another request");
             }
-        }
-    }
-
-    private JsonNode lastRequest(Member member) {
-        for (int attempt = 1; ; attempt++) {
-            session.sleep(INTERVAL);
-            try {
-                return ask(member, "GET", "dump", null);
-            } catch (CtlException e) {
-                if (attempt == MAX_UNANSWERED) {
-                    throw unknownResult(String.valueOf(e.getMessage()));
-                }
+            if (request.has("error")) {
+                throw new CtlException(member.name() + ": " + request.path("error").asText());
             }
+            return request.path("result").asText();
         }
     }
 

@@ -1,5 +1,6 @@
 package io.kumki.ctl.setup;
 
+import io.kumki.common.files.AtomicFiles;
 import io.kumki.config.YamlReader;
 import io.kumki.ctl.console.CtlException;
 import java.io.IOException;
@@ -12,7 +13,6 @@ import java.nio.file.FileSystemException;
 import java.nio.file.Files;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
-import java.nio.file.StandardCopyOption;
 import java.nio.file.StandardOpenOption;
 import java.nio.file.attribute.PosixFileAttributeView;
 import java.nio.file.attribute.PosixFilePermissions;
@@ -23,7 +23,7 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.stream.Stream;
 
-/** Reads small texts, and replaces files so that a crash leaves the old or the new content. */
+/** Reads small texts, and writes files with the owners and modes that an installation needs. */
 public final class Disk {
 
     /**
@@ -36,11 +36,6 @@ public final class Disk {
         public static final Access POSTGRES = new Access(Optional.of("postgres"), "rw-------");
         public static final Access WITNESS = new Access(Optional.of("etcd"), "rw-------");
         public static final Access ETCD_AND_POSTGRES = new Access(Optional.of("etcd"), "rw-r-----");
-    }
-
-    @FunctionalInterface
-    private interface Preparation {
-        void apply(PosixFileAttributeView file) throws IOException;
     }
 
     private Disk() {}
@@ -76,10 +71,12 @@ public final class Disk {
     }
 
     public static void write(Path file, byte[] content, Access access) throws IOException {
-        replace(
+        createDirectories(parent(file));
+        AtomicFiles.replace(
                 file,
                 content,
-                view -> {
+                draft -> {
+                    var view = Files.getFileAttributeView(draft, PosixFileAttributeView.class);
                     if (access.user().isPresent()) {
                         UserPrincipalLookupService users =
                                 file.getFileSystem().getUserPrincipalLookupService();
@@ -96,37 +93,22 @@ public final class Disk {
     public static void rewrite(Path file, String text) throws IOException {
         var before =
                 Files.getFileAttributeView(file, PosixFileAttributeView.class).readAttributes();
-        replace(
+        AtomicFiles.replace(
                 file.toRealPath(),
                 text.getBytes(StandardCharsets.UTF_8),
-                view -> {
+                draft -> {
+                    var view = Files.getFileAttributeView(draft, PosixFileAttributeView.class);
                     view.setOwner(before.owner());
                     view.setGroup(before.group());
                     view.setPermissions(before.permissions());
                 });
     }
 
-    private static void replace(Path file, byte[] content, Preparation preparation)
-            throws IOException {
-        createDirectories(parent(file));
-        Path draft = Files.createTempFile(parent(file), ".kumki", ".new");
-        try {
-            Files.write(draft, content);
-            preparation.apply(Files.getFileAttributeView(draft, PosixFileAttributeView.class));
-            sync(draft);
-            Files.move(draft, file, StandardCopyOption.ATOMIC_MOVE);
-            sync(parent(file));
-        } finally {
-            Files.deleteIfExists(draft);
-        }
-    }
-
     /** Creates or switches a symbolic link in one step. */
     public static void link(Path link, Path target) throws IOException {
         Path draft = link.resolveSibling(".kumki-link.new");
         Files.deleteIfExists(draft);
-        Files.move(Files.createSymbolicLink(draft, target), link, StandardCopyOption.ATOMIC_MOVE);
-        sync(parent(link));
+        AtomicFiles.rename(Files.createSymbolicLink(draft, target), link);
     }
 
     /** All users may enter the new directories, whatever the caller's umask is. */
@@ -135,7 +117,7 @@ public final class Disk {
             createDirectories(parent(directory));
             Files.setPosixFilePermissions(
                     Files.createDirectory(directory), PosixFilePermissions.fromString("rwxr-xr-x"));
-            sync(parent(directory));
+            AtomicFiles.flush(parent(directory));
         }
     }
 
@@ -167,11 +149,5 @@ public final class Disk {
 
     private static Path parent(Path file) {
         return Objects.requireNonNull(file.toAbsolutePath().getParent());
-    }
-
-    private static void sync(Path path) throws IOException {
-        try (FileChannel channel = FileChannel.open(path)) {
-            channel.force(true);
-        }
     }
 }

@@ -1,9 +1,9 @@
 package io.kumki.ctl.setup;
 
 import io.kumki.ctl.console.CtlException;
+import io.kumki.dcs.cluster.IpNetwork;
 import io.kumki.dcs.cluster.Site;
 import java.net.InetAddress;
-import java.nio.ByteBuffer;
 import java.util.Optional;
 import java.util.OptionalInt;
 import java.util.regex.Matcher;
@@ -101,14 +101,7 @@ public record Machine(
     }
 
     boolean isIn(String network) {
-        String[] parts = network.split("/", 2);
-        int hostBits = Integer.SIZE - Integer.parseInt(parts[1]);
-        return number(address) >> hostBits == number(parts[0]) >> hostBits;
-    }
-
-    private static long number(String address) {
-        return Integer.toUnsignedLong(
-                ByteBuffer.wrap(InetAddress.ofLiteral(address).getAddress()).getInt());
+        return IpNetwork.parse(network).orElseThrow().contains(InetAddress.ofLiteral(address));
     }
 
     /** An installed machine is recognised by this text. It lacks the site, which may change. */

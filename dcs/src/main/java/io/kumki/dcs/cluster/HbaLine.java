@@ -2,25 +2,37 @@ package io.kumki.dcs.cluster;
 
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Optional;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+import java.util.stream.Collectors;
 
 /**
- * One record of {@code pg_hba.conf}. It may be incomplete, or include a file.
+ * One record of {@code pg_hba.conf} or {@code pg_ident.conf}. It may be incomplete, or include a
+ * file.
  *
  * @param text without its comment
  * @param fields the tokens of each field, which keep their quotes
  */
 public record HbaLine(String text, List<List<String>> fields) {
 
+    private static final Pattern QUOTED = Pattern.compile("\"((?:[^\"]|\"\")*+)\"?");
+
     /** Leaves out comments and empty lines. */
     public static List<HbaLine> parse(List<String> lines) {
         return joined(lines).stream()
-                .map(line -> withoutComment(line).strip())
+                .map(line -> withoutComment(line).trim())
                 .filter(text -> !text.isEmpty())
                 .map(HbaLine::of)
                 .toList();
     }
 
-    private static HbaLine of(String text) {
+    public static List<HbaLine> parse(String file) {
+        return parse(file.lines().toList());
+    }
+
+    /** A record without a comment. */
+    public static HbaLine of(String text) {
         Cursor cursor = new Cursor(text);
         List<List<String>> fields = new ArrayList<>();
         while (!cursor.rest().isEmpty()) {
@@ -30,7 +42,7 @@ public record HbaLine(String text, List<List<String>> fields) {
     }
 
     public String type() {
-        return field(0);
+        return unquoted(field(0));
     }
 
     public List<String> databases() {
@@ -48,6 +60,76 @@ public record HbaLine(String text, List<List<String>> fields) {
             cursor.list();
         }
         return cursor.rest();
+    }
+
+    public boolean isOverNetwork() {
+        return type().startsWith("host");
+    }
+
+    /** A keyword, a host name or an IP address, as written. Empty for a unix socket. */
+    public String address() {
+        return isOverNetwork() ? field(3) : "";
+    }
+
+    /** Empty unless the address is an IP address. */
+    public Optional<IpNetwork> network() {
+        return IpNetwork.ofHba(unquoted(address()), unquoted(field(4)));
+    }
+
+    /** A mask may have a field of its own. No method begins with a digit, or has a colon. */
+    public int methodIndex() {
+        if (!isOverNetwork()) {
+            return 3;
+        }
+        return unquoted(field(4)).matches("\\d.*|[^=]*:.*") ? 5 : 4;
+    }
+
+    public String method() {
+        return unquoted(field(methodIndex()));
+    }
+
+    public boolean rejects() {
+        return method().equals("reject");
+    }
+
+    /** Whether the rule is for all databases and roles, and for all addresses of one kind. */
+    public boolean coversEverything() {
+        return databases().contains("all")
+                && roles().contains("all")
+                && (!isOverNetwork()
+                        || address().equals("all")
+                        || network().filter(all -> all.mask().isAnyLocalAddress()).isPresent());
+    }
+
+    public boolean isForOtherMachines() {
+        return isOverNetwork()
+                && !address().matches("\"?localhost\"?|samehost")
+                && network().filter(own -> own.address().isLoopbackAddress()).isEmpty();
+    }
+
+    public boolean readsOtherFile() {
+        return type().startsWith("include")
+                || fields.stream().flatMap(List::stream).anyMatch(token -> token.matches("@.+"));
+    }
+
+    public boolean hasSecret() {
+        return fields.stream()
+                .flatMap(List::stream)
+                .anyMatch(token -> unquoted(token).matches("(ldapbindpasswd|radiussecrets)=.*"));
+    }
+
+    /** The name that a token stands for. Within quotes, two quotes stand for one. */
+    public static String unquoted(String token) {
+        return QUOTED.matcher(token)
+                .replaceAll(part -> Matcher.quoteReplacement(part.group(1).replace("\"\"", "\"")));
+    }
+
+    /** With one space between the fields. */
+    @Override
+    public String toString() {
+        return fields.stream()
+                .map(field -> String.join(",", field))
+                .collect(Collectors.joining(" "));
     }
 
     public int size() {
@@ -117,8 +199,13 @@ public record HbaLine(String text, List<List<String>> fields) {
             return tokens;
         }
 
+        /** For PostgreSQL, a space from Unicode is part of a name. */
+        private static boolean isBlank(char c) {
+            return c == ' ' || c == '\t' || c == '\r';
+        }
+
         private void blanks() {
-            while (at < text.length() && Character.isWhitespace(text.charAt(at))) {
+            while (at < text.length() && isBlank(text.charAt(at))) {
                 at++;
             }
         }
@@ -129,7 +216,7 @@ public record HbaLine(String text, List<List<String>> fields) {
             boolean quoted = false;
             while (at < text.length()) {
                 char c = text.charAt(at);
-                if (!quoted && (c == ',' || Character.isWhitespace(c))) {
+                if (!quoted && (c == ',' || isBlank(c))) {
                     break;
                 }
                 quoted ^= c == '"';
@@ -139,7 +226,7 @@ public record HbaLine(String text, List<List<String>> fields) {
         }
 
         String rest() {
-            return text.substring(at).strip();
+            return text.substring(at).trim();
         }
     }
 }

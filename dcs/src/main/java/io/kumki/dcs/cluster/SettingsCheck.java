@@ -40,8 +40,8 @@ public final class SettingsCheck {
             findings.addAll(ControlledParameters.findings(parameters));
         }
         findings.addAll(SlotChecks.findings(values));
-        if (postgresql.get("pg_hba") instanceof List<?> rules) {
-            findings.addAll(new HbaRules(rules).findings());
+        if (postgresql.get("pg_hba") instanceof List<?> rules && !rules.isEmpty()) {
+            findings.addAll(HbaRules.configured(rules).findings());
         }
         return List.copyOf(findings);
     }

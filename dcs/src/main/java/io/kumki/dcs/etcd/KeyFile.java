@@ -8,13 +8,13 @@ import io.etcd.jetcd.api.RangeResponse;
 import io.etcd.jetcd.api.RequestOp;
 import io.etcd.jetcd.api.ResponseHeader;
 import io.etcd.jetcd.api.TxnRequest;
+import io.kumki.common.files.AtomicFiles;
 import java.io.IOException;
 import java.nio.channels.FileChannel;
 import java.nio.channels.FileLock;
 import java.nio.file.Files;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
-import java.nio.file.StandardCopyOption;
 import java.nio.file.StandardOpenOption;
 import java.nio.file.attribute.PosixFilePermissions;
 import java.util.Set;
@@ -145,7 +145,7 @@ record KeyFile(Path file) {
     /** Lets {@code change} work on the keys, and saves the result durably. */
     <T> T update(Function<Keys, T> change) throws IOException {
         synchronized (WRITERS) {
-            try (FileChannel lock = open(sibling(".lock"));
+            try (FileChannel lock = open(Path.of(file + ".lock"));
                     FileLock _ = lock.lock()) {
                 Keys keys = read();
                 SortedMap<String, KeyValue> before = new TreeMap<>(keys.byName);
@@ -160,23 +160,12 @@ record KeyFile(Path file) {
     }
 
     private void save(Keys keys) throws IOException {
-        Path fresh = sibling(".new");
-        Path directory = file.toAbsolutePath().resolveSibling(".");
-        Files.deleteIfExists(fresh);
-        try (FileChannel channel = open(fresh)) {
-            Files.write(fresh, keys.below("").toByteArray());
-            channel.force(true);
-        }
         // kumkictl may run as root, and the agent must still read the file
-        Files.setAttribute(fresh, "unix:uid", Files.getAttribute(directory, "unix:uid"));
-        Files.move(fresh, file, StandardCopyOption.ATOMIC_MOVE);
-        try (FileChannel parent = FileChannel.open(directory)) {
-            parent.force(true);
-        }
-    }
-
-    private Path sibling(String suffix) {
-        return file.resolveSibling(file.getFileName() + suffix);
+        Object owner = Files.getAttribute(file.resolveSibling("."), "unix:uid");
+        AtomicFiles.replace(
+                file,
+                keys.below("").toByteArray(),
+                draft -> Files.setAttribute(draft, "unix:uid", owner));
     }
 
     private static FileChannel open(Path path) throws IOException {

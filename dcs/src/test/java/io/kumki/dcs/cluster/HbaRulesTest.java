@@ -33,7 +33,7 @@ class HbaRulesTest {
                     """)
     void replicationIsLockedOutOnlyIfNoRuleCanAdmitIt(String lines, boolean lockedOut) {
         assertThat(
-                        new HbaRules(List.of(lines.split(";", -1)))
+                        HbaRules.configured(List.of(lines.split(";", -1)))
                                 .locksOutReplication(Optional.of("rep")))
                 .isEqualTo(lockedOut);
     }
@@ -49,7 +49,7 @@ class HbaRulesTest {
     void aSessionNeedsARuleForItsDatabaseAndTransport(
             String line, HbaRules.Transport transport, boolean lockedOut) {
         Optional<String> postgres = Optional.of("postgres");
-        assertThat(new HbaRules(List.of(line)).locksOut(postgres, postgres, transport))
+        assertThat(HbaRules.configured(List.of(line)).locksOut(postgres, postgres, transport))
                 .isEqualTo(lockedOut);
     }
 

@@ -1,14 +1,16 @@
 package io.kumki.restapi.server;
 
+import io.kumki.dcs.cluster.IpNetwork;
 import java.net.InetAddress;
 import java.net.UnknownHostException;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.stream.Stream;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /** A set of IP networks. */
-record Networks(List<Network> networks) {
+record Networks(List<IpNetwork> networks) {
 
     private static final Logger LOG = LoggerFactory.getLogger(Networks.class);
 
@@ -18,36 +20,18 @@ record Networks(List<Network> networks) {
         networks = List.copyOf(networks);
     }
 
-    /** The first {@code prefix} bits of {@code address}. */
-    record Network(InetAddress address, int prefix) {
-
-        boolean contains(InetAddress other) {
-            byte[] mine = address.getAddress();
-            byte[] theirs = other.getAddress();
-            if (mine.length != theirs.length) {
-                return false;
-            }
-            for (int bit = 0; bit < prefix; bit += 8) {
-                int mask = bit + 8 <= prefix ? 0xFF : 0xFF << (8 - (prefix - bit)) & 0xFF;
-                if (((mine[bit / 8] ^ theirs[bit / 8]) & mask) != 0) {
-                    return false;
-                }
-            }
-            return true;
-        }
-    }
-
     /**
      * Resolves the allowlist's entries, and blocks while it does. Invalid or unknown entries are
      * logged and skipped. If none remains, every client is refused.
      */
     static Networks resolve(List<String> entries) {
-        List<Network> networks = new ArrayList<>();
+        List<IpNetwork> networks = new ArrayList<>();
         for (String entry : entries) {
             try {
-                int slash = entry.indexOf('/');
-                if (slash >= 0) {
-                    networks.add(network(entry.substring(0, slash), entry.substring(slash + 1)));
+                if (entry.contains("/")) {
+                    networks.add(
+                            IpNetwork.parse(entry)
+                                    .orElseThrow(() -> new UnknownHostException(entry)));
                 } else {
                     networks.addAll(hosts(entry));
                 }
@@ -63,24 +47,11 @@ record Networks(List<Network> networks) {
     }
 
     /** All addresses of a host; blocks on name resolution. */
-    static List<Network> hosts(String host) throws UnknownHostException {
-        List<Network> networks = new ArrayList<>();
-        for (InetAddress address : InetAddress.getAllByName(host)) {
-            networks.add(new Network(address, address.getAddress().length * 8));
-        }
-        return networks;
+    static List<IpNetwork> hosts(String host) throws UnknownHostException {
+        return Stream.of(InetAddress.getAllByName(host)).map(IpNetwork::ofHost).toList();
     }
 
     boolean contains(InetAddress address) {
         return networks.stream().anyMatch(network -> network.contains(address));
-    }
-
-    private static Network network(String address, String prefix) {
-        InetAddress base = InetAddress.ofLiteral(address);
-        int bits = Integer.parseInt(prefix);
-        if (bits < 0 || bits > base.getAddress().length * 8) {
-            throw new IllegalArgumentException("prefix length out of range: " + prefix);
-        }
-        return new Network(base, bits);
     }
 }

@@ -13,10 +13,10 @@ final class LockedOutRoles {
     private LockedOutRoles() {}
 
     static List<ConfigWarning> of(PostgresConfig config) {
-        if (config.parameters().containsKey("hba_file")) {
+        if (config.pgHba().isEmpty() || config.parameters().containsKey("hba_file")) {
             return List.of(); // the server may use other rules
         }
-        HbaRules rules = new HbaRules(config.pgHba());
+        HbaRules rules = HbaRules.configured(config.pgHba());
         String database = config.listen().database();
         Transport local = config.sockets().superuser() ? Transport.TCP_OR_SOCKET : Transport.TCP;
         List<ConfigWarning> warnings = new ArrayList<>();

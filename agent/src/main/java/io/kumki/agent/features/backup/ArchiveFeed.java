@@ -2,6 +2,7 @@ package io.kumki.agent.features.backup;
 
 import io.kumki.agent.config.BackupSettings;
 import io.kumki.agent.config.ShellQuotes;
+import io.kumki.agent.postgres.files.WalSegment;
 import io.kumki.agent.postgres.isolated.ServerHome;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
@@ -39,7 +40,8 @@ public record ArchiveFeed(ServerHome home, String lastSegment) {
             exec "$@"
             """;
 
-    private static final Pattern RESTORED = Pattern.compile("restored log file \"([0-9A-F]{24})\"");
+    private static final Pattern RESTORED =
+            Pattern.compile("restored log file \"(" + WalSegment.PATTERN + ")\"");
     private static final Pattern FETCH_ERROR = Pattern.compile("ERROR: (\\[\\d+].*[^:])");
 
     /** For a replay that ends at a target of its own. */

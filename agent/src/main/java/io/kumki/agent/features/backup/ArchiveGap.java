@@ -3,6 +3,7 @@ package io.kumki.agent.features.backup;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.MissingNode;
 import io.kumki.agent.postgres.files.ControlFile;
+import io.kumki.agent.postgres.files.WalSegment;
 import io.kumki.agent.postgres.programs.PgPrograms;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -16,9 +17,6 @@ import java.util.stream.Collectors;
  * while. It compares only names.
  */
 final class ArchiveGap {
-
-    private static final int NAME_LENGTH = 24;
-    private static final long DIRECTORY_BYTES = 1L << 32;
 
     private ArchiveGap() {}
 
@@ -41,11 +39,11 @@ final class ArchiveGap {
         String first = backup.at("/archive/stop").asText();
         String last = archive.path("max").asText();
         // a new timeline makes a backup due anyway
-        if (first.length() != NAME_LENGTH || !last.startsWith(first.substring(0, 8))) {
+        if (!onOneTimeline(first, last)) {
             return Optional.empty();
         }
-        long perDirectory = perDirectory(tool);
-        return between(tool, archive, next(first, perDirectory), last, perDirectory);
+        long segmentBytes = segmentBytes(tool);
+        return between(tool, archive, next(first, segmentBytes), last, segmentBytes);
     }
 
     /**
@@ -55,15 +53,15 @@ final class ArchiveGap {
             throws IOException {
         String first = backup.at("/archive/start").asText();
         String last = backup.at("/archive/stop").asText();
-        if (first.length() != NAME_LENGTH || !last.startsWith(first.substring(0, 8))) {
+        if (!onOneTimeline(first, last)) {
             return Optional.empty(); // a backup of a stopped server has its WAL inside
         }
         JsonNode archive = archiveOf(stanza, backup);
         if (archive.isMissingNode()) {
             return Optional.of(first);
         }
-        long perDirectory = perDirectory(tool);
-        return between(tool, archive, first, next(last, perDirectory), perDirectory);
+        long segmentBytes = segmentBytes(tool);
+        return between(tool, archive, first, next(last, segmentBytes), segmentBytes);
     }
 
     private static JsonNode archiveOf(JsonNode stanza, JsonNode backup) {
@@ -74,21 +72,19 @@ final class ArchiveGap {
                 .orElseGet(MissingNode::getInstance);
     }
 
-    private static long perDirectory(PgBackRest tool) throws IOException {
-        return DIRECTORY_BYTES
-                / ControlFile.read(
-                                new PgPrograms(tool.postgres()::files),
-                                tool.postgres().files().dataDir())
-                        .number("Bytes per WAL segment");
+    private static long segmentBytes(PgBackRest tool) throws IOException {
+        return ControlFile.read(
+                        new PgPrograms(tool.postgres()::files), tool.postgres().files().dataDir())
+                .number("Bytes per WAL segment");
     }
 
     /** From {@code first} up to, but without, {@code end}. */
     private static Optional<String> between(
-            PgBackRest tool, JsonNode archive, String first, String end, long perDirectory)
+            PgBackRest tool, JsonNode archive, String first, String end, long segmentBytes)
             throws IOException {
         Path data = tool.postgres().files().dataDir();
         Set<String> listed = Set.of();
-        for (String name = first; name.compareTo(end) < 0; name = next(name, perDirectory)) {
+        for (String name = first; name.compareTo(end) < 0; name = next(name, segmentBytes)) {
             if (listed.contains(name)) {
                 continue;
             }
@@ -98,8 +94,8 @@ final class ArchiveGap {
             }
             listed =
                     tool.archivedFiles(archive, name.substring(0, 16)).stream()
-                            .filter(file -> file.indexOf('-') == NAME_LENGTH)
-                            .map(file -> file.substring(0, NAME_LENGTH))
+                            .filter(file -> file.contains("-"))
+                            .map(file -> file.substring(0, file.indexOf('-')))
                             .collect(Collectors.toSet());
             if (!listed.contains(name)) {
                 return Optional.of(name);
@@ -108,12 +104,13 @@ final class ArchiveGap {
         return Optional.empty();
     }
 
-    static String next(String segment, long perDirectory) {
-        long number =
-                Long.parseLong(segment, 8, 16, 16) * perDirectory
-                        + Long.parseLong(segment, 16, NAME_LENGTH, 16)
-                        + 1;
-        return "%s%08X%08X"
-                .formatted(segment.substring(0, 8), number / perDirectory, number % perDirectory);
+    private static String next(String segment, long segmentBytes) {
+        return WalSegment.parse(segment).next(segmentBytes).name();
+    }
+
+    private static boolean onOneTimeline(String first, String last) {
+        return WalSegment.isName(first)
+                && WalSegment.isName(last)
+                && WalSegment.parse(first).timeline() == WalSegment.parse(last).timeline();
     }
 }

@@ -6,6 +6,7 @@ import io.kumki.agent.config.BackupSettings;
 import io.kumki.agent.config.PostgresConfig;
 import io.kumki.agent.linux.MarkedProcesses;
 import io.kumki.agent.postgres.files.DataDirectories;
+import io.kumki.agent.postgres.files.WalSegment;
 import io.kumki.agent.postgres.programs.Cancellation;
 import io.kumki.agent.postgres.programs.ProgramCall;
 import io.kumki.agent.postgres.programs.ProgramRun;
@@ -196,11 +197,11 @@ public record PgBackRest(
                         List.of(
                                 "--repo=" + archive.at("/database/repo-key").asInt(1),
                                 "repo-get",
-                                "archive/%s/%s/%08X.history"
+                                "archive/%s/%s/%s"
                                         .formatted(
                                                 settings.stanza(),
                                                 archive.path("id").asText(),
-                                                timeline))));
+                                                WalSegment.historyName(timeline)))));
     }
 
     /** Of the backup that runs on this host. Older versions report it only as text. */
@@ -284,9 +285,7 @@ public record PgBackRest(
                 BackupType.valueOf(backup.path("type").asText().toUpperCase(Locale.ROOT)),
                 Instant.ofEpochSecond(backup.at("/timestamp/start").asLong()),
                 Instant.ofEpochSecond(backup.at("/timestamp/stop").asLong()),
-                lastSegment.isTextual()
-                        ? Integer.parseUnsignedInt(lastSegment.asText(), 0, 8, 16)
-                        : 0,
+                lastSegment.isTextual() ? WalSegment.parse(lastSegment.asText()).timeline() : 0,
                 backup.at("/info/size").asLong(),
                 backup.at("/info/repository/delta").asLong(),
                 backup.path("error").asBoolean());

@@ -1,11 +1,11 @@
 package io.kumki.agent.features.dump;
 
 import io.kumki.agent.config.DumpSettings;
-import io.kumki.agent.postgres.files.AtomicFiles;
 import io.kumki.agent.postgres.programs.Cancellation;
 import io.kumki.agent.postgres.programs.ProgramCall;
 import io.kumki.agent.postgres.programs.ProgramRun;
 import io.kumki.agent.postgres.programs.RepeatedStep;
+import io.kumki.common.files.AtomicFiles;
 import io.kumki.dcs.cluster.Lsn;
 import io.kumki.dcs.cluster.Member;
 import java.io.File;
@@ -195,9 +195,7 @@ record DumpRun(
                             ? "only the leader has the rows of unlogged tables, and the dump from there"
                             : "the dump",
                     run);
-            try (FileChannel written = FileChannel.open(partial, StandardOpenOption.WRITE)) {
-                written.force(true);
-            }
+            AtomicFiles.flush(partial);
             AtomicFiles.rename(partial, settings.directory().resolve(file.name()));
         } finally {
             Files.deleteIfExists(partial);

@@ -1,6 +1,7 @@
 package io.kumki.agent.features.health;
 
 import io.kumki.common.sql.Sql;
+import io.kumki.dcs.cluster.HbaRules;
 import io.kumki.health.AccessRule;
 import java.sql.Connection;
 import java.sql.SQLException;
@@ -130,8 +131,9 @@ record ClientAccess(Client client, Optional<Obstacle> obstacle, Optional<Duratio
     }
 
     static List<ClientAccess> read(
-            Connection connection, List<Client> clients, List<AccessRule> rules)
+            Connection connection, List<Client> clients, List<AccessRule> lines)
             throws SQLException {
+        HbaRules rules = AccessRule.evaluator(lines);
         return Sql.rows(
                 connection,
                 row -> {
@@ -153,12 +155,11 @@ record ClientAccess(Client client, Optional<Obstacle> obstacle, Optional<Duratio
         return clients.stream().map(field).toArray(String[]::new);
     }
 
-    private static Optional<Obstacle> refusal(Client client, List<AccessRule> rules) {
+    private static Optional<Obstacle> refusal(Client client, HbaRules rules) {
         return Optional.of(Obstacle.no_rule)
                 .filter(_ ->
                         client.source().wasSeen()
-                                && AccessRule.refuse(
-                                        rules,
+                                && rules.locksOutClient(
                                         client.database(),
                                         client.role(),
                                         Optional.of(client.address())

@@ -1,7 +1,7 @@
 package io.kumki.agent.features.image;
 
 import io.kumki.common.sql.Sql;
-import io.kumki.config.schema.AllowlistEntries;
+import io.kumki.dcs.cluster.IpNetwork;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.stream.Collectors;
@@ -137,7 +137,7 @@ final class ImageAccessRules {
         for (String network : networks) {
             boolean valid =
                     network.contains("/")
-                            ? AllowlistEntries.network(network)
+                            ? IpNetwork.parse(network).isPresent()
                             : List.of("all", "samenet", "samehost").contains(network);
             if (!valid) {
                 draft.refuse(

@@ -4,7 +4,7 @@ import io.kumki.agent.config.ImageSetup;
 import io.kumki.agent.config.NodeConfig;
 import io.kumki.agent.config.PostgresConfig;
 import io.kumki.agent.config.RefusedConfigException;
-import io.kumki.agent.postgres.files.AtomicFiles;
+import io.kumki.common.files.AtomicFiles;
 import io.kumki.config.environment.ImageFiles;
 import io.kumki.dcs.json.JsonText;
 import java.io.IOException;

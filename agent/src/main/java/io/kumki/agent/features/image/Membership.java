@@ -3,10 +3,10 @@ package io.kumki.agent.features.image;
 import io.kumki.agent.config.RefusedConfigException;
 import io.kumki.agent.config.source.DynamicConfigCache;
 import io.kumki.agent.postgres.bootstrap.Bootstrapper;
-import io.kumki.agent.postgres.files.AtomicFiles;
 import io.kumki.agent.postgres.files.DataDirectories;
 import io.kumki.agent.postgres.files.KumkiFile;
 import io.kumki.agent.postgres.rejoin.data.UnfinishedMarker;
+import io.kumki.common.files.AtomicFiles;
 import io.kumki.ha.model.LocalServer;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -100,7 +100,7 @@ record Membership(Path dataDir, Path state) {
 
     void unmark() throws IOException {
         if (Files.deleteIfExists(dataDir.resolve(SINGLE))) {
-            AtomicFiles.syncDirectory(dataDir);
+            AtomicFiles.flush(dataDir);
         }
     }
 

@@ -2,12 +2,12 @@ package io.kumki.agent.features.image;
 
 import io.kumki.agent.config.ImageSetup;
 import io.kumki.agent.config.ImageSetup.Sourced;
-import io.kumki.agent.postgres.files.AtomicFiles;
 import io.kumki.agent.postgres.files.KumkiFile;
 import io.kumki.agent.postgres.programs.ProgramCall;
 import io.kumki.agent.postgres.programs.ProgramRun;
 import io.kumki.agent.postgres.programs.Programs;
 import io.kumki.agent.postgres.programs.ShellWords;
+import io.kumki.common.files.AtomicFiles;
 import io.kumki.config.environment.ImageFiles;
 import java.io.IOException;
 import java.nio.file.Files;

@@ -2,10 +2,10 @@ package io.kumki.agent.features.passwords;
 
 import io.kumki.agent.config.PostgresConfig;
 import io.kumki.agent.config.PostgresConfig.Credentials;
-import io.kumki.agent.postgres.files.AtomicFiles;
 import io.kumki.agent.postgres.files.KumkiFile;
 import io.kumki.agent.postgres.sql.PgConnections;
 import io.kumki.agent.postgres.sql.RoleSql;
+import io.kumki.common.files.AtomicFiles;
 import io.kumki.common.sql.Sql;
 import io.kumki.dcs.cluster.ProcedureRun;
 import io.kumki.ha.model.Upstream;

@@ -1,6 +1,6 @@
 package io.kumki.agent.features.pooler;
 
-import io.kumki.agent.postgres.files.AtomicFiles;
+import io.kumki.common.files.AtomicFiles;
 import java.net.URLEncoder;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
@@ -8,6 +8,7 @@ import java.nio.file.Path;
 import java.util.Map;
 import java.util.SortedMap;
 import java.util.TreeMap;
+import java.util.stream.Collectors;
 
 /**
  * Why clients are held, and until when on the loop's clock. A file on tmpfs passes this to the next
@@ -89,13 +90,11 @@ final class Holds {
                 "holds",
                 () -> {
                     Files.createDirectories(file.getParent());
-                    Path fresh =
-                            Files.write(
-                                    file.resolveSibling("holds.new"),
-                                    deadlines.entrySet().stream()
-                                            .map(hold -> hold.getKey() + " " + hold.getValue())
-                                            .toList());
-                    AtomicFiles.renameWithoutFlush(fresh, file);
+                    AtomicFiles.replaceWithoutFlush(
+                            file,
+                            deadlines.entrySet().stream()
+                                    .map(hold -> hold.getKey() + " " + hold.getValue() + "\n")
+                                    .collect(Collectors.joining()));
                 });
     }
 }

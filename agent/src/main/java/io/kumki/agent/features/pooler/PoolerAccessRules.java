@@ -1,15 +1,13 @@
 package io.kumki.agent.features.pooler;
 
 import io.kumki.dcs.cluster.HbaLine;
+import io.kumki.dcs.cluster.IpNetwork;
 import java.io.IOException;
-import java.net.Inet4Address;
-import java.net.InetAddress;
 import java.net.InterfaceAddress;
 import java.net.NetworkInterface;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
-import java.util.Optional;
 import java.util.Set;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
@@ -46,7 +44,7 @@ final class PoolerAccessRules {
      */
     PoolerAccessRules(List<String> lines, Map<String, List<String>> members) throws IOException {
         this.members = members;
-        // for the LoginCheck. Only the agent's system user can open PgBouncer's socket
+        // for the PoolerLoginCheck. Only the agent's system user can open PgBouncer's socket
         text.append("local all " + LoginRole.NAME + " trust\n");
         write("host", List.of("pgbouncer"), ALL, EVERYWHERE, "reject");
         write("host", ALL, List.of(LoginRole.NAME), EVERYWHERE, "reject");
@@ -91,8 +89,7 @@ final class PoolerAccessRules {
     }
 
     private void translate(String type, HbaLine rule) throws IOException {
-        boolean separateMask = literal(word(rule, 4)).isPresent();
-        int methodAt = separateMask ? 5 : 4;
+        int methodAt = rule.methodIndex();
         String method = word(rule, methodAt);
         if (!method.matches(METHODS)) {
             throw new IOException("pg_hba has a rule with an unknown method; correct it");
@@ -105,10 +102,7 @@ final class PoolerAccessRules {
         List<String> databases = names(given, "all|sameuser", "samerole|samegroup|@.*|\"?/.*");
         List<String> givenRoles = rule.roles().stream().flatMap(this::expand).toList();
         List<String> roles = names(givenRoles, "all", "[+@].*|\"?/.*");
-        List<String> networks =
-                separateMask
-                        ? network(word(rule, 3), word(rule, 4))
-                        : networks(rule.tokens(3).getFirst());
+        List<String> networks = networks(rule);
         boolean allDatabases = databases.size() == given.size();
         boolean allRoles = roles.size() == givenRoles.size();
         boolean exact = allDatabases && allRoles && !networks.isEmpty();
@@ -149,7 +143,7 @@ final class PoolerAccessRules {
     }
 
     private static String group(String token) {
-        return token.substring(1).replaceAll("\"(\"?)", "$1");
+        return HbaLine.unquoted(token.substring(1));
     }
 
     private void write(
@@ -178,10 +172,10 @@ final class PoolerAccessRules {
         if (rule.tokens(index).size() != 1) {
             throw new IOException("pg_hba has an incomplete rule; correct it");
         }
-        return rule.tokens(index).getFirst().replace("\"", "");
+        return HbaLine.unquoted(rule.field(index));
     }
 
-    /** Those that PgBouncer reads as PostgreSQL does. */
+    /** The names that PgBouncer reads as PostgreSQL does. */
     private static List<String> names(List<String> tokens, String keywords, String unknown) {
         return tokens.stream()
                 .filter(token -> !token.matches(unknown) && token.matches("[^\"]+|\"[^\"]+\""))
@@ -193,7 +187,8 @@ final class PoolerAccessRules {
     }
 
     /** Empty for the name of another host. */
-    private static List<String> networks(String address) throws IOException {
+    private static List<String> networks(HbaLine rule) throws IOException {
+        String address = rule.address();
         if (address.equals("all")) {
             return EVERYWHERE;
         }
@@ -204,63 +199,16 @@ final class PoolerAccessRules {
             List<String> local = new ArrayList<>();
             for (NetworkInterface device : NetworkInterface.networkInterfaces().toList()) {
                 for (InterfaceAddress own : device.getInterfaceAddresses()) {
-                    byte[] bytes = own.getAddress().getAddress();
-                    local.add(
-                            masked(
-                                    bytes,
-                                    mask(
-                                            bytes.length,
-                                            address.equals("samenet")
-                                                    ? own.getNetworkPrefixLength()
-                                                    : bytes.length * 8)));
+                    IpNetwork network =
+                            address.equals("samenet")
+                                    ? IpNetwork.of(own.getAddress(), own.getNetworkPrefixLength())
+                                    : IpNetwork.ofHost(own.getAddress());
+                    local.add(network.toString());
                 }
             }
             return local;
         }
-        String[] parts = address.split("/", 2);
-        return parts.length == 2 ? network(parts[0], parts[1]) : List.of();
-    }
-
-    private static List<String> network(String address, String bitsOrMask) throws IOException {
-        Optional<byte[]> bytes = literal(address);
-        if (bytes.isEmpty()) {
-            return List.of();
-        }
-        int length = bytes.get().length;
-        Optional<byte[]> mask =
-                bitsOrMask.matches("\\d{1,3}")
-                        ? Optional.of(mask(length, Integer.parseInt(bitsOrMask)))
-                        : literal(bitsOrMask).filter(other -> other.length == length);
-        return mask.isPresent() ? List.of(masked(bytes.get(), mask.get())) : List.of();
-    }
-
-    private static byte[] mask(int length, int bits) {
-        byte[] mask = new byte[length];
-        for (int i = 0; i < length; i++) {
-            mask[i] = (byte) (0xff00 >> Math.clamp(bits - 8L * i, 0, 8));
-        }
-        return mask;
-    }
-
-    /** PostgreSQL ignores the bits outside the mask. With them, PgBouncer would match no client. */
-    private static String masked(byte[] address, byte[] mask) throws IOException {
-        for (int i = 0; i < address.length; i++) {
-            address[i] &= mask[i];
-        }
-        return InetAddress.getByAddress(address).getHostAddress()
-                + " "
-                + InetAddress.getByAddress(mask).getHostAddress();
-    }
-
-    /** Parses as the C library does, for which a leading zero means octal. */
-    private static Optional<byte[]> literal(String address) {
-        try {
-            return address.contains(":")
-                    ? Optional.of(InetAddress.ofLiteral(address).getAddress())
-                            .filter(bytes -> bytes.length == 16)
-                    : Optional.of(Inet4Address.ofPosixLiteral(address).getAddress());
-        } catch (IllegalArgumentException _) {
-            return Optional.empty();
-        }
+        // without the bits outside the mask, with which PgBouncer would match no client
+        return rule.network().map(IpNetwork::toString).stream().toList();
     }
 }

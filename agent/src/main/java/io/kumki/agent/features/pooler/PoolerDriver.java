@@ -1,10 +1,10 @@
 package io.kumki.agent.features.pooler;
 
 import io.kumki.agent.config.PoolerSettings;
-import io.kumki.agent.postgres.files.AtomicFiles;
 import io.kumki.agent.time.Deadline;
 import io.kumki.agent.time.LoopClock;
 import io.kumki.common.background.Background;
+import io.kumki.common.files.AtomicFiles;
 import io.kumki.common.sql.Sql;
 import io.kumki.config.HostPort;
 import io.kumki.restapi.PoolerStatus;

@@ -6,10 +6,10 @@ import static java.nio.file.StandardOpenOption.CREATE;
 import static java.nio.file.StandardOpenOption.WRITE;
 
 import io.kumki.agent.config.NodeConfig;
-import io.kumki.agent.postgres.files.AtomicFiles;
 import io.kumki.agent.postgres.files.KumkiFile;
 import io.kumki.common.background.Background;
 import io.kumki.common.background.PeriodicWork;
+import io.kumki.common.files.AtomicFiles;
 import java.io.IOException;
 import java.io.InputStream;
 import java.nio.ByteBuffer;

@@ -1,12 +1,12 @@
 package io.kumki.agent.features.pooler;
 
 import io.kumki.agent.linux.SystemCalls;
-import io.kumki.agent.postgres.files.AtomicFiles;
-import io.kumki.agent.postgres.files.ForeignText;
 import io.kumki.agent.postgres.files.ProcessIdentity;
 import io.kumki.agent.postgres.programs.ProgramCall;
 import io.kumki.agent.postgres.programs.Programs;
 import io.kumki.agent.time.Deadline;
+import io.kumki.common.files.AtomicFiles;
+import io.kumki.common.files.ForeignText;
 import io.kumki.config.HostPort;
 import java.io.IOException;
 import java.net.InetSocketAddress;
@@ -97,10 +97,8 @@ final class PoolerProcess {
 
     /** Returns when a timer watches these instants of the loop's clock. Zero means never. */
     void setTimer(long resumeNanos, long endNanos) throws IOException, InterruptedException {
-        Path fresh =
-                Files.writeString(
-                        directory.resolve("deadlines.new"), resumeNanos + " " + endNanos + "\n");
-        AtomicFiles.renameWithoutFlush(fresh, directory.resolve("deadlines"));
+        AtomicFiles.replaceWithoutFlush(
+                directory.resolve("deadlines"), resumeNanos + " " + endNanos + "\n");
         if (timer.filter(ProcessIdentity::alive).isPresent()) {
             return;
         }

@@ -1,9 +1,9 @@
 package io.kumki.agent.features.pooler;
 
 import io.kumki.agent.config.PostgresConfig;
-import io.kumki.agent.postgres.files.AtomicFiles;
-import io.kumki.agent.postgres.files.ForeignText;
 import io.kumki.agent.postgres.settings.HeldOffAccess;
+import io.kumki.common.files.AtomicFiles;
+import io.kumki.common.files.ForeignText;
 import io.kumki.common.sql.Sql;
 import io.kumki.dcs.cluster.HbaLine;
 import java.io.IOException;

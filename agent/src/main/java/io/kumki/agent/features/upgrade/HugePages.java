@@ -1,7 +1,7 @@
 package io.kumki.agent.features.upgrade;
 
-import io.kumki.agent.postgres.files.ForeignText;
 import io.kumki.agent.postgres.files.ProcessIdentity;
+import io.kumki.common.files.ForeignText;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;

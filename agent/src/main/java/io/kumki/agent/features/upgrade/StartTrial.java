@@ -2,11 +2,11 @@ package io.kumki.agent.features.upgrade;
 
 import io.kumki.agent.config.PostgresConfig;
 import io.kumki.agent.config.ShellQuotes;
-import io.kumki.agent.postgres.files.AtomicFiles;
 import io.kumki.agent.postgres.files.DataDirectories;
 import io.kumki.agent.postgres.files.GeneratedConf;
 import io.kumki.agent.postgres.files.PostmasterPid;
 import io.kumki.agent.postgres.settings.ConfigFiles;
+import io.kumki.common.files.AtomicFiles;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;

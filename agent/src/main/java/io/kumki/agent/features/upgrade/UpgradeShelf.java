@@ -1,7 +1,6 @@
 package io.kumki.agent.features.upgrade;
 
 import io.kumki.agent.linux.MarkedProcesses;
-import io.kumki.agent.postgres.files.AtomicFiles;
 import io.kumki.agent.postgres.files.ClusterLinks;
 import io.kumki.agent.postgres.files.ControlFile;
 import io.kumki.agent.postgres.files.DataDirectories;
@@ -12,11 +11,11 @@ import io.kumki.agent.postgres.files.ProcessIdentity;
 import io.kumki.agent.postgres.files.Renames;
 import io.kumki.agent.postgres.isolated.IsolatedServer;
 import io.kumki.agent.time.Deadline;
+import io.kumki.common.files.AtomicFiles;
 import io.kumki.dcs.cluster.Lsn;
 import io.kumki.ha.upgrade.UpgradeDisk;
 import io.kumki.ha.upgrade.UpgradeDisk.Stage;
 import java.io.IOException;
-import java.nio.channels.FileChannel;
 import java.nio.file.Files;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
@@ -107,7 +106,7 @@ public record UpgradeShelf(Path live, Path shelf) {
         }
         discard();
         create(shelf);
-        AtomicFiles.syncDirectory(shelf.resolveSibling("."));
+        AtomicFiles.flush(shelf.resolveSibling("."));
     }
 
     /**
@@ -197,14 +196,11 @@ public record UpgradeShelf(Path live, Path shelf) {
             DataRemoval.deleteTree(entry);
         }
         for (Path entry : ClusterLinks.entries(aside)) {
-            try (FileChannel copy =
-                    FileChannel.open(Files.copy(entry, place.resolve(ClusterLinks.name(entry))))) {
-                copy.force(true);
-            }
+            AtomicFiles.flush(Files.copy(entry, place.resolve(ClusterLinks.name(entry))));
         }
-        AtomicFiles.syncDirectory(place);
+        AtomicFiles.flush(place);
         Files.createSymbolicLink(own, target);
-        AtomicFiles.syncDirectory(next());
+        AtomicFiles.flush(next());
     }
 
     /** Removes the shelf. Data that wasn't replaced can start again afterwards. */
@@ -328,7 +324,7 @@ public record UpgradeShelf(Path live, Path shelf) {
     private void forget(String... markers) throws IOException {
         for (String marker : markers) {
             if (Files.deleteIfExists(shelf.resolve(marker))) {
-                AtomicFiles.syncDirectory(shelf);
+                AtomicFiles.flush(shelf);
             }
         }
     }

@@ -1,16 +1,15 @@
 package io.kumki.agent.features.upgrade;
 
-import io.kumki.agent.postgres.files.AtomicFiles;
 import io.kumki.agent.postgres.files.ClusterLinks;
 import io.kumki.agent.postgres.files.ControlFile;
 import io.kumki.agent.postgres.files.DataRemoval;
 import io.kumki.agent.postgres.files.KumkiFile;
 import io.kumki.agent.postgres.files.Renames;
+import io.kumki.common.files.AtomicFiles;
 import io.kumki.dcs.cluster.MajorUpgrade;
 import io.kumki.dcs.cluster.ProcedureState;
 import io.kumki.dcs.json.ProcedureJson;
 import java.io.IOException;
-import java.nio.channels.FileChannel;
 import java.nio.file.AtomicMoveNotSupportedException;
 import java.nio.file.Files;
 import java.nio.file.LinkOption;
@@ -164,7 +163,7 @@ public record VolumeShelf(UpgradeShelf files) {
         } catch (AtomicMoveNotSupportedException _) {
             copy(entry, target);
             DataRemoval.deleteTree(entry);
-            AtomicFiles.syncDirectory(entry.resolveSibling("."));
+            AtomicFiles.flush(entry.resolveSibling("."));
         }
     }
 
@@ -175,13 +174,9 @@ public record VolumeShelf(UpgradeShelf files) {
                 copy(inner, target.resolve(ClusterLinks.name(inner)));
             }
         } else {
-            try (FileChannel copy =
-                    FileChannel.open(
-                            Files.copy(entry, target, StandardCopyOption.REPLACE_EXISTING))) {
-                copy.force(true);
-            }
+            AtomicFiles.flush(Files.copy(entry, target, StandardCopyOption.REPLACE_EXISTING));
         }
-        AtomicFiles.syncDirectory(target.resolveSibling("."));
+        AtomicFiles.flush(target.resolveSibling("."));
     }
 
     private Path marker(Step step) {

@@ -4,9 +4,7 @@ import io.kumki.agent.config.BootstrapConfig;
 import io.kumki.agent.config.FromBackup;
 import io.kumki.agent.config.PostgresConfig;
 import io.kumki.agent.config.PostgresConfig.Credentials;
-import io.kumki.agent.postgres.files.AtomicFiles;
 import io.kumki.agent.postgres.files.DataDirectories;
-import io.kumki.agent.postgres.files.ForeignText;
 import io.kumki.agent.postgres.files.KumkiFile;
 import io.kumki.agent.postgres.process.ServerHooks;
 import io.kumki.agent.postgres.process.ServerStarter;
@@ -27,6 +25,8 @@ import io.kumki.agent.postgres.sql.PgConnections;
 import io.kumki.agent.postgres.sql.PgPass;
 import io.kumki.agent.postgres.sql.PgPass.Temporary;
 import io.kumki.agent.postgres.sql.RoleSql;
+import io.kumki.common.files.AtomicFiles;
+import io.kumki.common.files.ForeignText;
 import io.kumki.common.sql.SessionSettings;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -287,7 +287,7 @@ public final class Bootstrapper {
         if (finished.done()) {
             begun = Optional.empty();
             Files.deleteIfExists(installation.dataDir().resolve(INCOMPLETE));
-            AtomicFiles.syncDirectory(installation.dataDir());
+            AtomicFiles.flush(installation.dataDir());
             UnfinishedMarker.end(installation.dataDir());
         }
         return finished;

@@ -1,12 +1,12 @@
 package io.kumki.agent.postgres.bootstrap;
 
 import io.kumki.agent.linux.MarkedProcesses;
-import io.kumki.agent.postgres.files.AtomicFiles;
 import io.kumki.agent.postgres.files.ClusterLinks;
 import io.kumki.agent.postgres.files.DataRemoval;
 import io.kumki.agent.postgres.files.KumkiFile;
 import io.kumki.agent.postgres.isolated.IsolatedServer;
 import io.kumki.agent.postgres.settings.ServerSetup;
+import io.kumki.common.files.AtomicFiles;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.LinkOption;

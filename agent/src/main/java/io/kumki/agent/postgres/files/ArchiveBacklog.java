@@ -1,12 +1,11 @@
 package io.kumki.agent.postgres.files;
 
+import io.kumki.common.files.AtomicFiles;
 import java.io.IOException;
-import java.nio.channels.FileChannel;
 import java.nio.file.Files;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
-import java.nio.file.StandardOpenOption;
 import java.util.List;
 import java.util.Optional;
 import java.util.stream.Stream;
@@ -61,7 +60,7 @@ public final class ArchiveBacklog {
             Files.write(marker(backlog, name), new byte[0]);
         }
         for (Path directory : List.of(backlog.resolve(STATUS), backlog, wal)) {
-            AtomicFiles.syncDirectory(directory);
+            AtomicFiles.flush(directory);
         }
     }
 
@@ -81,9 +80,7 @@ public final class ArchiveBacklog {
                         original,
                         backlog.resolve("copy.part"),
                         StandardCopyOption.REPLACE_EXISTING);
-        try (FileChannel channel = FileChannel.open(part, StandardOpenOption.WRITE)) {
-            channel.force(true);
-        }
+        AtomicFiles.flush(part);
         // a segment is renamed before it is overwritten
         if (Files.exists(original)) {
             AtomicFiles.rename(part, backlog.resolve(name));
@@ -119,7 +116,7 @@ public final class ArchiveBacklog {
             if (Files.notExists(wal.resolve(name)) && Files.exists(backlog.resolve(name))) {
                 Files.write(marker(wal, name), new byte[0]);
                 AtomicFiles.rename(backlog.resolve(name), wal.resolve(name));
-                AtomicFiles.syncDirectory(wal.resolve(STATUS));
+                AtomicFiles.flush(wal.resolve(STATUS));
             }
         }
     }

@@ -21,8 +21,6 @@ import java.util.Optional;
  */
 public final class CheckpointSegment {
 
-    private static final String SEGMENT_NAME = "[0-9A-F]".repeat(24);
-
     /** The offset of {@code xlp_pageaddr} in a WAL page's header. */
     private static final int PAGE_ADDRESS = 8;
 
@@ -50,7 +48,9 @@ public final class CheckpointSegment {
     /** Reads the headers, because a recycled segment has a future name and old content. */
     private static boolean has(Path dataDir, long position) throws IOException {
         try (DirectoryStream<Path> segments =
-                Files.newDirectoryStream(dataDir.resolve("pg_wal"), SEGMENT_NAME)) {
+                Files.newDirectoryStream(
+                        dataDir.resolve("pg_wal"),
+                        file -> WalSegment.isName(ClusterLinks.name(file)))) {
             for (Path segment : segments) {
                 long size = Files.size(segment);
                 if (size > 0
@@ -63,14 +63,10 @@ public final class CheckpointSegment {
         return false;
     }
 
-    /** The name of the segment that holds a position, without the timeline at its start. */
-    public static String number(long position, long segmentBytes) {
-        return "%08X%08X".formatted(position >>> 32, (position & 0xFFFF_FFFFL) / segmentBytes);
-    }
-
-    /** By its name, on any timeline. */
+    /** Whether the segment's name fits the position, on any timeline. */
     private static boolean mayHold(Path segment, long position, long size) {
-        return segment.toString().endsWith(number(position, size));
+        return WalSegment.parse(ClusterLinks.name(segment)).start(size)
+                == position - position % size;
     }
 
     private static boolean startsAt(Path segment, long position) throws IOException {

@@ -26,7 +26,8 @@ public record ClusterLinks(Optional<Path> wal, SortedMap<Path, Path> tablespaces
     /** What PostgreSQL makes in its WAL directory: segments, histories and its own folders. */
     private static final Pattern WAL =
             Pattern.compile(
-                    "[0-9A-F]{24}(\\..*)?|[0-9A-F]{8}\\.history(\\..*)?|archive_status|summaries"
+                    WalSegment.PATTERN
+                            + "(\\..*)?|[0-9A-F]{8}\\.history(\\..*)?|archive_status|summaries"
                             + "|xlogtemp\\..*|RECOVERY(XLOG|HISTORY)|"
                             + Pattern.quote(KumkiFile.FETCH_STATE.text())
                             + ".*");

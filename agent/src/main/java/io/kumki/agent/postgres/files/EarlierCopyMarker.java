@@ -1,5 +1,6 @@
 package io.kumki.agent.postgres.files;
 
+import io.kumki.common.files.AtomicFiles;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -36,7 +37,7 @@ public final class EarlierCopyMarker {
 
     public static void remove(Path dataDir) throws IOException {
         if (Files.deleteIfExists(dataDir.resolve(NAME))) {
-            AtomicFiles.syncDirectory(dataDir);
+            AtomicFiles.flush(dataDir);
         }
     }
 }

@@ -1,6 +1,7 @@
 package io.kumki.agent.postgres.files;
 
 import io.kumki.agent.linux.DirectoryIdentity;
+import io.kumki.common.files.ForeignText;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.DateTimeException;

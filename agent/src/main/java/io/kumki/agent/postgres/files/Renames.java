@@ -1,5 +1,6 @@
 package io.kumki.agent.postgres.files;
 
+import io.kumki.common.files.AtomicFiles;
 import java.io.IOException;
 import java.nio.file.AtomicMoveNotSupportedException;
 import java.nio.file.FileSystemException;

@@ -1,5 +1,6 @@
 package io.kumki.agent.postgres.files;
 
+import io.kumki.common.files.ForeignText;
 import java.io.IOException;
 import java.net.ConnectException;
 import java.net.StandardProtocolFamily;

@@ -1,5 +1,7 @@
 package io.kumki.agent.postgres.files;
 
+import io.kumki.common.files.AtomicFiles;
+import io.kumki.common.files.ForeignText;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.channels.FileChannel;

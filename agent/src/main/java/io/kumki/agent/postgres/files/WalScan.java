@@ -9,7 +9,6 @@ import java.nio.ByteOrder;
 import java.nio.channels.FileChannel;
 import java.nio.file.Path;
 import java.util.List;
-import java.util.Locale;
 import java.util.Optional;
 import java.util.zip.CRC32C;
 import org.jspecify.annotations.Nullable;
@@ -197,21 +196,15 @@ public final class WalScan implements AutoCloseable {
      * the older WAL.
      */
     private Path fileOfSegment() {
-        long perLog = (1L << 32) / source.segmentBytes();
+        long size = source.segmentBytes();
         int timeline = source.timeline();
         for (TimelineHistory.Entry ended : source.history().reversed()) {
-            if (ended.switchLsn().bytes() / source.segmentBytes() > segment) {
+            if (ended.switchLsn().bytes() / size > segment) {
                 timeline = ended.timeline();
             }
         }
         return source.directory()
-                .resolve(
-                        String.format(
-                                Locale.ROOT,
-                                "%08X%08X%08X",
-                                timeline,
-                                segment / perLog,
-                                segment % perLog));
+                .resolve(WalSegment.at(timeline, new Lsn(segment * size), size).name());
     }
 
     @Override

@@ -1,5 +1,6 @@
 package io.kumki.agent.postgres.health;
 
+import io.kumki.agent.postgres.files.WalSegment;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Files;
@@ -31,7 +32,7 @@ final class ArchiverWatch {
     /** The volume fills up in the meantime, so one message would be too easy to miss. */
     private static final Duration REMINDER = Duration.ofMinutes(10);
 
-    private static final Pattern READY = Pattern.compile("([0-9A-F]{24})\\.ready");
+    private static final Pattern READY = Pattern.compile("(" + WalSegment.PATTERN + ")\\.ready");
 
     private record Seen(Optional<String> oldest, long firstNanos, long lastNanos) {}
 

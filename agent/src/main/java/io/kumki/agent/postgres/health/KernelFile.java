@@ -1,6 +1,6 @@
 package io.kumki.agent.postgres.health;
 
-import io.kumki.agent.postgres.files.ForeignText;
+import io.kumki.common.files.ForeignText;
 import java.io.IOException;
 import java.nio.file.Path;
 

@@ -1,5 +1,6 @@
 package io.kumki.agent.postgres.health;
 
+import io.kumki.agent.postgres.files.WalSegment;
 import java.io.File;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -36,7 +37,7 @@ final class WalProgress {
         File[] files = Objects.requireNonNullElse(walDirectory.toFile().listFiles(), new File[0]);
         return compare(
                 Stream.of(files)
-                        .filter(file -> file.getName().matches("[0-9A-F]{24}"))
+                        .filter(file -> WalSegment.isName(file.getName()))
                         .mapToLong(File::lastModified)
                         .max()
                         .orElse(0));

@@ -1,7 +1,7 @@
 package io.kumki.agent.postgres.process;
 
-import io.kumki.agent.postgres.files.ForeignText;
 import io.kumki.agent.time.Deadline;
+import io.kumki.common.files.ForeignText;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;

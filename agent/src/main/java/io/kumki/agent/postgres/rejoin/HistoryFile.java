@@ -1,6 +1,7 @@
 package io.kumki.agent.postgres.rejoin;
 
-import io.kumki.agent.postgres.files.ForeignText;
+import io.kumki.agent.postgres.files.WalSegment;
+import io.kumki.common.files.ForeignText;
 import io.kumki.dcs.cluster.Lsn;
 import io.kumki.dcs.cluster.TimelineHistory;
 import io.kumki.dcs.cluster.TimelineHistory.Entry;
@@ -80,8 +81,7 @@ public final class HistoryFile {
     }
 
     public static Path file(Path dataDir, int timeline) {
-        return dataDir.resolve("pg_wal")
-                .resolve(String.format(Locale.ROOT, "%08X.history", timeline));
+        return dataDir.resolve("pg_wal").resolve(WalSegment.historyName(timeline));
     }
 
     /**

@@ -1,9 +1,9 @@
 package io.kumki.agent.postgres.settings;
 
 import io.kumki.agent.config.PostgresConfig;
-import io.kumki.agent.postgres.files.AtomicFiles;
-import io.kumki.agent.postgres.files.ForeignText;
 import io.kumki.agent.postgres.files.KumkiFile;
+import io.kumki.common.files.AtomicFiles;
+import io.kumki.common.files.ForeignText;
 import io.kumki.common.sql.Sql;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -110,11 +110,11 @@ public final class BootstrapAccess {
         } else {
             AtomicFiles.replace(file(), original, access(file()));
         }
-        AtomicFiles.syncDirectory(installation.config().files().configDir());
+        AtomicFiles.flush(installation.config().files().configDir());
         Files.deleteIfExists(beside());
         // last, because this file keeps other callers from doing the same concurrently
         if (Files.deleteIfExists(marker())) {
-            AtomicFiles.syncDirectory(installation.dataDir());
+            AtomicFiles.flush(installation.dataDir());
         }
         return true;
     }

@@ -2,9 +2,9 @@ package io.kumki.agent.postgres.settings;
 
 import io.kumki.agent.config.PostgresConfig;
 import io.kumki.agent.config.PostgresConfig.Credentials;
-import io.kumki.agent.postgres.files.AtomicFiles;
-import io.kumki.agent.postgres.files.ForeignText;
 import io.kumki.agent.postgres.files.KumkiFile;
+import io.kumki.common.files.AtomicFiles;
+import io.kumki.common.files.ForeignText;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -71,7 +71,7 @@ final class ClientGate {
     /** Records that clients are admitted. Call it after a reload, or while the server is down. */
     void opened() throws IOException {
         if (Files.deleteIfExists(aside())) {
-            AtomicFiles.syncDirectory(installation.dataDir());
+            AtomicFiles.flush(installation.dataDir());
         }
     }
 

@@ -2,13 +2,13 @@ package io.kumki.agent.postgres.settings;
 
 import io.kumki.agent.config.PostgresConfig;
 import io.kumki.agent.postgres.files.ArchiveBacklog;
-import io.kumki.agent.postgres.files.AtomicFiles;
 import io.kumki.agent.postgres.files.DataDirectories;
-import io.kumki.agent.postgres.files.ForeignText;
 import io.kumki.agent.postgres.files.GeneratedConf;
 import io.kumki.agent.postgres.files.SpareRoom;
 import io.kumki.agent.postgres.files.StandbySignal;
 import io.kumki.agent.postgres.sql.PgPass;
+import io.kumki.common.files.AtomicFiles;
+import io.kumki.common.files.ForeignText;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -223,7 +223,7 @@ public final class ConfigFiles {
             return;
         }
         Files.move(conf, base);
-        AtomicFiles.syncDirectory(installation.config().files().configDir());
+        AtomicFiles.flush(installation.config().files().configDir());
     }
 
     private boolean writeConf(SortedMap<String, String> parameters, Role role) throws IOException {
@@ -383,7 +383,7 @@ public final class ConfigFiles {
         }
         changed |= cleanAutoConf();
         if (changed) {
-            AtomicFiles.syncDirectory(dataDir);
+            AtomicFiles.flush(dataDir);
         }
         return changed;
     }

@@ -37,7 +37,7 @@ public final class HeldOffAccess {
                     || line.afterRoles().isEmpty()) {
                 continue;
             }
-            if (words(line.afterRoles()).contains("reject")) {
+            if (line.rejects()) {
                 left.add(line.text());
                 continue;
             }
@@ -77,9 +77,5 @@ public final class HeldOffAccess {
 
     private static List<String> without(List<String> tokens, Predicate<String> which) {
         return tokens.stream().filter(which.negate()).toList();
-    }
-
-    private static List<String> words(String rest) {
-        return List.of(rest.split("\\s+"));
     }
 }

@@ -1,7 +1,7 @@
 package io.kumki.agent.postgres.settings;
 
-import io.kumki.agent.postgres.files.AtomicFiles;
 import io.kumki.agent.postgres.files.KumkiFile;
+import io.kumki.common.files.AtomicFiles;
 import java.io.IOException;
 import java.io.InputStream;
 import java.nio.charset.StandardCharsets;

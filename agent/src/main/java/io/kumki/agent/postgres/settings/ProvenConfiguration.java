@@ -1,8 +1,8 @@
 package io.kumki.agent.postgres.settings;
 
 import io.kumki.agent.config.PostgresConfig;
-import io.kumki.agent.postgres.files.ForeignText;
 import io.kumki.agent.postgres.files.GeneratedConf;
+import io.kumki.common.files.ForeignText;
 import io.kumki.dcs.cluster.ParameterChange;
 import java.io.IOException;
 import java.nio.file.Files;

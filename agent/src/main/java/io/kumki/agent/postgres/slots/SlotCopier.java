@@ -1,9 +1,10 @@
 package io.kumki.agent.postgres.slots;
 
-import io.kumki.agent.postgres.files.AtomicFiles;
 import io.kumki.agent.postgres.files.KumkiFile;
+import io.kumki.agent.postgres.files.WalSegment;
 import io.kumki.agent.postgres.settings.ServerSetup;
 import io.kumki.agent.postgres.sql.PgConnections;
+import io.kumki.common.files.AtomicFiles;
 import io.kumki.dcs.cluster.Lsn;
 import io.kumki.ha.model.PermanentSlot;
 import io.kumki.ha.model.Upstream;
@@ -25,7 +26,6 @@ import java.util.SortedMap;
 import java.util.SortedSet;
 import java.util.TreeMap;
 import java.util.TreeSet;
-import java.util.regex.Pattern;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -61,8 +61,6 @@ final class SlotCopier {
             "concat(upper(to_hex(pg_wal_lsn_diff(restart_lsn, '0/0')::bigint >> 32)), '-',"
                     + " upper(to_hex(pg_wal_lsn_diff(restart_lsn, '0/0')::bigint & 4294967295)),"
                     + " '.snap')";
-
-    private static final Pattern SEGMENT = Pattern.compile("[0-9A-F]{24}");
 
     private SlotCopier() {}
 
@@ -129,20 +127,18 @@ final class SlotCopier {
      */
     static SortedSet<String> withoutLog(
             Path dataDir, long segmentBytes, SortedMap<String, Copy> copies) throws IOException {
-        long perLog = 0x1_0000_0000L / segmentBytes;
+
         OptionalLong oldest;
         try (Stream<Path> files = Files.list(dataDir.resolve("pg_wal"))) {
             oldest =
                     files.map(file -> String.valueOf(file.getFileName()))
-                            .filter(name -> SEGMENT.matcher(name).matches())
-                            .mapToLong(name ->
-                                    Long.parseLong(name.substring(8, 16), 16) * perLog
-                                            + Long.parseLong(name.substring(16), 16))
+                            .filter(WalSegment::isName)
+                            .mapToLong(name -> WalSegment.parse(name).start(segmentBytes))
                             .min();
         }
         SortedSet<String> without = new TreeSet<>();
         copies.forEach((name, copy) -> {
-            if (oldest.isEmpty() || copy.begins().bytes() / segmentBytes < oldest.getAsLong()) {
+            if (oldest.isEmpty() || copy.begins().bytes() < oldest.getAsLong()) {
                 without.add(name);
             }
         });
@@ -235,7 +231,7 @@ final class SlotCopier {
             Files.createDirectories(draft);
             Files.setPosixFilePermissions(draft, Files.getPosixFilePermissions(slots));
             write(dataDir, draft.resolve("state"), copy.getValue().state());
-            sync(draft);
+            AtomicFiles.flush(draft);
             AtomicFiles.rename(draft, directory);
         }
     }
@@ -260,12 +256,6 @@ final class SlotCopier {
             while (bytes.hasRemaining()) {
                 channel.write(bytes);
             }
-            channel.force(true);
-        }
-    }
-
-    private static void sync(Path directory) throws IOException {
-        try (FileChannel channel = FileChannel.open(directory, StandardOpenOption.READ)) {
             channel.force(true);
         }
     }

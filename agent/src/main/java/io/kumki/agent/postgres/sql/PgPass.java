@@ -1,9 +1,9 @@
 package io.kumki.agent.postgres.sql;
 
 import io.kumki.agent.config.PostgresConfig.Credentials;
-import io.kumki.agent.postgres.files.AtomicFiles;
 import io.kumki.agent.postgres.files.KumkiFile;
 import io.kumki.agent.postgres.programs.ProgramCall;
+import io.kumki.common.files.AtomicFiles;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;

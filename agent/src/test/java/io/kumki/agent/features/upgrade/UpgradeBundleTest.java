@@ -4,7 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.kumki.agent.postgres.files.ClusterLinks;
-import io.kumki.agent.postgres.files.ForeignText;
+import io.kumki.common.files.ForeignText;
 import io.kumki.ha.upgrade.UpgradeDisk;
 import java.io.IOException;
 import java.nio.file.Files;

@@ -2,6 +2,7 @@ package io.kumki.agent.postgres.files;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.kumki.common.files.AtomicFiles;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;

@@ -6,11 +6,11 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import io.kumki.agent.postgres.ServerFixture;
-import io.kumki.agent.postgres.files.AtomicFiles;
 import io.kumki.agent.postgres.files.ProcessIdentity;
 import io.kumki.agent.postgres.programs.Cancellation;
 import io.kumki.agent.postgres.programs.ProgramCall;
 import io.kumki.agent.postgres.programs.Programs;
+import io.kumki.common.files.AtomicFiles;
 import io.kumki.ha.model.StandbyTarget;
 import java.io.IOException;
 import java.nio.file.Files;

@@ -8,6 +8,7 @@ import io.kumki.ctl.rest.ApiAnswer;
 import io.kumki.ctl.rest.ApiUnreachableException;
 import io.kumki.ctl.rest.MemberApi;
 import io.kumki.ctl.session.ClusterAccess;
+import io.kumki.ctl.session.Waiting;
 import io.kumki.dcs.cluster.ClusterSettings;
 import io.kumki.dcs.cluster.ClusterView;
 import io.kumki.dcs.cluster.Member;
@@ -146,40 +147,41 @@ abstract class ClusterRoleSwitch extends CtlCommand {
     }
 
     private ClusterView await(ClusterAccess cluster, Member former) {
-        while (true) {
-            ClusterView view = cluster.read();
-            Optional<Member.Status> leader = view.leaderMember().map(Member::status);
-            Optional<Member.Status> before =
-                    formerLeaderComesBack()
-                                    && view.leader()
-                                            .filter(name -> !name.equals(former.name()))
-                                            .isPresent()
-                            ? Optional.of(
-                                    view.member(former.name())
-                                            .map(Member::status)
-                                            .orElse(Member.Status.of("None", "", "")))
-                            : Optional.empty();
-            boolean leads =
-                    leader.filter(status -> status.role().equals(wantedRole()))
-                            .filter(status -> status.state().equals(RUNNING))
-                            .isPresent();
-            if (leads && before.map(Member.Status::state).orElse(RUNNING).equals(RUNNING)) {
-                return view;
-            }
-            print(
-                    "%s cluster is unlocked: %s, leader role: %s, leader state: %s%s"
-                            .formatted(
-                                    seconds(),
-                                    view.leader().isPresent() ? "False" : "True",
-                                    leader.map(Member.Status::role).orElse("None"),
-                                    leader.map(Member.Status::state).orElse("None"),
-                                    before.map(status ->
-                                                    ", previous leader state: '"
-                                                            + status.state()
-                                                            + "'")
-                                            .orElse("")));
-            session().sleep(Duration.ofSeconds(1));
+        return Waiting.poll(
+                session(), Duration.ofSeconds(1), cluster::read, view -> hasSwitched(view, former));
+    }
+
+    /** Prints the state if it isn't the wanted one yet. */
+    private boolean hasSwitched(ClusterView view, Member former) {
+        Optional<Member.Status> leader = view.leaderMember().map(Member::status);
+        Optional<Member.Status> before =
+                formerLeaderComesBack()
+                                && view.leader()
+                                        .filter(name -> !name.equals(former.name()))
+                                        .isPresent()
+                        ? Optional.of(
+                                view.member(former.name())
+                                        .map(Member::status)
+                                        .orElse(Member.Status.of("None", "", "")))
+                        : Optional.empty();
+        boolean leads =
+                leader.filter(status -> status.role().equals(wantedRole()))
+                        .filter(status -> status.state().equals(RUNNING))
+                        .isPresent();
+        if (leads && before.map(Member.Status::state).orElse(RUNNING).equals(RUNNING)) {
+            return true;
         }
+        print(
+                "%s cluster is unlocked: %s, leader role: %s, leader state: %s%s"
+                        .formatted(
+                                seconds(),
+                                view.leader().isPresent() ? "False" : "True",
+                                leader.map(Member.Status::role).orElse("None"),
+                                leader.map(Member.Status::state).orElse("None"),
+                                before.map(status ->
+                                                ", previous leader state: '" + status.state() + "'")
+                                        .orElse("")));
+        return false;
     }
 
     private String seconds() {

@@ -9,6 +9,7 @@ import io.kumki.ctl.rest.ApiUnreachableException;
 import io.kumki.ctl.rest.MemberApi;
 import io.kumki.ctl.session.ClusterAccess;
 import io.kumki.ctl.session.EachGroup;
+import io.kumki.ctl.session.Waiting;
 import io.kumki.dcs.cluster.ClusterView;
 import io.kumki.dcs.cluster.Member;
 import io.kumki.dcs.cluster.MemberName;
@@ -160,13 +161,16 @@ abstract class PauseSwitch extends ClusterCommand {
      */
     private Optional<String> unconfirmed(ClusterAccess cluster, ClusterView before) {
         long loopWait = settings(before).timing().loopWait().toSeconds();
-        List<String> unaware = List.of();
-        for (long second = 0; second <= loopWait; second++) {
-            session().sleep(Duration.ofSeconds(1));
-            unaware = unaware(before, cluster.read().members());
-            if (unaware.isEmpty()) {
-                return Optional.empty();
-            }
+        session().sleep(Duration.ofSeconds(1));
+        List<String> unaware =
+                Waiting.poll(
+                        session(),
+                        Duration.ofSeconds(1),
+                        loopWait + 1,
+                        () -> unaware(before, cluster.read().members()),
+                        List::isEmpty);
+        if (unaware.isEmpty()) {
+            return Optional.empty();
         }
         return Optional.of(
                 "%s members didn't recognized %s state after %d seconds"

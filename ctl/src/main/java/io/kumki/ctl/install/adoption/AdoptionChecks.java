@@ -1,9 +1,9 @@
 package io.kumki.ctl.install.adoption;
 
-import io.kumki.ctl.install.machine.AccessLine;
 import io.kumki.ctl.install.system.DebianServer;
 import io.kumki.ctl.setup.Bundle;
 import io.kumki.ctl.setup.Passwords;
+import io.kumki.dcs.cluster.HbaLine;
 import java.util.ArrayList;
 import java.util.List;
 
@@ -85,14 +85,14 @@ final class AdoptionChecks {
     }
 
     private void rules() {
-        List<AccessLine> rules = AccessLine.parse(server.text("accessFile"));
-        List<AccessLine> all = new ArrayList<>(rules);
-        all.addAll(AccessLine.parse(server.text("identFile")));
-        if (all.stream().anyMatch(AccessLine::readsOtherFile)) {
+        List<HbaLine> rules = HbaLine.parse(server.text("accessFile"));
+        List<HbaLine> all = new ArrayList<>(rules);
+        all.addAll(HbaLine.parse(server.text("identFile")));
+        if (all.stream().anyMatch(HbaLine::readsOtherFile)) {
             obstacles.add(
                     "pg_hba.conf or pg_ident.conf reads another file with include or @, which the other machines lack. Write its content in that place");
         }
-        if (rules.stream().anyMatch(AccessLine::hasSecret)) {
+        if (rules.stream().anyMatch(HbaLine::hasSecret)) {
             obstacles.add(
                     "pg_hba.conf has ldapbindpasswd or radiussecrets, which the dynamic configuration would show. "
                             + DebianServer.BY_HAND);
@@ -103,7 +103,7 @@ final class AdoptionChecks {
             any(
                     rules.stream()
                             .filter(rule ->
-                                    rule.admitsOtherMachines()
+                                    rule.isForOtherMachines()
                                             && rule.method().matches("trust|ident"))
                             .toList(),
                     "A member listens on all addresses, so more machines could log in without a password: %s. Remove that from pg_hba.conf");

@@ -1,11 +1,11 @@
 package io.kumki.ctl.install.adoption;
 
 import io.kumki.config.schema.Secrets;
-import io.kumki.ctl.install.machine.AccessLine;
 import io.kumki.ctl.install.machine.ClusterAccessRules;
 import io.kumki.ctl.install.machine.Inheritance;
 import io.kumki.ctl.setup.Description;
 import io.kumki.dcs.cluster.ControlledParameters;
+import io.kumki.dcs.cluster.HbaLine;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Set;
@@ -68,10 +68,8 @@ final class Inheriting {
         return new Inheritance(
                 parameters,
                 secrets,
-                rules(AccessLine.parse(server.text("accessFile")), cluster),
-                AccessLine.parse(server.text("identFile")).stream()
-                        .map(AccessLine::toString)
-                        .toList(),
+                rules(HbaLine.parse(server.text("accessFile")), cluster),
+                HbaLine.parse(server.text("identFile")).stream().map(HbaLine::toString).toList(),
                 server.texts("slots"),
                 replaced);
     }
@@ -91,16 +89,12 @@ final class Inheriting {
                 .isPresent();
     }
 
-    private static List<String> rules(List<AccessLine> lines, Description cluster) {
+    private static List<String> rules(List<HbaLine> lines, Description cluster) {
         // At the end, a refusal of everything only repeats PostgreSQL's default, and would hide the
         // cluster's rules.
-        List<AccessLine> kept = new ArrayList<>(lines);
-        int refusals =
-                (int)
-                        lines.reversed().stream()
-                                .takeWhile(line -> line.method().equals("reject"))
-                                .count();
-        kept.subList(kept.size() - refusals, kept.size()).removeIf(AccessLine::coversEverything);
+        List<HbaLine> kept = new ArrayList<>(lines);
+        int refusals = (int) lines.reversed().stream().takeWhile(HbaLine::rejects).count();
+        kept.subList(kept.size() - refusals, kept.size()).removeIf(HbaLine::coversEverything);
         List<String> rules = new ArrayList<>();
         if (kept.stream()
                 .anyMatch(line ->

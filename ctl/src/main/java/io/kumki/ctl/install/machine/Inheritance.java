@@ -1,6 +1,7 @@
 package io.kumki.ctl.install.machine;
 
 import io.kumki.ctl.setup.Template;
+import io.kumki.dcs.cluster.HbaLine;
 import java.util.List;
 import java.util.Set;
 import java.util.SortedMap;
@@ -31,9 +32,9 @@ public record Inheritance(
 
     /** The rules that may keep a pooler's password from counting, because they come first. */
     public List<String> rulesAgainstPoolers() {
-        return AccessLine.parse(String.join("\n", accessRules)).stream()
-                .filter(line -> line.admitsOtherMachines() && !BY_PASSWORD.contains(line.method()))
-                .map(AccessLine::toString)
+        return HbaLine.parse(accessRules).stream()
+                .filter(line -> line.isForOtherMachines() && !BY_PASSWORD.contains(line.method()))
+                .map(HbaLine::toString)
                 .toList();
     }
 

@@ -5,6 +5,7 @@ import io.kumki.ctl.install.system.RoleLogin;
 import io.kumki.ctl.session.ClusterAccess;
 import io.kumki.ctl.session.EachGroup;
 import io.kumki.ctl.session.Session;
+import io.kumki.ctl.session.Waiting;
 import io.kumki.ctl.setup.Bundle;
 import io.kumki.ctl.setup.Machine;
 import io.kumki.ctl.setup.Passwords;
@@ -44,12 +45,7 @@ record Rotation(Session session, List<ClusterAccess> groups, Bundle bundle, Node
 
     /** Returns what the new passwords wait for, or empty if the leader has them. */
     Optional<String> run() {
-        Optional<String> obstacle = attempt();
-        for (int tries = 1; tries < TRIES && obstacle.isPresent(); tries++) {
-            session.sleep(PAUSE);
-            obstacle = attempt();
-        }
-        return obstacle;
+        return Waiting.poll(session, PAUSE, TRIES, this::attempt, Optional::isEmpty);
     }
 
     /** Says why a server may still need the old passwords, or bring them back in a failover. */

@@ -6,6 +6,7 @@ import io.kumki.agent.features.backup.BackupFiles;
 import io.kumki.agent.features.backup.PgBackRest;
 import io.kumki.agent.features.backup.restore.BackupChoice;
 import io.kumki.agent.features.backup.restore.BaseBackup;
+import io.kumki.agent.postgres.files.WalSegment;
 import io.kumki.agent.postgres.programs.PgPrograms;
 import io.kumki.agent.postgres.rejoin.HistoryFile;
 import io.kumki.dcs.cluster.TimelineHistory;
@@ -105,7 +106,7 @@ record RecoveryPlan(BaseBackup backup, int major, String timeline, String lastSe
     }
 
     private static int timelineOf(String segment) {
-        return Integer.parseUnsignedInt(segment, 0, 8, 16);
+        return WalSegment.parse(segment).timeline();
     }
 
     /** The present one of the repository that has the newest backup. */

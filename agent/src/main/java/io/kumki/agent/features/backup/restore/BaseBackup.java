@@ -1,6 +1,7 @@
 package io.kumki.agent.features.backup.restore;
 
 import com.fasterxml.jackson.databind.JsonNode;
+import io.kumki.agent.postgres.files.WalSegment;
 import io.kumki.dcs.cluster.Lsn;
 import io.kumki.dcs.cluster.TimelineHistory;
 import java.time.Instant;
@@ -54,10 +55,10 @@ public record BaseBackup(
 
     private static boolean leadsTo(JsonNode backup, int timeline, TimelineHistory history) {
         String segment = backup.at("/archive/stop").asText();
-        if (!segment.matches("[0-9A-F]{24}")) {
+        if (!WalSegment.isName(segment)) {
             return false;
         }
-        int own = Integer.parseUnsignedInt(segment.substring(0, 8), 16);
+        int own = WalSegment.parse(segment).timeline();
         // older versions of pgBackRest print no LSN; PostgreSQL then refuses a wrong backup itself
         Lsn end = Lsn.parse(backup.at("/lsn/stop").asText("0/0"));
         return own == timeline

@@ -1,12 +1,11 @@
 package io.kumki.agent.features.backup.restore;
 
-import io.kumki.agent.postgres.files.AtomicFiles;
 import io.kumki.agent.postgres.files.ClusterLinks;
 import io.kumki.agent.postgres.files.DataRemoval;
 import io.kumki.agent.postgres.files.EarlierCopyMarker;
-import io.kumki.agent.postgres.files.ForeignText;
+import io.kumki.common.files.AtomicFiles;
+import io.kumki.common.files.ForeignText;
 import java.io.IOException;
-import java.nio.channels.FileChannel;
 import java.nio.file.Files;
 import java.nio.file.LinkOption;
 import java.nio.file.Path;
@@ -90,9 +89,7 @@ final class CarriedFiles {
     static void copy(Path file, Path copy) throws IOException {
         Files.copy(file, copy, StandardCopyOption.REPLACE_EXISTING, LinkOption.NOFOLLOW_LINKS);
         if (!Files.isSymbolicLink(copy)) {
-            try (FileChannel written = FileChannel.open(copy)) {
-                written.force(true);
-            }
+            AtomicFiles.flush(copy);
         }
     }
 }

@@ -1,6 +1,5 @@
 package io.kumki.agent.features.backup.restore;
 
-import io.kumki.agent.postgres.files.AtomicFiles;
 import io.kumki.agent.postgres.files.ClusterLinks;
 import io.kumki.agent.postgres.files.ControlFile;
 import io.kumki.agent.postgres.files.CoveredServerMarker;
@@ -9,7 +8,9 @@ import io.kumki.agent.postgres.files.DataRemoval;
 import io.kumki.agent.postgres.files.KumkiFile;
 import io.kumki.agent.postgres.files.PostmasterPid;
 import io.kumki.agent.postgres.files.Renames;
+import io.kumki.agent.postgres.files.WalSegment;
 import io.kumki.agent.postgres.rejoin.data.UnfinishedMarker;
+import io.kumki.common.files.AtomicFiles;
 import io.kumki.ha.restore.RestoreFacts.Disk;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -94,8 +95,7 @@ record DataShelf(Path dataDir, Path live, Path shelf) {
                 && !DataDirectories.backupLabel(data)
                 && !CoveredServerMarker.exists(data)
                 && UnfinishedMarker.read(data).isEmpty()
-                && names(data.resolve("pg_wal")).stream()
-                        .anyMatch(name -> name.matches("[0-9A-F]{24}"));
+                && names(data.resolve("pg_wal")).stream().anyMatch(WalSegment::isName);
     }
 
     static boolean is(Path data, long number) throws IOException {
@@ -211,7 +211,7 @@ record DataShelf(Path dataDir, Path live, Path shelf) {
         synchronized (DataDirectories.RENAME_LOCK) {
             AtomicFiles.rename(from, to);
         }
-        AtomicFiles.syncDirectory(shelf.resolveSibling(".")); // the shelf may be new
+        AtomicFiles.flush(shelf.resolveSibling(".")); // the shelf may be new
     }
 
     private static void mustBeStopped(Path data) throws IOException {

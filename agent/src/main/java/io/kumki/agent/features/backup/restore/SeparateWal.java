@@ -1,9 +1,9 @@
 package io.kumki.agent.features.backup.restore;
 
-import io.kumki.agent.postgres.files.AtomicFiles;
 import io.kumki.agent.postgres.files.ClusterLinks;
 import io.kumki.agent.postgres.files.DataRemoval;
 import io.kumki.agent.postgres.files.KumkiFile;
+import io.kumki.common.files.AtomicFiles;
 import io.kumki.ha.restore.RestoreFacts.Disk;
 import java.io.IOException;
 import java.nio.file.Files;

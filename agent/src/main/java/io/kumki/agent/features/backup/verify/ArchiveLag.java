@@ -1,5 +1,6 @@
 package io.kumki.agent.features.backup.verify;
 
+import io.kumki.agent.postgres.files.WalSegment;
 import io.kumki.agent.time.Deadline;
 import io.kumki.dcs.cluster.Lsn;
 import java.io.IOException;
@@ -28,9 +29,7 @@ record ArchiveLag(String lastSegment, Lsn written, long segmentBytes) {
 
     /** The complete segments that the archive lacked. */
     long segments() {
-        long end =
-                (Long.parseLong(lastSegment, 8, 16, 16) << 32)
-                        + (Long.parseLong(lastSegment, 16, 24, 16) + 1) * segmentBytes;
+        long end = WalSegment.parse(lastSegment).start(segmentBytes) + segmentBytes;
         return Math.max(0, (written.bytes() - end) / segmentBytes);
     }
 

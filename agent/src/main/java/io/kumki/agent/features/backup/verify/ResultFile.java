@@ -3,7 +3,7 @@ package io.kumki.agent.features.backup.verify;
 import com.fasterxml.jackson.core.JsonProcessingException;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
-import io.kumki.agent.postgres.files.AtomicFiles;
+import io.kumki.common.files.AtomicFiles;
 import io.kumki.restapi.Verification;
 import io.kumki.restapi.VerificationStatus;
 import java.io.IOException;

@@ -2,6 +2,7 @@ package io.kumki.agent.features.backup.verify;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import io.kumki.agent.features.backup.PgBackRest;
+import io.kumki.agent.postgres.files.WalSegment;
 import io.kumki.restapi.BackupControl.Stored;
 import java.io.IOException;
 import java.util.Comparator;
@@ -56,12 +57,12 @@ record Subject(Stored backup, int repository, String lastSegment) {
                         .map(archive -> archive.path("max"));
         return Stream.concat(archived, Stream.of(entry.at("/archive/stop")))
                 .map(JsonNode::asText)
-                .filter(name -> name.matches("[0-9A-F]{24}"))
+                .filter(WalSegment::isName)
                 .max(Comparator.naturalOrder())
                 .map(segment -> new Subject(newest.get(), repository, segment));
     }
 
     int timeline() {
-        return Integer.parseUnsignedInt(lastSegment, 0, 8, 16);
+        return WalSegment.parse(lastSegment).timeline();
     }
 }

@@ -1,9 +1,9 @@
 package io.kumki.agent.postgres.rejoin.archive;
 
-import io.kumki.agent.postgres.files.AtomicFiles;
-import io.kumki.agent.postgres.files.CheckpointSegment;
 import io.kumki.agent.postgres.files.ClusterLinks;
+import io.kumki.agent.postgres.files.WalSegment;
 import io.kumki.agent.postgres.rejoin.HistoryFile;
+import io.kumki.common.files.AtomicFiles;
 import io.kumki.dcs.cluster.TimelineHistory.Entry;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -26,9 +26,8 @@ final class AbandonedSegments {
 
     static final String PARTIAL = ".partial";
 
-    private static final Pattern SEGMENT = Pattern.compile("[0-9A-F]{24}(\\.partial)?");
-    private static final int TIMELINE_DIGITS = 8;
-    private static final int NAME_DIGITS = 24;
+    static final Pattern SEGMENT = Pattern.compile(WalSegment.PATTERN + "(\\.partial)?");
+
     private static final long SMALLEST_SEGMENT = 1 << 20;
 
     private final Path dataDir;
@@ -56,7 +55,7 @@ final class AbandonedSegments {
     /** The newest timeline that has a segment here; 0 without any. */
     int newestTimeline() throws IOException {
         List<String> names = segments();
-        return names.isEmpty() ? 0 : (int) timeline(names.getLast());
+        return names.isEmpty() ? 0 : timeline(names.getLast());
     }
 
     boolean isReady(String name) {
@@ -83,15 +82,13 @@ final class AbandonedSegments {
         return timeline(name) == end.timeline()
                 && segmentBytes >= SMALLEST_SEGMENT
                 && Long.bitCount(segmentBytes) == 1
-                && name.substring(TIMELINE_DIGITS, NAME_DIGITS)
-                                .compareTo(
-                                        CheckpointSegment.number(
-                                                end.switchLsn().bytes(), segmentBytes))
+                && name.compareTo(
+                                WalSegment.at(end.timeline(), end.switchLsn(), segmentBytes).name())
                         >= 0;
     }
 
-    private static long timeline(String name) {
-        return Long.parseLong(name.substring(0, TIMELINE_DIGITS), 16);
+    private static int timeline(String name) {
+        return WalSegment.parse(name).timeline();
     }
 
     private List<String> segments() throws IOException {

@@ -1,8 +1,8 @@
 package io.kumki.agent.postgres.rejoin.archive;
 
 import io.kumki.agent.config.PostgresConfig;
-import io.kumki.agent.postgres.files.CheckpointSegment;
 import io.kumki.agent.postgres.files.ControlFile;
+import io.kumki.agent.postgres.files.WalSegment;
 import io.kumki.agent.postgres.programs.Cancellation;
 import io.kumki.agent.postgres.programs.OperationResult;
 import io.kumki.agent.postgres.programs.PgPrograms;
@@ -10,7 +10,6 @@ import io.kumki.agent.postgres.programs.ProgramRun;
 import io.kumki.agent.postgres.programs.Programs;
 import io.kumki.agent.postgres.rejoin.ServerSettings;
 import io.kumki.agent.postgres.rejoin.WalCommand;
-import io.kumki.dcs.cluster.Lsn;
 import io.kumki.ha.model.LocalServer.ClusterState;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -46,10 +45,11 @@ public final class LastSegment {
             return new OperationResult.Failed(left + " segments before the last one are left");
         }
         String segment =
-                name(
-                        control.timeline(),
-                        control.checkpointLsn(),
-                        control.number("Bytes per WAL segment"));
+                WalSegment.at(
+                                control.timeline(),
+                                control.checkpointLsn(),
+                                control.number("Bytes per WAL segment"))
+                        .name();
         ProgramRun run =
                 Programs.run(
                         WalCommand.archiving(command.get(), segment, dataDir)
@@ -59,11 +59,5 @@ public final class LastSegment {
                 ? new OperationResult.Done("archived " + segment)
                 : new OperationResult.Failed(
                         "archive_command for " + segment + ": " + run.summary());
-    }
-
-    /** The file that holds a position. */
-    public static String name(int timeline, Lsn position, long segmentBytes) {
-        return "%08X".formatted(timeline)
-                + CheckpointSegment.number(position.bytes(), segmentBytes);
     }
 }

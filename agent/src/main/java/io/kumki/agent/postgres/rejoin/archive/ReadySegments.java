@@ -1,7 +1,6 @@
 package io.kumki.agent.postgres.rejoin.archive;
 
 import io.kumki.agent.postgres.files.ArchiveBacklog;
-import io.kumki.agent.postgres.files.AtomicFiles;
 import io.kumki.agent.postgres.files.ClusterLinks;
 import io.kumki.agent.postgres.programs.Cancellation;
 import io.kumki.agent.postgres.programs.ProgramCall;
@@ -9,6 +8,7 @@ import io.kumki.agent.postgres.programs.ProgramRun;
 import io.kumki.agent.postgres.programs.Programs;
 import io.kumki.agent.postgres.rejoin.WalCommand;
 import io.kumki.agent.time.Deadline;
+import io.kumki.common.files.AtomicFiles;
 import io.kumki.ha.model.Durations;
 import java.io.IOException;
 import java.nio.file.DirectoryStream;
@@ -19,7 +19,6 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
-import java.util.regex.Pattern;
 import java.util.stream.Stream;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -41,8 +40,6 @@ public final class ReadySegments {
 
     /** In the WAL directory; no server looks for it. */
     private static final String FETCHED = "KUMKI_ARCHIVED";
-
-    private static final Pattern SEGMENT = Pattern.compile("[0-9A-F]{24}(\\.partial)?");
 
     private static final Logger LOG = LoggerFactory.getLogger(ReadySegments.class);
 
@@ -156,7 +153,7 @@ public final class ReadySegments {
 
     static List<String> ready(Path dataDir) throws IOException {
         return new ArchiveBacklog(dataDir)
-                .ofServer().stream().filter(SEGMENT.asMatchPredicate()).toList();
+                .ofServer().stream().filter(AbandonedSegments.SEGMENT.asMatchPredicate()).toList();
     }
 
     private static void markDone(Path dataDir, String segment) throws IOException {

@@ -2,10 +2,10 @@ package io.kumki.agent.postgres.rejoin.compare;
 
 import io.kumki.agent.config.PostgresConfig;
 import io.kumki.agent.postgres.files.ControlFile;
+import io.kumki.agent.postgres.files.WalSegment;
 import io.kumki.agent.postgres.programs.PgPrograms;
 import io.kumki.agent.postgres.rejoin.HistoryFile;
 import io.kumki.agent.postgres.rejoin.Source;
-import io.kumki.agent.postgres.rejoin.archive.LastSegment;
 import io.kumki.agent.postgres.sql.PgConnections;
 import io.kumki.agent.postgres.sql.PgConnections.Target;
 import io.kumki.common.sql.Sql;
@@ -139,7 +139,7 @@ public final class DivergenceCheck {
             long offset = switched.bytes() % segmentSize;
             long own = mine.end().bytes() - switched.bytes();
             int length = (int) Math.min(FIRST_RECORDS, Math.min(own, segmentSize - offset));
-            String segment = LastSegment.name(mine.timeline(), switched, segmentSize);
+            String segment = WalSegment.at(mine.timeline(), switched, segmentSize).name();
             Path file = dataDir.resolve("pg_wal").resolve(segment);
             if (length <= 0 || !Files.isReadable(file)) {
                 return byNumbers;
@@ -182,7 +182,7 @@ public final class DivergenceCheck {
             long last = mine.end().bytes() - 1;
             int length = (int) Math.min(FIRST_RECORDS, last % segmentSize + 1);
             long offset = last % segmentSize + 1 - length;
-            String segment = LastSegment.name(mine.timeline(), new Lsn(last), segmentSize);
+            String segment = WalSegment.at(mine.timeline(), new Lsn(last), segmentSize).name();
             Path file = dataDir.resolve("pg_wal").resolve(segment);
             Source.WalThere there = source.walThere(List.of(segment));
             boolean ahead = there.flushed().compareTo(mine.end()) < 0;

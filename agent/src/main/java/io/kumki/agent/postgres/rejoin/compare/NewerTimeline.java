@@ -1,11 +1,11 @@
 package io.kumki.agent.postgres.rejoin.compare;
 
-import io.kumki.agent.postgres.files.ForeignText;
 import io.kumki.agent.postgres.programs.ProgramCall;
 import io.kumki.agent.postgres.programs.ProgramRun;
 import io.kumki.agent.postgres.programs.Programs;
 import io.kumki.agent.postgres.rejoin.HistoryFile;
 import io.kumki.agent.postgres.rejoin.WalCommand;
+import io.kumki.common.files.ForeignText;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;

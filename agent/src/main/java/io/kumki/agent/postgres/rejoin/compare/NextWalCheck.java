@@ -2,13 +2,13 @@ package io.kumki.agent.postgres.rejoin.compare;
 
 import io.kumki.agent.config.PostgresConfig;
 import io.kumki.agent.postgres.files.ControlFile;
+import io.kumki.agent.postgres.files.WalSegment;
 import io.kumki.agent.postgres.programs.PgPrograms;
 import io.kumki.agent.postgres.programs.ProgramCall;
 import io.kumki.agent.postgres.programs.ProgramRun;
 import io.kumki.agent.postgres.programs.Programs;
 import io.kumki.agent.postgres.rejoin.Source;
 import io.kumki.agent.postgres.rejoin.WalCommand;
-import io.kumki.agent.postgres.rejoin.archive.LastSegment;
 import io.kumki.agent.postgres.sql.PgConnections;
 import io.kumki.agent.postgres.sql.PgConnections.Target;
 import io.kumki.common.sql.Sql;
@@ -135,7 +135,8 @@ final class NextWalCheck {
         List<String> recent =
                 LongStream.of(current - 1, current - 2)
                         .mapToObj(number ->
-                                LastSegment.name(leader.timeline(), new Lsn(number * size), size))
+                                WalSegment.at(leader.timeline(), new Lsn(number * size), size)
+                                        .name())
                         .toList();
         Optional<String> hope = archiveAway(command.get(), archiving, recent);
         for (String name : names) {
@@ -198,7 +199,7 @@ final class NextWalCheck {
     }
 
     private static Stream<String> names(List<Integer> timelines, Lsn at, long size) {
-        return timelines.stream().map(timeline -> LastSegment.name(timeline, at, size));
+        return timelines.stream().map(timeline -> WalSegment.at(timeline, at, size).name());
     }
 
     /** Where the last segment begins that can be read here without a gap. */

@@ -2,10 +2,10 @@ package io.kumki.agent.postgres.rejoin.compare;
 
 import io.kumki.agent.config.PostgresConfig;
 import io.kumki.agent.postgres.files.ControlFile;
+import io.kumki.agent.postgres.files.WalSegment;
 import io.kumki.agent.postgres.programs.PgPrograms;
 import io.kumki.agent.postgres.rejoin.ServerSettings;
 import io.kumki.agent.postgres.rejoin.Source;
-import io.kumki.agent.postgres.rejoin.archive.LastSegment;
 import io.kumki.dcs.cluster.Lsn;
 import io.kumki.dcs.cluster.TimelineHistory.Entry;
 import io.kumki.ha.model.Divergence;
@@ -101,7 +101,7 @@ public final class RemoteProspect {
             long size = ControlFile.read(programs, dataDir).number("Bytes per WAL segment");
             return Files.exists(
                             dataDir.resolve("pg_wal")
-                                    .resolve(LastSegment.name(timeline, parted, size)))
+                                    .resolve(WalSegment.at(timeline, parted, size).name()))
                     || ServerSettings.value(programs, current, "restore_command").isPresent();
         } catch (IOException e) {
             return true; // pg_rewind's own trial run finds out

@@ -2,7 +2,6 @@ package io.kumki.agent.postgres.rejoin.copy;
 
 import io.kumki.agent.config.PostgresConfig;
 import io.kumki.agent.linux.MarkedProcesses;
-import io.kumki.agent.postgres.files.AtomicFiles;
 import io.kumki.agent.postgres.files.ClusterLinks;
 import io.kumki.agent.postgres.files.DataDirectories;
 import io.kumki.agent.postgres.files.DataRemoval;
@@ -12,6 +11,7 @@ import io.kumki.agent.postgres.rejoin.data.CopyLog.Rename;
 import io.kumki.agent.postgres.rejoin.data.OutsidePlaces;
 import io.kumki.agent.postgres.rejoin.data.UnfinishedMarker;
 import io.kumki.agent.postgres.rejoin.data.WorkPlace;
+import io.kumki.common.files.AtomicFiles;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;

@@ -2,7 +2,6 @@ package io.kumki.agent.postgres.rejoin.copy;
 
 import io.kumki.agent.config.PostgresConfig;
 import io.kumki.agent.linux.MarkedProcesses;
-import io.kumki.agent.postgres.files.AtomicFiles;
 import io.kumki.agent.postgres.files.DataDirectories;
 import io.kumki.agent.postgres.programs.Cancellation;
 import io.kumki.agent.postgres.programs.PgPrograms;
@@ -17,6 +16,7 @@ import io.kumki.agent.postgres.rejoin.data.KeptData;
 import io.kumki.agent.postgres.rejoin.data.UnfinishedMarker;
 import io.kumki.agent.postgres.rejoin.data.WorkPlace;
 import io.kumki.agent.postgres.sql.PgPass;
+import io.kumki.common.files.AtomicFiles;
 import io.kumki.ha.model.Upstream;
 import io.kumki.ha.standby.RejoinStep;
 import java.io.IOException;

@@ -1,9 +1,9 @@
 package io.kumki.agent.postgres.rejoin.data;
 
 import io.kumki.agent.config.PostgresConfig;
-import io.kumki.agent.postgres.files.AtomicFiles;
-import io.kumki.agent.postgres.files.ForeignText;
 import io.kumki.agent.postgres.files.GeneratedConf;
+import io.kumki.common.files.AtomicFiles;
+import io.kumki.common.files.ForeignText;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;

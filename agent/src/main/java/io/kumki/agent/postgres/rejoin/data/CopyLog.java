@@ -1,9 +1,9 @@
 package io.kumki.agent.postgres.rejoin.data;
 
-import io.kumki.agent.postgres.files.AtomicFiles;
 import io.kumki.agent.postgres.files.ClusterLinks;
 import io.kumki.agent.postgres.files.DataRemoval;
 import io.kumki.agent.postgres.files.KumkiFile;
+import io.kumki.common.files.AtomicFiles;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.LinkOption;
@@ -184,7 +184,7 @@ public record CopyLog(
         }
         for (Path place : places) {
             if (Files.isDirectory(place)) {
-                AtomicFiles.syncDirectory(place);
+                AtomicFiles.flush(place);
             }
         }
     }

@@ -2,7 +2,7 @@ package io.kumki.agent.postgres.rejoin.data;
 
 import io.kumki.agent.postgres.files.ClusterLinks;
 import io.kumki.agent.postgres.files.DataRemoval;
-import io.kumki.agent.postgres.files.ForeignText;
+import io.kumki.common.files.ForeignText;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;

@@ -1,10 +1,10 @@
 package io.kumki.agent.postgres.rejoin.data;
 
 import io.kumki.agent.config.PostgresConfig;
-import io.kumki.agent.postgres.files.AtomicFiles;
 import io.kumki.agent.postgres.files.ClusterLinks;
 import io.kumki.agent.postgres.files.DataDirectories;
 import io.kumki.agent.postgres.files.KumkiFile;
+import io.kumki.common.files.AtomicFiles;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.LinkOption;

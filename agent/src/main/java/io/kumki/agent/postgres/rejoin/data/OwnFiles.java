@@ -1,20 +1,18 @@
 package io.kumki.agent.postgres.rejoin.data;
 
 import io.kumki.agent.config.PostgresConfig;
-import io.kumki.agent.postgres.files.AtomicFiles;
 import io.kumki.agent.postgres.files.ClusterLinks;
 import io.kumki.agent.postgres.files.DataRemoval;
 import io.kumki.agent.postgres.files.KumkiFile;
 import io.kumki.agent.postgres.programs.PgPrograms;
 import io.kumki.agent.postgres.rejoin.ServerSettings;
+import io.kumki.common.files.AtomicFiles;
 import java.io.IOException;
-import java.nio.channels.FileChannel;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.LinkOption;
 import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
-import java.nio.file.StandardOpenOption;
 import java.nio.file.attribute.PosixFilePermissions;
 import java.util.ArrayList;
 import java.util.Comparator;
@@ -226,7 +224,7 @@ public final class OwnFiles {
             Files.createDirectory(
                     parent,
                     PosixFilePermissions.asFileAttribute(Files.getPosixFilePermissions(dataDir)));
-            AtomicFiles.syncDirectory(parent.resolveSibling("."));
+            AtomicFiles.flush(parent.resolveSibling("."));
         }
     }
 
@@ -251,9 +249,7 @@ public final class OwnFiles {
                 StandardCopyOption.COPY_ATTRIBUTES,
                 LinkOption.NOFOLLOW_LINKS);
         if (!Files.isSymbolicLink(part)) {
-            try (FileChannel channel = FileChannel.open(part, StandardOpenOption.READ)) {
-                channel.force(true);
-            }
+            AtomicFiles.flush(part);
         }
         install(part, to);
     }
@@ -261,6 +257,6 @@ public final class OwnFiles {
     private static void install(Path part, Path to) throws IOException {
         AtomicFiles.renameWithoutFlush(part, to);
         Files.deleteIfExists(part); // a rename does nothing if both are links to one file
-        AtomicFiles.syncDirectory(to.resolveSibling("."));
+        AtomicFiles.flush(to.resolveSibling("."));
     }
 }

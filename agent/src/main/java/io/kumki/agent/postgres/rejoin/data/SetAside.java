@@ -1,10 +1,10 @@
 package io.kumki.agent.postgres.rejoin.data;
 
-import io.kumki.agent.postgres.files.AtomicFiles;
 import io.kumki.agent.postgres.files.ClusterLinks;
 import io.kumki.agent.postgres.files.CoveredServerMarker;
 import io.kumki.agent.postgres.files.DataRemoval;
 import io.kumki.agent.postgres.files.KumkiFile;
+import io.kumki.common.files.AtomicFiles;
 import java.io.IOException;
 import java.nio.file.FileAlreadyExistsException;
 import java.nio.file.Files;

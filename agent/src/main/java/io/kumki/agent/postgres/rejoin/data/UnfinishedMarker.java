@@ -1,11 +1,11 @@
 package io.kumki.agent.postgres.rejoin.data;
 
-import io.kumki.agent.postgres.files.AtomicFiles;
 import io.kumki.agent.postgres.files.ClusterLinks;
 import io.kumki.agent.postgres.files.KumkiFile;
 import io.kumki.agent.postgres.programs.ProgramCall;
 import io.kumki.agent.postgres.programs.ProgramRun;
 import io.kumki.agent.postgres.programs.Programs;
+import io.kumki.common.files.AtomicFiles;
 import io.kumki.ha.model.LocalServer.UnfinishedWork;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -201,7 +201,7 @@ public final class UnfinishedMarker {
                 throw new IOException("cannot make the marker " + marker + ": " + run.summary());
             }
         }
-        AtomicFiles.syncDirectory(dataDir);
+        AtomicFiles.flush(dataDir);
     }
 
     /**
@@ -232,7 +232,7 @@ public final class UnfinishedMarker {
     /** The work is complete and on disk. */
     public static void end(Path dataDir) throws IOException {
         if (Files.deleteIfExists(dataDir.resolve(NAME))) {
-            AtomicFiles.syncDirectory(dataDir);
+            AtomicFiles.flush(dataDir);
         }
         removeBeside(dataDir);
     }
@@ -241,7 +241,7 @@ public final class UnfinishedMarker {
         Path beside = beside(dataDir);
         Path parent = beside.getParent();
         if (Files.deleteIfExists(beside) && parent != null) {
-            AtomicFiles.syncDirectory(parent);
+            AtomicFiles.flush(parent);
         }
     }
 

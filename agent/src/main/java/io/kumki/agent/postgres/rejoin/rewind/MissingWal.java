@@ -1,5 +1,6 @@
 package io.kumki.agent.postgres.rejoin.rewind;
 
+import io.kumki.agent.postgres.files.WalSegment;
 import io.kumki.agent.postgres.programs.Cancellation;
 import io.kumki.agent.postgres.programs.ProgramCall;
 import io.kumki.agent.postgres.programs.ProgramRun;
@@ -26,7 +27,7 @@ public final class MissingWal {
     private static final int MOST = 1000;
 
     private static final Pattern NAMED =
-            Pattern.compile("could not open file \"[^\"]*pg_wal/([0-9A-F]{24})\"");
+            Pattern.compile("could not open file \"[^\"]*pg_wal/(" + WalSegment.PATTERN + ")\"");
 
     private static final Logger LOG = LoggerFactory.getLogger(MissingWal.class);
 

@@ -1,7 +1,6 @@
 package io.kumki.agent.postgres.rejoin.rewind;
 
 import io.kumki.agent.config.PostgresConfig;
-import io.kumki.agent.postgres.files.AtomicFiles;
 import io.kumki.agent.postgres.files.ControlFile;
 import io.kumki.agent.postgres.files.CoveredServerMarker;
 import io.kumki.agent.postgres.files.DataModes;
@@ -18,6 +17,7 @@ import io.kumki.agent.postgres.rejoin.data.IdleData;
 import io.kumki.agent.postgres.rejoin.data.OwnFiles;
 import io.kumki.agent.postgres.rejoin.data.UnfinishedMarker;
 import io.kumki.agent.postgres.sql.PgPass;
+import io.kumki.common.files.AtomicFiles;
 import io.kumki.ha.model.Upstream;
 import io.kumki.ha.standby.RejoinStep;
 import java.io.IOException;

@@ -1,11 +1,9 @@
 package io.kumki.agent.postgres.rejoin.rewind;
 
 import io.kumki.agent.config.PostgresConfig;
-import io.kumki.agent.postgres.files.AtomicFiles;
 import io.kumki.agent.postgres.files.ControlFile;
 import io.kumki.agent.postgres.files.DataDirectories;
 import io.kumki.agent.postgres.files.DataModes;
-import io.kumki.agent.postgres.files.ForeignText;
 import io.kumki.agent.postgres.files.PostmasterPid;
 import io.kumki.agent.postgres.files.VolumeLock;
 import io.kumki.agent.postgres.programs.Cancellation;
@@ -18,6 +16,8 @@ import io.kumki.agent.postgres.rejoin.ServerSettings;
 import io.kumki.agent.postgres.rejoin.archive.ReadySegments;
 import io.kumki.agent.postgres.rejoin.data.IdleData;
 import io.kumki.agent.postgres.rejoin.data.UnfinishedMarker;
+import io.kumki.common.files.AtomicFiles;
+import io.kumki.common.files.ForeignText;
 import io.kumki.ha.model.LocalServer.ClusterState;
 import io.kumki.ha.standby.RejoinStep;
 import java.io.IOException;
@@ -117,7 +117,7 @@ public final class SingleUserRecovery {
         boolean standby = Files.deleteIfExists(signal);
         try {
             if (Files.deleteIfExists(dataDir.resolve("recovery.signal")) || standby) {
-                AtomicFiles.syncDirectory(dataDir);
+                AtomicFiles.flush(dataDir);
             }
             return Programs.run(call);
         } finally {

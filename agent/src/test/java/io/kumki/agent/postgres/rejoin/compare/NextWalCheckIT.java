@@ -2,10 +2,10 @@ package io.kumki.agent.postgres.rejoin.compare;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.kumki.agent.postgres.files.WalSegment;
 import io.kumki.agent.postgres.programs.Cancellation;
 import io.kumki.agent.postgres.rejoin.Await;
 import io.kumki.agent.postgres.rejoin.TestServer;
-import io.kumki.agent.postgres.rejoin.archive.LastSegment;
 import io.kumki.dcs.cluster.Lsn;
 import io.kumki.ha.model.Divergence;
 import java.io.IOException;
@@ -101,7 +101,7 @@ class NextWalCheckIT {
 
             // what was received and isn't replayed yet isn't missed
             Path archive = Files.createDirectory(base.resolve("archive"));
-            String needed = LastSegment.name(1, Lsn.parse(at), 16L << 20);
+            String needed = WalSegment.at(1, Lsn.parse(at), 16L << 20).name();
             moveOlder(segments(a), needed, archive);
             reads(
                     b.check().assess(a.asUpstream()),

@@ -3,13 +3,13 @@ package io.kumki.agent.postgres.rejoin.rewind;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.kumki.agent.postgres.files.ClusterLinks;
+import io.kumki.agent.postgres.files.WalSegment;
 import io.kumki.agent.postgres.programs.Cancellation;
 import io.kumki.agent.postgres.programs.OperationResult;
 import io.kumki.agent.postgres.programs.ProgramCall;
 import io.kumki.agent.postgres.programs.Programs;
 import io.kumki.agent.postgres.rejoin.Await;
 import io.kumki.agent.postgres.rejoin.TestServer;
-import io.kumki.agent.postgres.rejoin.archive.LastSegment;
 import io.kumki.agent.postgres.rejoin.data.OwnFiles;
 import io.kumki.agent.postgres.rejoin.data.UnfinishedMarker;
 import io.kumki.dcs.cluster.MemberName;
@@ -255,7 +255,7 @@ class RewindIT {
 
     /** Moves what comes before the last segment out of the way, as if archived and recycled. */
     private static void archived(TestServer server, Path archive) throws Exception {
-        String last = LastSegment.name(1, server.control().checkpointLsn(), 16L << 20);
+        String last = WalSegment.at(1, server.control().checkpointLsn(), 16L << 20).name();
         try (Stream<Path> files = Files.list(server.dataDir.resolve("pg_wal"))) {
             for (Path file : files.toList()) {
                 String name = file.getFileName().toString();

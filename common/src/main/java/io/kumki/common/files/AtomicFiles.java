@@ -1,14 +1,13 @@
-package io.kumki.agent.postgres.files;
+package io.kumki.common.files;
 
 import java.io.IOException;
-import java.nio.ByteBuffer;
+import java.nio.channels.Channels;
 import java.nio.channels.FileChannel;
 import java.nio.file.Files;
 import java.nio.file.LinkOption;
 import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
 import java.nio.file.StandardOpenOption;
-import java.nio.file.attribute.FileAttribute;
 import java.nio.file.attribute.PosixFilePermission;
 import java.nio.file.attribute.PosixFilePermissions;
 import java.util.Arrays;
@@ -17,7 +16,7 @@ import java.util.Set;
 
 /**
  * Replaces whole files so that a reader sees the old or the new content and a crash leaves one of
- * the two. A symbolic link is kept, and its target is replaced.
+ * the two.
  */
 public final class AtomicFiles {
 
@@ -50,9 +49,17 @@ public final class AtomicFiles {
         }
     }
 
+    /** Sets the owner and the mode of a new file, before the file gets its name. */
+    @FunctionalInterface
+    public interface Ownership {
+        void giveTo(Path draft) throws IOException;
+    }
+
     private AtomicFiles() {}
 
     /**
+     * A symbolic link is kept, and its target is replaced.
+     *
      * @param content written as UTF-8; see {@link ForeignText}
      * @return whether anything was written; a file with that content already is left alone
      */
@@ -68,31 +75,30 @@ public final class AtomicFiles {
             }
             return false;
         }
-        Path directory = target.getParent();
-        if (directory == null) {
-            throw new IOException("cannot write " + target + ": it has no directory");
-        }
-        FileAttribute<?> mode = PosixFilePermissions.asFileAttribute(access.permissions());
-        Path fresh = Files.createTempFile(directory, ".kumki-", ".new", mode);
-        try {
-            try (FileChannel channel = FileChannel.open(fresh, StandardOpenOption.WRITE)) {
-                ByteBuffer buffer = ByteBuffer.wrap(bytes);
-                while (buffer.hasRemaining()) {
-                    channel.write(buffer);
-                }
-                channel.force(true);
-            }
-            Files.setPosixFilePermissions(fresh, access.permissions());
-            Files.move(
-                    fresh,
-                    target,
-                    StandardCopyOption.ATOMIC_MOVE,
-                    StandardCopyOption.REPLACE_EXISTING);
-        } finally {
-            Files.deleteIfExists(fresh);
-        }
-        syncDirectory(directory);
+        replace(target, bytes, draft -> Files.setPosixFilePermissions(draft, access.permissions()));
         return true;
+    }
+
+    /**
+     * Writes a private draft beside the file, and renames it. This replaces a symbolic link itself.
+     */
+    public static void replace(Path file, byte[] content, Ownership ownership) throws IOException {
+        Path draft = Files.createTempFile(file.resolveSibling("."), ".kumki-", ".new");
+        try (FileChannel channel = FileChannel.open(draft, StandardOpenOption.WRITE)) {
+            Channels.newOutputStream(channel).write(content);
+            ownership.giveTo(draft);
+            channel.force(true);
+            renameWithoutFlush(draft, file);
+        } finally {
+            Files.deleteIfExists(draft);
+        }
+        flush(file.resolveSibling("."));
+    }
+
+    /** For a file that has one writer, and needn't survive a crash of the machine. */
+    public static void replaceWithoutFlush(Path file, String content) throws IOException {
+        renameWithoutFlush(
+                Files.writeString(file.resolveSibling(file.getFileName() + ".new"), content), file);
     }
 
     /**
@@ -101,9 +107,9 @@ public final class AtomicFiles {
      */
     public static void rename(Path from, Path to) throws IOException {
         renameWithoutFlush(from, to);
-        syncDirectory(to.resolveSibling("."));
+        flush(to.resolveSibling("."));
         if (!Objects.equals(from.getParent(), to.getParent())) {
-            syncDirectory(from.resolveSibling("."));
+            flush(from.resolveSibling("."));
         }
     }
 
@@ -115,9 +121,9 @@ public final class AtomicFiles {
         return Files.move(from, to, StandardCopyOption.ATOMIC_MOVE);
     }
 
-    /** Makes creations, renames and deletions in a directory survive a crash. */
-    public static void syncDirectory(Path directory) throws IOException {
-        try (FileChannel channel = FileChannel.open(directory, StandardOpenOption.READ)) {
+    /** Makes a file's content, or the list of a directory's entries, survive a crash. */
+    public static void flush(Path path) throws IOException {
+        try (FileChannel channel = FileChannel.open(path)) {
             channel.force(true);
         }
     }

@@ -1,4 +1,4 @@
-package io.kumki.agent.postgres.files;
+package io.kumki.common.files;
 
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
@@ -46,7 +46,7 @@ public final class ForeignText {
         return out.flip().toString();
     }
 
-    static byte[] encode(String text) {
+    public static byte[] encode(String text) {
         ByteArrayOutputStream bytes = new ByteArrayOutputStream(text.length());
         int begin = 0;
         for (int i = 0; i < text.length(); i++) {

@@ -1,4 +1,4 @@
-package io.kumki.agent.postgres.files;
+package io.kumki.common.files;
 
 import static org.assertj.core.api.Assertions.assertThat;
 

@@ -1,4 +1,4 @@
-package io.kumki.agent.postgres.rejoin.archive;
+package io.kumki.agent.postgres.files;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -9,7 +9,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 
 /** The names of segments, as PostgreSQL's pg_walfile_name gives them. */
 @Timeout(10)
-class LastSegmentTest {
+class WalSegmentTest {
 
     @ParameterizedTest
     @CsvSource({
@@ -20,6 +20,6 @@ class LastSegmentTest {
         "1, 1/00100028, 1048576, 000000010000000100000001"
     })
     void holdThePosition(int timeline, String position, long segment, String name) {
-        assertThat(LastSegment.name(timeline, Lsn.parse(position), segment)).isEqualTo(name);
+        assertThat(WalSegment.at(timeline, Lsn.parse(position), segment).name()).isEqualTo(name);
     }
 }

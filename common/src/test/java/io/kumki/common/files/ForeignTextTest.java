@@ -1,7 +1,8 @@
-package io.kumki.agent.postgres.files;
+package io.kumki.common.files;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.kumki.agent.postgres.files.GeneratedConf;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
